@@ -60,7 +60,7 @@ pub use skep_access::{Binding, Proof};
 pub use skep_log::{Key as LogKey, Keys as LogKeys};
 pub use skep_plan::{
     Delays, Refusal, StackState, Staleness, Verdict, current_revision, current_run, explain, fit_together,
-    groups, health, recorded_spec, rollback_target, serving_release, stack_state, stranded_by_drain,
+    gave_up, groups, health, recorded_spec, rollback_target, serving_release, stack_state, stranded_by_drain,
     unfinished_tasks, unplaceable, user_of,
 };
 pub use skep_raft::{Metrics as RaftMetrics, ReadError, RekeyError};

@@ -101,7 +101,7 @@ pub use release::{
 };
 pub use removed_services::RemovedServices;
 pub use replicated::Replicated;
-pub use restart::{Restart, failed_for_good, should_restart};
+pub use restart::{Restart, failed_for_good, gave_up, should_restart};
 pub use root_rotation::RootRotations;
 pub use runs::{Schedules, cancelled_tasks, current_run, started, unfinished_tasks};
 pub use scheduler::{Filter, MissingResource, NodeUsage, Refusal, Refusals, Scheduler, Verdict, explain};

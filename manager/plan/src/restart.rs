@@ -109,7 +109,7 @@ fn window(policy: &RestartPolicy) -> Duration {
 }
 
 /// Whether a task has ended and will not be replaced unless something changes.
-pub(crate) fn gave_up(view: &View, task: &Task) -> bool {
+pub fn gave_up(view: &View, task: &Task) -> bool {
     let policy = view.task_spec(task).map(|spec| spec.task.restart).unwrap_or_default();
     let frees_itself = wants_restart(&policy, task) && !policy.window.is_zero();
     task.status.state.is_ended() && !frees_itself && !should_restart(&policy, task, Timestamp::NEVER)

@@ -1,4 +1,4 @@
-//! Lists the problems of services, and stacks that are mixed.
+//! Lists the problems of services, and stacks that are mixed or were rolled back.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use skep_plan::{StackState, stack_state};
 use skep_store::View;
 
 pub(super) fn findings(view: &View, now: Timestamp) -> Vec<Finding> {
-    let mixed = view.stack_names().into_iter().filter_map(|name| match stack_state(view, &name) {
+    let stacks = view.stack_names().into_iter().filter_map(|name| match stack_state(view, &name) {
         StackState::Mixed(reason) => Some(
             Finding::warning(
                 Check::Services,
@@ -18,10 +18,16 @@ pub(super) fn findings(view: &View, now: Timestamp) -> Vec<Finding> {
             .fix(format!("deploy a corrected version, or run \"skep stack rollback {name}\""))
             .at(name),
         ),
+        StackState::RolledBack(reason) => Some(
+            Finding::warning(Check::Services, format!("the last deployment of stack {name} was rolled back"))
+                .cause(reason)
+                .fix(format!("read \"skep why {name}\", and deploy a corrected version"))
+                .at(name),
+        ),
         _ => None,
     });
     let of_service = |service: &Arc<Service>| {
         Vec::from_iter(problems(view, service, now).iter().map(|it| it.finding(service)))
     };
-    view.services().flat_map(of_service).chain(mixed).collect()
+    view.services().flat_map(of_service).chain(stacks).collect()
 }

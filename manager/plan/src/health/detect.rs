@@ -12,6 +12,7 @@ use skep_store::View;
 use super::Problem;
 use super::tasks::task_counts;
 use crate::restart::failed_for_good;
+use crate::runs::{current_run, ending};
 
 /// How long an ended task counts against its service.
 const FAILURE_COUNTS: Duration = Duration::from_secs(60);
@@ -23,22 +24,28 @@ pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> 
     let endpoint = Some(&service.endpoint.error).filter(|error| !error.is_empty());
     let gave_up = failed_for_good(view, service).filter(|_| !service.spec.mode.is_job());
     let left = abandoned_volumes(view, service).pop().filter(|(at, _)| now.since(*at) < DATA_COUNTS);
+    let run = last_run(view, service);
+    let has_ended = gave_up.is_some()
+        || (matches!(run, Some(Problem::RunFailed { .. })) && ending(view, service).is_some());
+    let failing = failing_tasks(view, service, now).filter(|_| !has_ended);
+    let stuck = stuck_task(view, service).filter(|_| !matches!(failing, Some(Problem::Rejected { .. })));
     let all = [
         endpoint.map(|error| Problem::NoEndpoint { error: error.clone() }),
         service.failed_steps().and_then(|steps| steps.obstacle()).map(|error| Problem::StepFailed { error }),
-        last_run(service),
+        run,
         failed_update(service),
         gave_up.map(|task| Problem::NotRestarted { last: task.status.clone() }),
-        crashes(view, service, now).filter(|_| gave_up.is_none()),
-        stuck_task(view, service),
+        failing,
+        stuck,
         has_restart_loop(view, service, now).then_some(Problem::RestartLoop),
         left.map(|(_, warning)| Problem::DataLeftBehind { warning }),
     ];
     all.into_iter().flatten().collect()
 }
 
-fn last_run(service: &Service) -> Option<Problem> {
-    let record = service.runs.as_ref()?.trouble()?.clone();
+fn last_run(view: &View, service: &Service) -> Option<Problem> {
+    let failed = current_run(view, service).filter(|run| run.result == RunResult::Failed);
+    let record = failed.or_else(|| service.runs.as_ref()?.trouble().cloned())?;
     Some(match record.result {
         RunResult::Failed => Problem::RunFailed { run: record },
         _ => Problem::RunsMissed { runs: record },
@@ -59,7 +66,7 @@ fn failed_update(service: &Service) -> Option<Problem> {
 }
 
 /// A service in a crash loop looks healthy each time that its tasks start again. An update judges its tasks by itself.
-fn crashes(view: &View, service: &Service, now: Timestamp) -> Option<Problem> {
+fn failing_tasks(view: &View, service: &Service, now: Timestamp) -> Option<Problem> {
     let is_judged = service.update.as_ref().is_some_and(|it| it.state.is_running() || it.state.is_paused());
     let failed = view.failed_tasks(service.id).filter(|task| is_recent(service, task, now));
     let (count, last) = failed.fold((0, None), |(count, last): (usize, Option<&Arc<Task>>), task| {
@@ -68,8 +75,10 @@ fn crashes(view: &View, service: &Service, now: Timestamp) -> Option<Problem> {
     let last = last.filter(|_| !is_judged && !service.is_between_runs())?;
     let (running, desired) = task_counts(view, service);
     let is_short = running.max(view.task_counts(service.id).complete.into()) < desired;
-    (is_short || (count > 1 && !service.spec.mode.is_job()))
-        .then(|| Problem::Crashing { last: last.status.clone() })
+    (is_short || (count > 1 && !service.spec.mode.is_job())).then(|| match last.status.clone() {
+        last if last.state == TaskState::Rejected => Problem::Rejected { last },
+        last => Problem::Crashing { last },
+    })
 }
 
 fn is_recent(service: &Service, task: &Task, now: Timestamp) -> bool {

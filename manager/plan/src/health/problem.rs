@@ -33,6 +33,10 @@ pub enum Problem {
     Crashing {
         last: TaskStatus,
     },
+    /// Nodes cannot create its containers.
+    Rejected {
+        last: TaskStatus,
+    },
     /// Its restart policy has given up.
     NotRestarted {
         last: TaskStatus,
@@ -64,7 +68,7 @@ impl Problem {
             Self::Crashing { .. } => "crashing",
             Self::NotRestarted { .. } => "not-restarted",
             Self::NeverHealthy { .. } => "never-healthy",
-            Self::Blocked { .. } => "blocked",
+            Self::Blocked { .. } | Self::Rejected { .. } => "blocked",
             Self::RestartLoop => "restart-loop",
             Self::DataLeftBehind { .. } => "data-left-behind",
         }
@@ -91,7 +95,7 @@ impl Problem {
             Self::Crashing { .. } => format!("tasks of service {name} keep failing"),
             Self::NotRestarted { .. } => format!("service {name} has failed, and is not restarted"),
             Self::NeverHealthy { .. } => format!("a task of service {name} has never been healthy"),
-            Self::Blocked { .. } => format!("a task of service {name} cannot start"),
+            Self::Blocked { .. } | Self::Rejected { .. } => format!("a task of service {name} cannot start"),
             Self::RestartLoop => format!("service {name} is restarted again and again"),
             Self::DataLeftBehind { .. } => format!("service {name} has left data behind"),
         }
@@ -122,7 +126,10 @@ impl Problem {
                     "read the check's output with \"skep why {name}\", and correct the program or its healthcheck"
                 )
             }
-            Self::NoEndpoint { .. } | Self::Blocked { .. } | Self::DataLeftBehind { .. } => {
+            Self::NoEndpoint { .. }
+            | Self::Blocked { .. }
+            | Self::Rejected { .. }
+            | Self::DataLeftBehind { .. } => {
                 format!("see \"skep why {name}\"")
             }
         }
@@ -138,7 +145,7 @@ impl fmt::Display for Problem {
             | Self::DataLeftBehind { warning: text } => out.write_str(text),
             Self::StepFailed { error } | Self::Blocked { error } => error.fmt(out),
             Self::RunFailed { run: record } | Self::RunsMissed { runs: record } => record.message.fmt(out),
-            Self::Crashing { last } | Self::NotRestarted { last } => out.write_str(&failure_summary(last)),
+            Self::Crashing { last } | Self::Rejected { last } | Self::NotRestarted { last } => out.write_str(&failure_summary(last)),
             Self::NeverHealthy { task } => write!(out, "it is {}", task.message),
             Self::RestartLoop => out.write_str(
                 "its program exits with code 0 and is started again: to run it once, set restart: \"no\" (--restart-condition none)",

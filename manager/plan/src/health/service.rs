@@ -68,12 +68,21 @@ impl ServiceHealth {
         format!("{}{separator}{}", self.count, self.cause)
     }
 
+    /// The problems that neither the state nor its cause tells of.
+    pub fn other_problems(&self) -> impl Iterator<Item = &Problem> {
+        self.problems.iter().filter(|it| matches!(it, Problem::DataLeftBehind { .. } | Problem::RestartLoop))
+    }
+
     /// The problem of tasks that have failed, unless an update has judged them.
     pub fn crash(&self) -> Option<&Problem> {
         let is_judged = matches!(self.state, ServiceState::Updating | ServiceState::Paused);
-        self.problems
-            .iter()
-            .find(|it| !is_judged && matches!(it, Problem::Crashing { .. } | Problem::NotRestarted { .. }))
+        self.problems.iter().find(|it| {
+            !is_judged
+                && matches!(
+                    it,
+                    Problem::Crashing { .. } | Problem::Rejected { .. } | Problem::NotRestarted { .. }
+                )
+        })
     }
 }
 
@@ -131,6 +140,8 @@ fn of_update(update: &UpdateStatus, is_full: bool, groups: &[TaskGroup<'_>]) -> 
     }
     let state = match update.state {
         UpdateState::Paused | UpdateState::RollbackPaused => ServiceState::Paused,
+        // A rollback that a user has asked for needs no attention once it is done.
+        UpdateState::RollbackCompleted if is_full && update.first_failure.is_none() => ServiceState::Ok,
         UpdateState::RollbackCompleted => ServiceState::RolledBack,
         _ => ServiceState::Updating,
     };

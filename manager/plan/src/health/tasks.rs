@@ -55,9 +55,12 @@ impl fmt::Display for TaskGroup<'_> {
 /// The tasks that do not run yet, or have failed with the current spec. The largest group comes first.
 pub fn troubled_tasks<'a>(view: &'a View, service: &Service) -> Vec<TaskGroup<'a>> {
     let mut groups = BTreeMap::new();
-    let waiting = view.wanted_tasks(service.id).filter(|task| task.status.state != TaskState::Running);
+
     let failed = view.failed_tasks(service.id).filter(|task| task.spec_version == service.spec_version);
-    for task in waiting.chain(failed).filter(|task| task.status.state != TaskState::Complete) {
+    // A failed task that nothing has replaced is still wanted.
+    let waiting = view.wanted_tasks(service.id).filter(|task| task.status.state != TaskState::Running);
+    let tasks: BTreeMap<_, _> = waiting.chain(failed).map(|task| (task.id, task)).collect();
+    for task in tasks.into_values().filter(|task| task.status.state != TaskState::Complete) {
         let group = groups
             .entry((task.status.state, &task.status.error))
             .or_insert(TaskGroup { newest: task, count: 0 });

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_model::{RestartCondition, Severity, TaskState};
+use skep_model::{RestartCondition, ServiceMode, Severity, TaskState};
 
 use super::fixture::{World, spec};
 use crate::health::{ServiceHealth, ServiceState};
@@ -52,6 +52,30 @@ fn a_task_that_is_not_restarted_stays_a_problem() {
     crash(&mut world);
     world.wait(Duration::from_secs(600));
     assert_eq!(health(&world), (ServiceState::Failing, vec!["not-restarted"]));
+}
+
+#[test]
+fn a_failed_job_stays_a_problem_and_its_task_counts_once() {
+    let mut world = World::new(1);
+    let mut spec = spec(1);
+    spec.mode = ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions: 1 };
+    spec.task.restart.condition = RestartCondition::None;
+    world.deploy(spec);
+    world.report(TaskState::Failed, |_| true);
+    for seconds in [0, 600] {
+        world.wait(Duration::from_secs(seconds));
+        assert_eq!(health(&world), (ServiceState::Failing, vec!["run-failed"]));
+    }
+    let cause = ServiceHealth::of(&world.view(), &world.service(), world.now).cause;
+    assert!(cause.starts_with("1 failed"), "{cause}");
+}
+
+#[test]
+fn a_task_that_its_node_rejects_is_blocked() {
+    let mut world = World::new(1);
+    world.deploy(spec(1));
+    world.report(TaskState::Rejected, |_| true);
+    assert_eq!(health(&world), (ServiceState::Failing, vec!["blocked"]));
 }
 
 #[test]

@@ -50,31 +50,27 @@ pub(super) fn node(node: &Node, leader: Option<NodeId>) -> NodeOverview {
     }
 }
 
-/// The state, the reason, and the reason without the count. What needs no attention is "ok" here.
-fn verdict(health: &ServiceHealth, is_full: bool) -> (&'static str, String, String) {
-    let left = health.problems.iter().find(|it| matches!(it, Problem::DataLeftBehind { .. }));
-    let has_failed = health.problems.iter().any(|it| matches!(it, Problem::RolledBack { .. }));
-    let is_ok = health.state == ServiceState::Ok
-        || (health.state == ServiceState::RolledBack && is_full && !has_failed);
-    let state = match (is_ok, left) {
-        (true, None) => "ok",
-        (true, Some(_)) => "data left behind",
-        (false, _) => health.state.word(),
+/// The state, the reason, and the reason without the count.
+fn verdict(health: &ServiceHealth) -> (&'static str, String, String) {
+    let has_left_data = health.problems.iter().any(|it| matches!(it, Problem::DataLeftBehind { .. }));
+    let state = if health.state == ServiceState::Ok && has_left_data {
+        "data left behind"
+    } else {
+        health.state.word()
     };
     let texts = health
         .crash()
         .map_or_else(|| [health.summary(), health.cause.clone()], |it| [it.to_string(), it.to_string()]);
-    let [reason, cause] = texts.map(|text| match left {
-        Some(left) if text.is_empty() => left.to_string(),
-        Some(left) => format!("{text}; {left}"),
-        None => text,
+    let [reason, cause] = texts.map(|text| {
+        let others = health.other_problems().map(Problem::to_string);
+        Vec::from_iter(Some(text).filter(|it| !it.is_empty()).into_iter().chain(others)).join("; ")
     });
     (state, reason, cause)
 }
 
 pub(super) fn service(view: &View, service: &Service, tasks: &Tasks, now: Timestamp) -> ServiceOverview {
     let (spec, (running, desired)) = (&service.spec, task_counts(view, service));
-    let (state, reason, cause) = verdict(&ServiceHealth::of(view, service, now), running >= desired);
+    let (state, reason, cause) = verdict(&ServiceHealth::of(view, service, now));
     let port = |port: &PortConfig| format!("{}:{}/{}", port.published, port.target, port.protocol);
     let update = spec.update.unwrap_or_default();
     ServiceOverview {

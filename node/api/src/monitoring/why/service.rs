@@ -20,18 +20,14 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
     // Tasks on such a node run but get no traffic, so it is worth showing even if none waits.
     let has_unreachable = view.nodes().any(|node| node.status.unreachable)
         && skep_manager::explain(view, service.id, now).iter().any(is_cut_off);
-    // The other problems are the cause of its state.
-    let beside = health
-        .problems
-        .iter()
-        .filter(|it| matches!(it, Problem::DataLeftBehind { .. } | Problem::RestartLoop));
+
     let notes = [
         absent_node(view, service),
         draining_node(view, service),
         earlier_run(view, service),
         release_note(view, service),
     ];
-    let notes = beside.map(Problem::to_string).chain(notes.into_iter().flatten());
+    let notes = health.other_problems().map(Problem::to_string).chain(notes.into_iter().flatten());
     let reason = notes.fold(health.summary(), |reason, note| format!("{reason}; {note}"));
     let moves = abandoned_volumes(view, service).into_iter();
     let moves = moves.map(|(at, what)| WhyLink { at: rfc3339(at), by: "scheduler".into(), what });

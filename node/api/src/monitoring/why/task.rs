@@ -193,12 +193,15 @@ fn next(view: &View, history: &TaskHistory, now: Timestamp) -> String {
         };
     }
     match history.status.state {
-        TaskState::Failed | TaskState::Rejected | TaskState::Complete => restart(history, &service.spec, now),
+        TaskState::Failed | TaskState::Rejected | TaskState::Complete => {
+            let gave_up = view.task(history.id).is_some_and(|task| skep_manager::gave_up(view, task));
+            restart(history, &service.spec, gave_up, now)
+        }
         _ => String::new(),
     }
 }
 
-fn restart(history: &TaskHistory, spec: &ServiceSpec, now: Timestamp) -> String {
+fn restart(history: &TaskHistory, spec: &ServiceSpec, gave_up: bool, now: Timestamp) -> String {
     let policy = &spec.task.restart;
     let wanted = match policy.condition {
         RestartCondition::None => false,
@@ -207,6 +210,9 @@ fn restart(history: &TaskHistory, spec: &ServiceSpec, now: Timestamp) -> String 
     };
     if !wanted {
         return format!("it is not restarted: the restart condition is {}", policy.condition);
+    }
+    if gave_up {
+        return "it is not restarted: its restart policy has given up".into();
     }
     let bound = match policy.attempts_max {
         0 => String::new(),
