@@ -59,6 +59,7 @@ const FOUND: &[(Scenario, u64, u64)] = &[
     (Tokens, 1_798_371_454_846_601, 2_000),
     (Operator, 48_414, 4_000),
     (Operator, 50_083, 4_000),
+    (Operator, 51_697, 4_000),
 ];
 
 fn parse(command: &str) -> Arguments {

@@ -126,7 +126,7 @@ fn crashing(view: &View, record: &StackRevision, service: &Service) -> Option<Pr
 }
 
 /// None if tasks are missing.
-fn running(view: &View, service: &Service, now: Timestamp) -> Option<Progress> {
+pub(super) fn running(view: &View, service: &Service, now: Timestamp) -> Option<Progress> {
     let counts = view.task_counts(service.id);
     let wanted = service.spec.mode.replicas().unwrap_or(counts.slots.into());
     if u64::from(counts.running + counts.complete) < wanted {

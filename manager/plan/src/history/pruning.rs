@@ -7,7 +7,7 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::outcome::{Progress, of_service, success};
+use super::outcome::{Progress, of_service, running, success};
 use super::record::released_services;
 use crate::obstacles::taken_port;
 use crate::reconciler::{Plan, Reconciler};
@@ -64,7 +64,13 @@ fn release(view: &View, pruned: &Service, now: Timestamp) -> Option<Progress> {
     // To remove a service that fails, or to roll it back, is no success.
     let is_whole = record.services.iter().all(|it| !it.watched || view.service(it.id).is_some())
         && success(view, record) == RevisionOutcome::Succeeded;
-    let each = changed(view, pruned).map(|service| of_service(view, record, service, now));
+    let each = changed(view, pruned).map(|service| match of_service(view, record, service, now) {
+        // Its update may have completed long ago. The pruned service goes only while the others serve.
+        Progress::Done if !service.spec.mode.is_job() => {
+            running(view, service, now).unwrap_or_else(|| Progress::Waiting(service.spec.name.clone()))
+        }
+        progress => progress,
+    });
     (is_whole && !pruned.spec.mode.is_job()).then(|| each.max().unwrap_or(Progress::Done))
 }
 

@@ -313,6 +313,34 @@ fn a_pruned_service_goes_after_the_release_or_when_its_volume_is_needed() {
 }
 
 #[test]
+fn a_pruned_service_stays_while_a_successor_has_crashed_since_its_update() {
+    let mut world = World::new(1);
+    deploy(&mut world, vec![service(1, 1), service(2, 1), service(3, 1)], ReleasePolicy::default());
+    world.finish();
+    let old = |world: &World| world.view().service(ServiceId::new(3)).cloned();
+    let pruned = Service { pruned: Some(world.view().version()), ..Service::clone(&old(&world).unwrap()) };
+    world.write(vec![Change::Update(pruned.into())]);
+    deploy(&mut world, vec![service(1, 2), with_step(service(2, 2))], ReleasePolicy::default());
+    let first = ServiceId::new(1);
+    let run = |world: &mut World, is_down: bool| {
+        for _ in 0..8 {
+            world.report(TaskState::Shutdown, |task| !task.is_wanted() && !task.status.state.is_ended());
+            world.report(TaskState::Running, |task| {
+                super::fixture::is_to_run(task) && !(is_down && task.service == first)
+            });
+            world.wait(std::time::Duration::from_secs(10));
+        }
+    };
+    run(&mut world, false);
+    world.report(TaskState::Failed, |task| task.service == first && task.status.state == TaskState::Running);
+    world.report(TaskState::Complete, |task| task.desired == TaskState::Complete);
+    run(&mut world, true);
+    assert!(old(&world).is_some());
+    run(&mut world, false);
+    assert!(old(&world).is_none());
+}
+
+#[test]
 fn a_change_on_top_of_a_failed_release_is_no_target_however_many_follow() {
     let mut world = first_release();
     for tag in 2..15 {
