@@ -111,9 +111,7 @@ mod tests {
         other.put(b"k", b"before").unwrap();
         for round in 0..3_u32 {
             let ballast = disk.0.path().join("ballast");
-            let mut file = std::fs::File::create(&ballast).unwrap();
-            while file.write_all(&[0; 4096]).is_ok() {}
-            drop(file);
+            fill_disk(&ballast);
             for _ in 0..2 {
                 let refused =
                     (0..200_u32).find_map(|number| tree.put(&number.to_be_bytes(), &[1; 50_000]).err());
@@ -128,6 +126,59 @@ mod tests {
         drop((tree, other, database));
         let tree = Database::open(disk.0.path().join("db")).unwrap().tree("t").unwrap();
         assert_eq!(tree.get(b"k").unwrap().as_deref(), Some(2_u32.to_be_bytes().as_slice()));
+    }
+
+    fn fill_disk(ballast: &Path) {
+        let mut file = std::fs::File::create(ballast).unwrap();
+        while file.write_all(&[0; 4096]).is_ok() {}
+    }
+
+    #[test]
+    fn on_a_full_disk_it_opens_for_reading_and_takes_writes_when_there_is_room() {
+        let (disk, other) = (SmallDisk::new(), tempfile::tempdir().unwrap());
+        let (ballast, scratch) = (disk.0.path().join("ballast"), other.path().join("copy"));
+        let open = || Database::open_with(&disk.0.path().join("db"), Some(scratch.clone())).unwrap();
+        open().tree("t").unwrap().put(b"k", b"before").unwrap();
+        fill_disk(&ballast);
+        let tree = open().tree("t").unwrap();
+        assert_eq!(tree.get(b"k").unwrap().unwrap(), b"before");
+        assert!(tree.put(b"refused", b"").unwrap_err().is_disk_full());
+        std::fs::remove_file(&ballast).unwrap();
+        tree.put(b"l", b"after").unwrap();
+        assert!(!scratch.exists());
+        drop(tree);
+        let keys: Vec<_> = open().tree("t").unwrap().iter().unwrap().into_iter().map(|pair| pair.0).collect();
+        assert_eq!(keys, [b"k", b"l"]);
+    }
+
+    #[test]
+    fn it_recovers_from_a_full_disk_in_the_middle_of_a_write() {
+        let (disk, other) = (SmallDisk::new(), tempfile::tempdir().unwrap());
+        let ballast = disk.0.path().join("ballast");
+        let database =
+            Database::open_with(&disk.0.path().join("db"), Some(other.path().join("copy"))).unwrap();
+        let tree = database.tree("t").unwrap();
+        tree.put(b"k", b"before").unwrap();
+        // It takes more than was allocated for it.
+        let failed = database.store.write("t", 0, |tree| {
+            fill_disk(&ballast);
+            let mut batch = sled::Batch::default();
+            (0..2000_u32).for_each(|number| batch.insert(&number.to_be_bytes(), vec![1; 3000]));
+            tree.apply_batch(batch)
+        });
+        assert!(failed.as_ref().unwrap_err().is_disk_full(), "{failed:?}");
+        assert_eq!(tree.get(b"k").unwrap().unwrap(), b"before");
+        std::fs::remove_file(&ballast).unwrap();
+        tree.put(b"l", b"after").unwrap();
+        assert_eq!(tree.iter().unwrap().len(), 2);
+    }
+
+    #[test]
+    fn an_unfinished_snapshot_is_no_damage() {
+        let directory = tempfile::tempdir().unwrap();
+        fill(directory.path());
+        std::fs::write(directory.path().join("snap.00000000FFFFFFFF.generating"), "").unwrap();
+        assert_eq!(Database::open(directory.path()).unwrap().tree("t").unwrap().iter().unwrap().len(), 200);
     }
 
     fn fill(path: &Path) {

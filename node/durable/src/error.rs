@@ -1,17 +1,17 @@
 //! Errors of the database, with advice for the person who has to fix them.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use crate::reserve::is_full;
+use crate::room::is_full;
 
 /// Why a call to the database failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The files are damaged, or sled panicked.
     #[error(
-        "the database in {} is damaged: {reason}. Stop the node and move that directory away; the node then starts \
-         with an empty database (containers keep running, and managers send this node's tasks again). Or restore a backup",
+        "the database in {} is damaged: {reason}. Stop the daemon and move that directory away. It then starts with an \
+         empty database: the node stays in its swarm, keeps its containers and volumes, and gets its tasks from the managers",
         directory.display()
     )]
     Damaged {
@@ -37,7 +37,7 @@ pub enum Error {
     },
     /// An earlier write or sync failed, so nobody knows what is on disk.
     #[error(
-        "the database in {} stopped after a failed write ({cause}): free or repair the disk, then restart the node",
+        "the database in {} stopped after a failed write ({cause}): repair the disk, then restart the daemon",
         directory.display()
     )]
     Stopped {
@@ -54,6 +54,16 @@ pub enum Error {
         /// What sled reported.
         reason: String,
     },
+}
+
+impl Error {
+    pub(crate) fn io(directory: &Path) -> impl Fn(io::Error) -> Self {
+        |source| Self::Io { directory: directory.to_owned(), source }
+    }
+
+    pub(crate) fn is_disk_full(&self) -> bool {
+        matches!(self, Self::Io { source, .. } if is_full(source))
+    }
 }
 
 /// The operating system's reason. The remedy for a full disk comes with it, because users meet that error in normal use.

@@ -4,7 +4,7 @@
 //! without `fdatasync`). In this crate, every write that returned `Ok` is flushed and synced. Concurrent
 //! writers share one sync. Panics inside sled become errors, and an unreadable directory gives
 //! [`Error::Damaged`] with advice instead of a crash. On a full disk a write is refused before sled starts
-//! it, and writes work again as soon as there is space.
+//! it, and writes work again as soon as there is space. The database can be opened and read meanwhile.
 //!
 //! One risk remains: sled takes most damaged pages for the incomplete end of its log and silently continues
 //! with less data. So this database must never be the only place for data that the cluster could not send to
@@ -17,10 +17,11 @@ mod blobs;
 mod commit;
 mod database;
 mod error;
+mod files;
 mod guard;
 mod pieces;
 mod preallocation;
-mod reserve;
+mod room;
 mod tree;
 
 #[cfg(feature = "testing")]

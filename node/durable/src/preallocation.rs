@@ -8,9 +8,7 @@ use std::os::unix::fs::MetadataExt;
 use rustix::fs::{FallocateFlags, fallocate, fstatvfs};
 use rustix::io::Errno;
 
-/// Free bytes that a write may need in addition to its own data: sled moves old pages together with new ones,
-/// in segments of 512 KiB. A disk with less free space counts as full.
-const SPARE_BYTES: u64 = 4 << 20;
+use crate::room::SPARE_BYTES;
 
 /// Disk blocks allocated in advance after the end of sled's file. Other programs that fill the disk during a
 /// write cannot take them.

@@ -14,20 +14,18 @@ pub type Pair = (Vec<u8>, Vec<u8>);
 #[derive(Clone)]
 pub struct Tree {
     store: Arc<OpenDatabase>,
-    inner: sled::Tree,
+    name: Arc<str>,
 }
 
 impl std::fmt::Debug for Tree {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Tree")
-            .field("name", &String::from_utf8_lossy(&self.inner.name()))
-            .finish_non_exhaustive()
+        f.debug_struct("Tree").field("name", &self.name).finish_non_exhaustive()
     }
 }
 
 impl Tree {
-    pub(crate) fn new(store: Arc<OpenDatabase>, inner: sled::Tree) -> Self {
-        Self { store, inner }
+    pub(crate) fn new(store: Arc<OpenDatabase>, name: &str) -> Self {
+        Self { store, name: name.into() }
     }
 
     /// The value of a key. This may be a value that another thread is just storing and that is not durable
@@ -37,7 +35,7 @@ impl Tree {
     /// When sled cannot read its files.
     pub fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         self.store
-            .read(|| self.inner.get(key)?.map(|first| pieces::whole(&self.inner, key, &first)).transpose())
+            .read(&self.name, |tree| tree.get(key)?.map(|first| pieces::whole(tree, key, &first)).transpose())
     }
 
     /// Stores a value of any size under a key.
@@ -46,7 +44,7 @@ impl Tree {
     /// On a full disk nothing is written, and later writes may succeed. After any other error the database
     /// refuses all writes until it is opened again.
     pub fn put(&self, key: &[u8], value: &[u8]) -> Result<(), Error> {
-        self.store.write(key.len() + value.len(), || self.change([(key, Some(value))]))
+        self.store.write(&self.name, key.len() + value.len(), |tree| change(tree, [(key, Some(value))]))
     }
 
     /// Removes a key. Returns whether it existed.
@@ -54,9 +52,9 @@ impl Tree {
     /// # Errors
     /// As for [`Tree::put`].
     pub fn remove(&self, key: &[u8]) -> Result<bool, Error> {
-        self.store.write(key.len(), || {
-            let existed = self.inner.contains_key(key)?;
-            self.change([(key, None)]).map(|()| existed)
+        self.store.write(&self.name, key.len(), |tree| {
+            let existed = tree.contains_key(key)?;
+            change(tree, [(key, None)]).map(|()| existed)
         })
     }
 
@@ -69,7 +67,7 @@ impl Tree {
             return Ok(());
         }
         let changes = batch.changes.iter().map(|(key, value)| (key.as_slice(), value.as_deref()));
-        self.store.write(batch.bytes(), || self.change(changes))
+        self.store.write(&self.name, batch.bytes(), |tree| change(tree, changes))
     }
 
     /// All pairs, in the order of their keys.
@@ -85,26 +83,26 @@ impl Tree {
     /// # Errors
     /// When sled cannot read its files.
     pub fn scan_prefix(&self, prefix: &[u8]) -> Result<Vec<Pair>, Error> {
-        self.store.read(|| {
+        self.store.read(&self.name, |tree| {
             let mut pairs = Vec::new();
-            for pair in self.inner.scan_prefix(prefix) {
+            for pair in tree.scan_prefix(prefix) {
                 let (key, first) = pair?;
                 if !pieces::is_piece(&key) {
-                    pairs.push((key.to_vec(), pieces::whole(&self.inner, &key, &first)?));
+                    pairs.push((key.to_vec(), pieces::whole(tree, &key, &first)?));
                 }
             }
             Ok(pairs)
         })
     }
+}
 
-    fn change<'a>(
-        &self,
-        changes: impl IntoIterator<Item = (&'a [u8], Option<&'a [u8]>)>,
-    ) -> sled::Result<()> {
-        let mut batch = sled::Batch::default();
-        for (key, value) in changes {
-            pieces::change(&self.inner, &mut batch, key, value)?;
-        }
-        self.inner.apply_batch(batch)
+fn change<'a>(
+    tree: &sled::Tree,
+    changes: impl IntoIterator<Item = (&'a [u8], Option<&'a [u8]>)>,
+) -> sled::Result<()> {
+    let mut batch = sled::Batch::default();
+    for (key, value) in changes {
+        pieces::change(tree, &mut batch, key, value)?;
     }
+    tree.apply_batch(batch)
 }
