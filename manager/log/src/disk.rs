@@ -23,6 +23,10 @@ pub trait Disk: Send + Sync + 'static {
     fn trouble(&self) -> Option<String> {
         None
     }
+    /// Whether only the room is left that was reserved for the log.
+    fn is_full(&self) -> bool {
+        false
+    }
 }
 
 /// One open file. Reads may run at the same time as each other, but not during a write.
@@ -68,5 +72,8 @@ impl<D: Disk + ?Sized> Disk for std::sync::Arc<D> {
     }
     fn trouble(&self) -> Option<String> {
         (**self).trouble()
+    }
+    fn is_full(&self) -> bool {
+        (**self).is_full()
     }
 }

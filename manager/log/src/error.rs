@@ -88,7 +88,7 @@ pub enum Error {
     /// An earlier write or sync failed. It is unknown what reached the disk; the log must be opened again to
     /// find out.
     #[error(
-        "the log in {directory} stopped after a failed write ({cause}): free or repair the disk, then restart the node"
+        "the log in {directory} stopped after a failed write ({cause}): free or repair the disk, then restart the daemon"
     )]
     Stopped {
         /// The log's directory.

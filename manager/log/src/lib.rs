@@ -27,6 +27,7 @@ mod log;
 mod meta;
 mod real_disk;
 mod recover;
+mod reserve;
 mod sealed;
 mod segment;
 mod space_wait;
@@ -42,6 +43,8 @@ mod damage_test;
 mod log_test;
 #[cfg(test)]
 mod rekey_test;
+#[cfg(test)]
+mod reserve_test;
 #[cfg(test)]
 mod sealed_test;
 #[cfg(test)]

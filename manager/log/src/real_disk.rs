@@ -7,21 +7,24 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::disk::{Disk, DiskFile};
+use crate::reserve::{Reserve, SPARE};
+use crate::segment;
 use crate::space_wait::SpaceWait;
 
 /// The file that is locked as long as a [`RealDisk`] exists.
 const LOCK_FILE: &str = "lock";
 
 /// A directory on disk, locked against a second owner and accessible only to its user (mode 0700, files
-/// 0600). When the disk is full, appending waits for free space.
+/// 0600). When the disk is full, the log goes on in room that was reserved for it, and then waits for free space.
 #[derive(Debug)]
 pub struct RealDisk {
     path: PathBuf,
     directory: File,
     space: Arc<SpaceWait>,
+    reserve: Arc<Reserve>,
     /// Kept open for its lock. The kernel releases the lock when the file is closed, even if the process is
     /// killed.
-    _lock: File,
+    lock: File,
 }
 
 impl RealDisk {
@@ -51,7 +54,8 @@ impl RealDisk {
             TryLockError::Error(error) => error,
         })?;
         let space = Arc::new(SpaceWait::new(path.display().to_string()));
-        Ok(Self { path, directory, space, _lock: lock })
+        let reserve = Arc::new(Reserve::open(path.clone()));
+        Ok(Self { path, directory, space, reserve, lock })
     }
 }
 
@@ -61,6 +65,7 @@ impl Disk for RealDisk {
         for entry in std::fs::read_dir(&self.path)? {
             if let Ok(name) = entry?.file_name().into_string()
                 && name != LOCK_FILE
+                && !name.starts_with(SPARE)
             {
                 names.push(name);
             }
@@ -69,15 +74,14 @@ impl Disk for RealDisk {
     }
 
     fn create(&self, name: &str) -> io::Result<Box<dyn DiskFile>> {
-        let path = self.path.join(name);
-        let create = || File::options().create(true).write(true).truncate(true).mode(0o600).open(&path);
-        self.space.wait(create)?;
+        self.space.wait(|| self.reserve.create(name))?;
         self.open(name)
     }
 
     fn open(&self, name: &str) -> io::Result<Box<dyn DiskFile>> {
         let file = OpenOptions::new().read(true).write(true).open(self.path.join(name))?;
-        Ok(Box::new(RealFile { file, space: Arc::clone(&self.space) }))
+        let reserve = segment::first_of(name).map(|_| Arc::clone(&self.reserve));
+        Ok(Box::new(RealFile { file, space: Arc::clone(&self.space), reserve, allocated: 0 }))
     }
 
     fn remove(&self, name: &str) -> io::Result<()> {
@@ -100,17 +104,29 @@ impl Disk for RealDisk {
     fn trouble(&self) -> Option<String> {
         self.space.trouble()
     }
+
+    fn is_full(&self) -> bool {
+        Reserve::is_needed(&self.lock)
+    }
 }
 
 struct RealFile {
     file: File,
     space: Arc<SpaceWait>,
+    /// Only for segments.
+    reserve: Option<Arc<Reserve>>,
+    /// The offset up to which blocks are known to be allocated.
+    allocated: u64,
 }
 
 impl DiskFile for RealFile {
     fn write_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()> {
         self.file.seek(SeekFrom::Start(offset))?;
-        self.space.write_all(&mut self.file, bytes)
+        self.space.write_all(&mut self.file, bytes)?;
+        if let Some(reserve) = &self.reserve {
+            reserve.keep_ahead(&self.file, offset + bytes.len() as u64, &mut self.allocated);
+        }
+        Ok(())
     }
 
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
@@ -122,6 +138,8 @@ impl DiskFile for RealFile {
     }
 
     fn truncate(&mut self, size: u64) -> io::Result<()> {
+        // This also frees the blocks behind the end.
+        self.allocated = 0;
         self.file.set_len(size)
     }
 

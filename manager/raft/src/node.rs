@@ -229,6 +229,11 @@ impl RaftNode {
         }
     }
 
+    /// Whether only the room is left on its disk that was reserved for the log.
+    pub fn is_disk_full(&self) -> bool {
+        self.inner.disk.is_full()
+    }
+
     /// Takes the leader's answer to a forwarded command, so that this member applies the command without
     /// waiting for the leader's next message.
     pub fn note_committed(&self, proposed: &Proposed) {

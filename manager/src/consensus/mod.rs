@@ -14,6 +14,7 @@ pub(crate) mod compaction;
 pub(crate) mod contacts;
 pub(crate) mod format;
 pub(crate) mod forwarding;
+mod full_disk;
 pub(crate) mod leader_calls;
 pub(crate) mod link;
 pub(crate) mod members;

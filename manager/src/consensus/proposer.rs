@@ -14,6 +14,7 @@ use skep_runtime::Env;
 use skep_store::{Command, ProposeError, Proposer, Reads, Refused, Store};
 use skep_wire::too_new;
 
+use crate::consensus::full_disk::keep_reserve;
 use crate::consensus::leader_calls::LeaderCalls;
 use crate::consensus::quorum::Quorum;
 use crate::consensus::replica::{decode_outcome, encode_command};
@@ -140,6 +141,9 @@ impl Proposer for ForwardingProposer {
             if self.store.view().cluster().is_some() {
                 return Err(Refused::Outdated.into());
             }
+        }
+        if self.raft.followed().is_none() {
+            keep_reserve(&self.raft, &command.transaction)?;
         }
         let bytes = encoded(&self.store, command)?;
         let (began, mut until) = (self.env.uptime(), self.env.now().plus(deadlines::LEADER_WAIT));
