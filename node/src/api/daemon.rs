@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use skep_api::{DaemonFacts, DaemonHost, HostCheck, HostError};
+use skep_engine::{DiskSpace, DiskUser};
 use skep_macros::boxed_async;
 use skep_model::{Diagnosis, Finding, Inquiry, Protocol};
 use skep_rest::Event;
@@ -43,6 +44,12 @@ impl DaemonHost for NodeDaemon {
             Some(engine) => engine.containers.store.port_in_use(protocol, port),
             None => skep_engine::port_in_use(protocol, port),
         }
+    }
+
+    async fn full_disk_advice(&self) -> Option<String> {
+        DiskSpace::of(&self.node.directories.data_root).ok().filter(DiskSpace::is_full)?;
+        let DiskUser { cause, fix } = self.engine.running()?.largest_disk_user().await?;
+        Some(format!("On the full disk of {}, {cause}: {fix}", self.node.facts.hostname))
     }
 
     async fn check_host(&self, check: HostCheck) -> Vec<Finding> {

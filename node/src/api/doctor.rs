@@ -65,7 +65,8 @@ async fn as_member(
 }
 
 async fn alone(node: &Node, took: impl Fn() -> Duration) -> Diagnosis {
-    let found = check_host(&node.env, &node.directories.data_root, node.setup.engine.firewall).await;
+    let (engine, firewall) = (node.engine.running(), node.setup.engine.firewall);
+    let found = check_host(&node.env, &node.directories.data_root, firewall, engine.as_deref()).await;
     let found = found.into_iter().chain(unreadable_images(&node.images));
     let mut findings: Vec<_> = found.map(|finding| finding.at(&node.facts.hostname)).collect();
     findings.sort();

@@ -66,7 +66,8 @@ impl Directories {
         for part in PARTS.iter().chain(&LATER_PARTS) {
             remove(&self.data_root.join(part))?;
         }
-        for file in [self.keys(), self.firewall(), self.audit_position()] {
+        let membership = [skep_files::temporary_path(&self.membership()), self.membership()];
+        for file in [self.keys(), self.firewall(), self.audit_position()].into_iter().chain(membership) {
             ignore_missing(fs::remove_file(&file)).map_err(DaemonError::file("remove", &file))?;
         }
         if let Err(error) = fs::remove_dir(&self.data_root) {
@@ -84,6 +85,16 @@ impl Directories {
     /// The node's own records.
     pub(crate) fn database(&self) -> PathBuf {
         self.data_root.join("node")
+    }
+
+    /// Where they are read while their disk is full.
+    pub(crate) fn database_copy(&self) -> PathBuf {
+        self.exec_root.join("database")
+    }
+
+    /// The copy of the node's record as a member, which outlasts the loss of the database.
+    pub(crate) fn membership(&self) -> PathBuf {
+        self.data_root.join("membership.json")
     }
 
     /// The file with this node's secrets.

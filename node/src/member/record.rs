@@ -1,21 +1,15 @@
-//! The records that a node keeps about itself.
+//! The record that a member of a swarm keeps about itself.
 
 use std::fmt;
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
-use skep_durable::{Database, Tree};
 use skep_identity::{IdentityError, NodeIdentity};
 use skep_manager::Certified;
 use skep_model::{CertIssuer, ClusterId, NodeId};
 
 use super::address;
-use crate::config::directories::Directories;
-use crate::error::DaemonError;
 use crate::keys::Secrets;
-
-const MEMBERSHIP: &[u8] = b"membership";
-const DAEMON: &[u8] = b"daemon";
 
 /// A swarm member's own record on disk. Its secrets are stored elsewhere (`keys/`), because a database file
 /// may keep deleted data.
@@ -156,50 +150,5 @@ impl Membership {
         let cluster = self.cluster.parse::<ClusterId>().map_err(|error| error.to_string())?;
         let node = self.node.parse::<NodeId>().map_err(|error| error.to_string())?;
         Ok((cluster, node))
-    }
-}
-
-/// The node's own records in its database.
-#[derive(Clone, Debug)]
-pub(crate) struct NodeRecords {
-    tree: Tree,
-    directories: Directories,
-}
-
-impl NodeRecords {
-    pub(crate) fn open(database: &Database, directories: &Directories) -> Result<Self, DaemonError> {
-        Ok(Self { tree: database.tree("node")?, directories: directories.clone() })
-    }
-
-    /// The daemon's id from the disk. If there is none, `new` is stored and returned.
-    pub(crate) fn daemon_id(&self, new: &str) -> Result<String, DaemonError> {
-        if let Some(bytes) = self.tree.get(DAEMON)? {
-            return Ok(String::from_utf8_lossy(&bytes).into_owned());
-        }
-        self.tree.put(DAEMON, new.as_bytes())?;
-        Ok(new.to_owned())
-    }
-
-    pub(crate) fn membership(&self) -> Result<Option<Membership>, DaemonError> {
-        let unreadable = |reason: String| DaemonError::Records { path: self.directories.database(), reason };
-        let Some(bytes) = self.tree.get(MEMBERSHIP)? else { return Ok(None) };
-        let membership: Membership =
-            serde_json::from_slice(&bytes).map_err(|error| unreadable(error.to_string()))?;
-        membership.ids().map_err(unreadable)?;
-        Ok(Some(membership))
-    }
-
-    /// Saves the record; it is on disk when this returns.
-    pub(crate) fn keep(&self, membership: &Membership) -> Result<(), DaemonError> {
-        let bytes = serde_json::to_vec(membership).map_err(|error| DaemonError::Records {
-            path: self.directories.database(),
-            reason: error.to_string(),
-        })?;
-        Ok(self.tree.put(MEMBERSHIP, &bytes)?)
-    }
-
-    pub(crate) fn forget(&self) -> Result<(), DaemonError> {
-        self.tree.remove(MEMBERSHIP)?;
-        Ok(())
     }
 }

@@ -27,6 +27,8 @@ pub(crate) async fn start_member(
     ids: (ClusterId, NodeId),
 ) -> Result<Member, MemberError> {
     let engine = node.engine.take().await?;
+    // A manager may wait for room on its disk, or fail without it. Removing containers makes some.
+    node.engine.offer(Arc::clone(&engine));
     Member::start(&node.setup, engine, membership, ids).await
 }
 

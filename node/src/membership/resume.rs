@@ -11,6 +11,16 @@ use crate::state::node::Node;
 /// Resumes the membership that is recorded on disk.
 pub(crate) async fn resume(node: &Node) -> Result<(), DaemonError> {
     let _alone = node.state.changing.lock().await;
+    start(node).await
+}
+
+/// Tries again if the node could not take part in its swarm.
+pub(crate) async fn resume_after_failure(node: &Node) -> Result<(), DaemonError> {
+    let _alone = node.state.changing.lock().await;
+    if matches!(node.state.get(), LocalNodeState::Error(..)) { start(node).await } else { Ok(()) }
+}
+
+async fn start(node: &Node) -> Result<(), DaemonError> {
     let Some(membership) = node.records.membership()? else {
         if let Err(error) = node.engine.resume_alone().await {
             tracing::error!(%error, "this node's containers cannot be reached");

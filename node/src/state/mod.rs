@@ -3,4 +3,5 @@
 pub(crate) mod engine;
 pub(crate) mod local;
 pub(crate) mod node;
+pub(crate) mod records;
 pub(crate) mod successor;

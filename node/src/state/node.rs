@@ -14,13 +14,13 @@ use tokio::sync::mpsc;
 
 use super::engine::NodeEngine;
 use super::local::LocalState;
+use super::records::NodeRecords;
 use super::successor::Successor;
 use crate::config::directories::Directories;
 use crate::config::firewall_mode::firewall_mode;
 use crate::config::options::{DaemonOptions, Settings, labels};
 use crate::error::DaemonError;
 use crate::keys::KeyStore;
-use crate::member::record::NodeRecords;
 use crate::member::running::{Departure, Member, MemberSetup};
 
 /// Calls of managers that may wait for the API. Further callers wait for room.
@@ -63,7 +63,7 @@ impl Node {
         let labels = labels(&options.labels)?;
         // First, because the database tells a new host from an upgraded one.
         let firewall = firewall_mode(options.firewall, &directories)?;
-        let database = Database::open(directories.database())?;
+        let database = Database::open_with(&directories.database(), Some(directories.database_copy()))?;
         let records = NodeRecords::open(&database, &directories)?;
         let keys = KeyStore::open(directories.keys(), env.clone());
         let keys = keys.map_err(|error| DaemonError::Keys(error.into()))?;

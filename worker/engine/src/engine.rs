@@ -16,6 +16,7 @@ use crate::containers::model::state::Phase;
 use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
 use crate::host::apparmor::AppArmor;
+use crate::host::disk_users::LastMeasurement;
 use crate::images::{Images, merged_view};
 use crate::networks::Networks;
 use crate::options::{ApiCalls, EngineOptions};
@@ -43,6 +44,7 @@ pub struct Engine {
     pub(crate) api_calls: ApiCalls,
     /// Held for reading by each build, and for writing while the directories of cache mounts are removed.
     pub(crate) builds: Arc<RwLock<()>>,
+    pub(crate) disk_user: LastMeasurement,
 }
 
 impl Engine {
@@ -79,6 +81,7 @@ impl Engine {
             generic,
             api_calls,
             builds: Arc::default(),
+            disk_user: Arc::default(),
         });
         engine.remove_interrupted_builds().await;
         Ok(engine)

@@ -68,6 +68,7 @@ pub use engine::Engine;
 pub use error::{AttachError, EngineError};
 pub use event::{EngineEvent, EngineEvents};
 pub use host::disk_space::DiskSpace;
+pub use host::disk_users::DiskUser;
 pub use host::facts::read_host_facts;
 pub use images::{Images, SwarmImages};
 pub use networks::{HostPort, NetworkConnection, Networks, StoredDns, default_network, port_in_use};

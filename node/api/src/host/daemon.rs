@@ -59,6 +59,9 @@ pub trait DaemonHost: Debug + Send + Sync {
     /// If another process uses this port of the host: which one, and what to do.
     fn port_in_use(&self, protocol: Protocol, port: u16) -> Option<String>;
 
+    /// If the disk is full: what takes most of it, and what to do.
+    async fn full_disk_advice(&self) -> Option<String>;
+
     /// Runs a quick check of this host alone.
     async fn check_host(&self, check: HostCheck) -> Vec<Finding>;
 

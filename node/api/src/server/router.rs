@@ -266,6 +266,7 @@ pub(crate) fn context(parts: &Arc<Parts>, env: Env, shutdown: Shutdown) -> Api {
 /// Routes all calls, with and without an API version in the path.
 pub(crate) fn router(api: &Api, parts: &Arc<Parts>) -> Router {
     let calls = gated(api, parts, all_routes()).fallback(no_call).method_not_allowed_fallback(no_call);
+    let calls = calls.layer(middleware::from_fn_with_state(Arc::clone(parts), super::full_disk::advise));
     // This layer removes the version from the path before the inner router matches it.
     Router::new().fallback_service(calls).layer(middleware::from_fn(negotiate))
 }

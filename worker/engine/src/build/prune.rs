@@ -39,6 +39,15 @@ impl Engine {
         });
         pruned.await?
     }
+
+    /// The same, unless a build runs. Returns how many bytes that freed.
+    ///
+    /// # Errors
+    /// When files cannot be removed.
+    pub async fn prune_idle_builds(self: &Arc<Self>) -> Result<u64, EngineError> {
+        let is_idle = self.builds.try_write().is_ok();
+        if is_idle { Ok(self.prune_builds().await?.1) } else { Ok(0) }
+    }
 }
 
 /// Removes what is in a directory. Returns the names, and the sizes in bytes.

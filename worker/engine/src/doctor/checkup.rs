@@ -29,10 +29,15 @@ const WRITES_TIMEOUT: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Checks a host that is in no swarm and keeps its data in `data_root`.
-pub async fn check_host(env: &Env, data_root: &Path, firewall: FirewallMode) -> Vec<Finding> {
+pub async fn check_host(
+    env: &Env,
+    data_root: &Path,
+    firewall: FirewallMode,
+    engine: Option<&Engine>,
+) -> Vec<Finding> {
     let upstreams = skep_network::upstreams_of_host();
     let (mut found, disk) =
-        tokio::join!(skep_network::check_host(&upstreams, firewall), check_disk(env, data_root));
+        tokio::join!(skep_network::check_host(&upstreams, firewall), check_disk(env, data_root, engine));
     found.extend(disk);
     found.extend(check_confinement(env).await);
     found
@@ -46,7 +51,7 @@ impl Engine {
         let (paths, network, disk, managers) = tokio::join!(
             self.host_network().measure_paths(),
             self.host_network().check(),
-            check_disk(&self.env, &self.data_root),
+            check_disk(&self.env, &self.data_root, Some(self)),
             reach(&checkup.managers),
         );
         findings.extend(network.into_iter().chain(disk));
@@ -142,27 +147,38 @@ async fn reach(addresses: &[String]) -> Vec<ManagerReport> {
     reaching.join_all().await
 }
 
-async fn check_disk(env: &Env, data_root: &Path) -> Vec<Finding> {
+async fn check_disk(env: &Env, data_root: &Path, engine: Option<&Engine>) -> Vec<Finding> {
     let own = data_root.to_owned();
-    let looked = env.spawn_blocking("disk check", move || look(&own)).await;
-    looked.unwrap_or_default()
+    let writing = env.spawn_blocking("disk check", move || check_writes(&own));
+    let (room, writes) = tokio::join!(check_room(env, data_root, engine), writing);
+    room.into_iter().chain(writes.ok().flatten()).collect()
 }
 
-fn look(data_root: &Path) -> Vec<Finding> {
-    let place = data_root.display();
-    let mut found = Vec::new();
-    match DiskSpace::of(data_root) {
-        Ok(room) => {
-            found.extend(judge_space(&place.to_string(), room.bytes_free, room.bytes));
-            found.extend(judge_inodes(&place.to_string(), room));
-        }
-        Err(error) => found.push(unusable(&place.to_string(), &error.to_string())),
-    }
+async fn check_room(env: &Env, data_root: &Path, engine: Option<&Engine>) -> Vec<Finding> {
+    let (place, own) = (data_root.display().to_string(), data_root.to_owned());
+    let room = match env.spawn_blocking("free space", move || DiskSpace::of(&own)).await {
+        Ok(Ok(room)) => room,
+        Ok(Err(error)) => return vec![unusable(&place, &error.to_string())],
+        Err(_) => return Vec::new(),
+    };
+    let found = [judge_space(&place, room.bytes_free, room.bytes), judge_inodes(&place, room)];
+    let largest = match engine {
+        Some(engine) if found.iter().any(Option::is_some) => engine.largest_disk_user().await,
+        _ => None,
+    };
+    let explained = |finding: Finding| match &largest {
+        Some(largest) => finding.cause(largest.cause.clone()).fix(largest.fix.clone()),
+        None => finding,
+    };
+    found.into_iter().flatten().map(explained).collect()
+}
+
+fn check_writes(data_root: &Path) -> Option<Finding> {
+    let place = data_root.display().to_string();
     match slowest_write(data_root) {
-        Ok(slowest) => found.extend(judge_speed(&place.to_string(), slowest)),
-        Err(error) => found.push(unusable(&place.to_string(), &error.to_string())),
+        Ok(slowest) => judge_speed(&place, slowest),
+        Err(error) => Some(unusable(&place, &error.to_string())),
     }
-    found
 }
 
 fn unusable(place: &str, error: &str) -> Finding {
@@ -255,8 +271,8 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         assert!(slowest_write(directory.path()).unwrap() > Duration::ZERO);
         assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 0);
-        let missing = look(&directory.path().join("missing"));
-        assert!(missing.len() == 2 && missing[0].failed.contains("cannot be written"), "{missing:?}");
+        let missing = check_writes(&directory.path().join("missing")).unwrap();
+        assert!(missing.failed.contains("cannot be written"), "{missing:?}");
     }
 
     #[tokio::test]

@@ -51,7 +51,7 @@ impl DiskSpace {
     }
 
     /// Whether caches should go. That is well before copies and restores are refused for lack of room.
-    pub(crate) fn is_short(&self) -> bool {
+    pub fn is_short(&self) -> bool {
         self.bytes_free < (self.bytes / 20).min(2 << 30) || self.has_less(6)
     }
 
@@ -72,7 +72,7 @@ pub(crate) fn check_room(data_root: &Path) -> Result<(), EngineError> {
     if DiskSpace::of(data_root).is_ok_and(|room| room.is_full()) {
         let place = data_root.display();
         return Err(EngineError::NoRoom(format!(
-            "the disk with {place} on this node is full: remove containers, images or files that are not needed"
+            "the disk with {place} on this node is full: remove what is not needed; \"skep doctor\" names what takes most"
         )));
     }
     let limit = getrlimit(Resource::RLIMIT_NOFILE).map_or(u64::MAX, |(soft, _)| soft);

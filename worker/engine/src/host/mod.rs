@@ -3,5 +3,6 @@
 pub(crate) mod apparmor;
 pub(crate) mod cdi;
 pub(crate) mod disk_space;
+pub(crate) mod disk_users;
 pub(crate) mod facts;
 pub(crate) mod id;

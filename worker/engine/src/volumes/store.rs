@@ -134,7 +134,14 @@ impl VolumeStore {
             None => {
                 // Its disk may have been mounted since the start.
                 let id = read_id(&self.root.join(&wanted.name)).unwrap_or_default();
-                Ok((self.make(Volume { id, ..wanted })?, true))
+                let directory = self.root.join(&wanted.name);
+                let is_new = matches!(directory.try_exists(), Ok(false));
+                let made = self.make(Volume { id, ..wanted });
+                if made.is_err() && is_new {
+                    // The next start would take it for a volume whose record was lost.
+                    delete(&directory)?;
+                }
+                Ok((made?, true))
             }
         }
     }
@@ -182,7 +189,10 @@ impl VolumeStore {
             self.publish();
         }
         // The entry is removed last: on a full disk, only the deletion makes space for the change.
-        if let Err(error) = self.tree.remove(name.as_bytes()) {
+        // If there is none, the empty directory tells the next start to remove the entry.
+        if let Err(error) = self.tree.remove(name.as_bytes())
+            && fs::create_dir(&going).is_err()
+        {
             tracing::warn!(volume = name, %error, "a removed volume may be listed again after the next start");
         }
         Ok(true)
@@ -228,7 +238,13 @@ impl VolumeStore {
         for entry in fs::read_dir(&self.root).map_err(failed())? {
             let entry = entry.map_err(failed())?;
             let Ok(name) = entry.file_name().into_string() else { continue };
-            if name.starts_with(GOING) {
+            if let Some(gone) = name.strip_prefix(GOING) {
+                let is_gone = matches!(self.root.join(gone).try_exists(), Ok(false));
+                if is_gone && known.remove(gone).is_some() && self.tree.remove(gone.as_bytes()).is_err() {
+                    // The directory stays, so that the next start tries again.
+                    drop(delete(&entry.path().join("_data")));
+                    continue;
+                }
                 if let Err(error) = delete(&entry.path()) {
                     tracing::warn!(%error, "cannot remove the rest of a removed volume; the next start tries again");
                 }

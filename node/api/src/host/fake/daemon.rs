@@ -28,6 +28,10 @@ impl DaemonHost for FakeHost {
         self.node().ports.get(&port).cloned()
     }
 
+    async fn full_disk_advice(&self) -> Option<String> {
+        None
+    }
+
     async fn check_host(&self, check: HostCheck) -> Vec<Finding> {
         let ports = match check {
             HostCheck::Basics => Vec::new(),

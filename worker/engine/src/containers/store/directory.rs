@@ -20,6 +20,8 @@ const REMOVE_TRIES: u32 = 5;
 const GOING: &str = ".going-";
 /// Marks the directory of a container that need not outlive a power failure.
 const PASSING: &str = "passing";
+/// Marks a container that a user has stopped while the disk had no room for its record.
+const STOPPED: &str = "stopped";
 /// Programs look for this file in their root directory, to tell that they run in a container.
 const DOCKERENV: &str = ".dockerenv";
 /// Digits of a container's id.
@@ -173,7 +175,13 @@ impl Directory {
             };
             directories.into_iter().flatten().try_for_each(skep_files::sync_directory)
         };
-        match write() {
+        let written = write();
+        if let Some(standalone) = container.info.standalone.as_ref().filter(|_| is_lasting(&container.info)) {
+            // An empty file needs no block. If this fails too, the error of the record says enough.
+            let is_unsaved = written.is_err() && standalone.restarts.stopped;
+            drop(if is_unsaved { self.mark(STOPPED) } else { self.unmark(STOPPED) });
+        }
+        match written {
             Err(error) if error.kind() == io::ErrorKind::NotFound && !self.path.exists() => Ok(()),
             written => written.map_err(EngineError::file(format!("write {}", path.display()))),
         }
@@ -195,7 +203,12 @@ impl Directory {
             Err(error) => return damaged(&[], format!("{}: {error}", path.display())),
         };
         match serde_json::from_slice::<StoredContainer>(&bytes) {
-            Ok(stored) if stored.info.id == id => Some(FoundContainer { stored, damage: None }),
+            Ok(mut stored) if stored.info.id == id => {
+                if let Some(standalone) = &mut stored.info.standalone {
+                    standalone.restarts.stopped |= self.is_marked(STOPPED);
+                }
+                Some(FoundContainer { stored, damage: None })
+            }
             Ok(other) => damaged(&bytes, format!("{}: it names container {}", path.display(), other.info.id)),
             Err(error) => damaged(&bytes, format!("{}: {error}", path.display())),
         }

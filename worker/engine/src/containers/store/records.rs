@@ -58,7 +58,7 @@ impl ContainerStore {
             None => Ok(container),
             Some(task) => Err(EngineError::State(format!(
                 "cannot {verb} container {}: it belongs to task {task}, which the swarm starts and removes; change its \
-                 service instead",
+                 service instead, or end the task with \"skep kill\" and then remove its container",
                 container.info.name
             ))),
         }
