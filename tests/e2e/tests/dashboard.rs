@@ -33,6 +33,14 @@ mod tests {
     }
 
     #[test]
+    fn a_stack_shows_its_night_and_is_put_right() {
+        let host = Host::started();
+        host.skep(&["swarm", "init"]).ok();
+        host.import_busybox("busybox");
+        browse(&host, "night.js", &[host.namespaces().host(), host.path("backups")]);
+    }
+
+    #[test]
     fn plots_settings_and_the_picture_show_a_small_swarm() {
         browse(&Host::new(), "small.js", &[]);
     }

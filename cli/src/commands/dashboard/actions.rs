@@ -1,9 +1,10 @@
-//! Changes services and nodes, as the commands do with `--detach`.
+//! Changes the swarm, as the commands do with `--detach`.
 
 use axum::Json;
 use axum::extract::{Path, State};
 use http::Uri;
 use serde::Deserialize;
+use serde_json::Value;
 use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::{ServiceSpec, ServiceUpdated};
 
@@ -63,6 +64,15 @@ pub(super) async fn node(
     Json(availability): Json<String>,
 ) -> Result<Json<()>, Refusal> {
     Ok(Json(node::change(&client, &id, |spec| spec.availability = availability).await?))
+}
+
+/// Makes the same call to the daemon.
+pub(super) async fn pass(
+    State(client): State<Client>,
+    uri: Uri,
+    Json(body): Json<Value>,
+) -> Result<Json<Value>, Refusal> {
+    Ok(Json(client.post(uri.path_and_query().map_or("", |path| path.as_str()), &body).await?))
 }
 
 /// Removes the service, stack or node that has the same path in the daemon's API.

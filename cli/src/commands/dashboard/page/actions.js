@@ -3,7 +3,8 @@
 import { call, session } from './api.js';
 import { confirm, warning } from './dialog.js';
 import { h, redraw } from './dom.js';
-import { count, imageName } from './format.js';
+import { count, imageName, sentence } from './format.js';
+import { dangers, stepList } from './plan.js';
 import { changeList } from './settings.js';
 import { nodes, nodeState, services, stackServices, taskName, tasksOf } from './swarm.js';
 
@@ -19,10 +20,12 @@ function button(verb, question) {
 const names = (all) => all.slice(0, 8).map((one) => one.Name).join(', ') + (all.length > 8 ? ` and ${all.length - 8} more` : '');
 const closing = (ports) => ports.length > 0 && `These ports close: ${ports.join(', ')}.`;
 
+const isAtOnce = ({ Parallelism, Desired }) => !Parallelism || Parallelism >= Desired;
+
 function replacing({ Mode, Desired, Parallelism, StartFirst }) {
   if (Mode.endsWith('job')) return ['The job runs again.'];
   if (!Desired) return ['The service has no tasks, so nothing is replaced now.'];
-  const atOnce = !Parallelism || Parallelism >= Desired;
+  const atOnce = isAtOnce({ Parallelism, Desired });
   return [
     `This replaces ${count(Desired, 'task')}${Desired === 1 ? '' : atOnce ? ', all at once' : `, ${Parallelism} at a time`}.`,
     StartFirst ? 'A new task starts before the old one stops.' : 'An old task stops before the new one starts.',
@@ -94,6 +97,44 @@ export function serviceActions(service) {
   ];
 }
 
+function rollingBackStack(name) {
+  const path = `/stacks/${encodeURIComponent(name)}/rollback`;
+  let shown = ['Comparing…'];
+  const planned = call('POST', path, { DryRun: true }).then((plan) => {
+    const steps = plan.Steps.filter(({ Action }) => Action !== 'keep');
+    shown = [
+      dangers(steps) > 0 && warning(`This has ${count(dangers(steps), 'dangerous change')}.`),
+      steps.length ? `This returns from revision ${plan.BaseRevision} to revision ${plan.Restores}:` : `The stack already runs what revision ${plan.Restores} has.`,
+      steps.length > 0 && stepList(steps),
+      ...plan.Warnings.map(sentence),
+      'It undoes no migration, and changes no data in volumes.',
+    ];
+    return plan;
+  });
+  planned.catch(({ message }) => (shown = [sentence(message)])).then(redraw);
+  // The daemon refuses it if the stack has changed since the plan.
+  const run = () => planned.then(({ Restores, BaseRevision }) => call('POST', path, { Revision: Restores, IfRevision: BaseRevision }));
+  return { title: `Roll back the stack ${name}?`, consequences: () => shown, run, done: `Rolling back ${name}.` };
+}
+
+function restartingStack(name) {
+  // After a failure, the next click goes on with the services that are left.
+  const restarted = new Set();
+  const left = () => stackServices(name).filter(({ id, Job, Desired }) => !Job && Desired > 0 && !restarted.has(id));
+  const consequences = () => {
+    const [all, interrupted] = [left(), left().filter((one) => isAtOnce(one) && !one.StartFirst)];
+    if (!all.length) return ['No service of the stack runs, so nothing is restarted.'];
+    return [
+      `This replaces the tasks of ${count(all.length, 'service')}, each by its own update settings: ${names(all)}. Jobs do not run again.`,
+      interrupted.length > 0 && warning(`These do not answer in between: ${names(interrupted)}.`),
+    ];
+  };
+  const run = async () => {
+    for (const { id } of left()) await call('POST', `/services/${id}`, 'Restart').then(() => restarted.add(id));
+  };
+  return { title: `Restart the stack ${name}?`, consequences, run, done: `Restarting ${name}.` };
+}
+
 export function stackActions(name) {
   const consequences = () => {
     const own = stackServices(name);
@@ -101,7 +142,33 @@ export function stackActions(name) {
     return [`This stops and deletes ${count(own.length, 'service')}: ${names(own)}.`, rest, closing(own.flatMap((one) => one.Ports)), VOLUMES];
   };
   const run = () => call('DELETE', `/stacks/${encodeURIComponent(name)}`);
-  return button('Remove stack', { title: `Remove the stack ${name}?`, consequences, run, done: `Removed ${name}.`, next: '#/services' });
+  return [
+    button('Restart', () => restartingStack(name)),
+    button('Roll back', () => rollingBackStack(name)),
+    button('Remove stack', { title: `Remove the stack ${name}?`, consequences, run, done: `Removed ${name}.`, next: '#/services' }),
+  ];
+}
+
+export function routeAction({ URL, State, Service }) {
+  const change = (verb) => () => call('POST', `/routes/${verb}?route=${encodeURIComponent(URL)}`, {});
+  if (State === 'paused') {
+    return button('Resume', { title: `Resume ${URL}?`, consequences: () => ['Its requests are served again.'], run: change('resume'), done: `Resumed ${URL}.` });
+  }
+  const consequences = () => [
+    warning('Its clients get the maintenance page, with status 503, until you resume it.'),
+    `That outlasts deployments. The tasks of ${Service} keep running, and routes with longer paths go on.`,
+  ];
+  return button('Pause', { title: `Pause ${URL}?`, consequences, run: change('pause'), done: `Paused ${URL}.` });
+}
+
+export function backupAction({ Name, Node, Hostname }) {
+  const consequences = () => [
+    `This saves a snapshot of the volume on ${Hostname} to its backup target, together with the scheduled volumes that are mounted with it.`,
+    'Tasks keep running. If the volume has a command to run before a backup, it runs first.',
+    'The backup stays until you remove it with “skep backup rm”.',
+  ];
+  const run = () => call('POST', `/swarm/volumes/${encodeURIComponent(Name)}/backup`, { From: Node });
+  return button('Back up', { title: `Back up ${Name}?`, consequences, run, done: `Backing up ${Name}.` });
 }
 
 // What becomes of the slots whose data is on a node: they move with it, unless the swarm gives the node up.

@@ -8,9 +8,9 @@ import { nodes, services } from './swarm.js';
 
 // So many routine events are kept, and as many warnings and errors.
 const KEPT = 1000;
-const TONES = { error: 'bad', warning: 'warn', info: 'idle' };
+export const TONES = { error: 'bad', warning: 'warn', info: 'idle' };
 
-function subject({ Kind, ID, Name, Message, times, first }) {
+export function subject({ Kind, ID, Name, Message, times, first }) {
   const exists = Kind === 'task' || services.has(ID) || nodes.has(ID);
   return [
     h('span.muted', `${sentence(Kind)} `),
@@ -28,7 +28,7 @@ const COLUMNS = [
 ];
 
 // A crash loop is one row for its failures and one for its starts.
-function withoutRepeats(events) {
+export function withoutRepeats(events) {
   const rows = new Map();
   for (const event of events) {
     const key = event.Kind === 'task' ? `${event.Name} ${event.Node} ${event.Message}` : event.id;
@@ -38,24 +38,31 @@ function withoutRepeats(events) {
   return [...rows.values()];
 }
 
-export default function events(life, belongs = () => true) {
-  const [search, page] = [filter('Find an event'), paging(50)];
-  let [all, missing, paused, onlyProblems, id] = [[], [], null, false, 0];
+// Returns an object with `all` events that are wanted, newest first, and `notices` about those that cannot be read.
+export function followEvents(life, isWanted) {
+  let [missing, id] = [[], 0];
+  const known = { all: [], notices: () => [problem(state.error), missingNodes('Without the containers, images and volumes of', missing)] };
   const each = ({ Events, Missing }) => {
     const kept = { true: 0, false: 0 };
-    all = [...Events.filter(belongs).map((one) => ({ ...one, id: id++ })), ...all].sort((one, other) => other.At - one.At);
-    all = all.filter(({ Severity }) => kept[Severity === 'info']++ < KEPT);
+    const all = [...Events.filter(isWanted).map((one) => ({ ...one, id: id++ })), ...known.all].sort((one, other) => other.At - one.At);
+    known.all = all.filter(({ Severity }) => kept[Severity === 'info']++ < KEPT);
     missing = Missing;
   };
-  const state = follow('/overview/events', life, { begin: () => (all = []), each });
+  const state = follow('/overview/events', life, { begin: () => (known.all = []), each });
+  return known;
+}
+
+export default function events(life, belongs = () => true) {
+  const [search, page, known] = [filter('Find an event'), paging(50), followEvents(life, belongs)];
+  let [paused, onlyProblems] = [null, false];
   const matches = (one) => !(onlyProblems && one.Severity === 'info') && search.fits(`${one.Kind} ${one.Name} ${one.Message} ${one.Node}`);
   return () => {
+    const { all } = known;
     const shown = withoutRepeats((paused ?? all).filter(matches));
     const severity = toggles('Severity', [['All', false], ['Warnings and errors', true]], onlyProblems, (value) => (onlyProblems = value));
     const pause = h('button', { onclick: changing(() => (paused = paused ? null : all)) }, paused ? 'Follow' : 'Pause');
     return [
-      problem(state.error),
-      missingNodes('Without the containers, images and volumes of', missing),
+      known.notices(),
       h('section.card',
         h('div.top', severity, h('div.tools', search.field, pause)),
         shown.length ? h('div.events', page(shown, (rows) => table(COLUMNS, rows))) : empty(all.length ? 'No event matches.' : 'No events so far.')),

@@ -26,6 +26,7 @@ const minutes = new Intl.DateTimeFormat('en', MINUTES);
 const withDay = new Intl.DateTimeFormat('en', { ...MINUTES, month: 'short', day: 'numeric' });
 
 export const clock = (at) => minutes.format(at);
+export const day = new Intl.DateTimeFormat('en', { weekday: 'short' }).format;
 
 // The time of day in the browser's zone, with the date if that is not today.
 export function moment(at) {

@@ -8,7 +8,7 @@ import { empty, gone, heading, problem } from './parts.js';
 import { nodes, routes, swarmName, version, watch } from './swarm.js';
 import deploy from './views/deploy.js';
 import disks from './views/disks.js';
-import events from './views/events.js';
+import { allEvents, wholeTimeline } from './views/events.js';
 import node from './views/node.js';
 import overview from './views/overview.js';
 import { resources } from './views/resources.js';
@@ -16,7 +16,7 @@ import allRoutes from './views/routes.js';
 import { service, serviceEvents, serviceLogs, serviceReleases, serviceSettings } from './views/service.js';
 import services from './views/services.js';
 import shell from './views/shell.js';
-import { stack, stackEvents, stackFile, stackLogs, stackRevisions } from './views/stack.js';
+import { stack, stackEvents, stackFile, stackLogs, stackRevisions, stackTimeline } from './views/stack.js';
 import task from './views/task.js';
 
 // Each address, the entry of the menu that it belongs to, and its view. An entry leads to its first address.
@@ -31,6 +31,7 @@ const ROUTES = [
   ['services/*/logs', 'Services', serviceLogs],
   ['services/*/events', 'Services', serviceEvents],
   ['stacks/+', 'Services', stack],
+  ['stacks/+/timeline', 'Services', stackTimeline],
   ['stacks/+/revisions', 'Services', stackRevisions],
   ['stacks/+/file', 'Services', stackFile],
   ['stacks/+/logs', 'Services', stackLogs],
@@ -43,7 +44,8 @@ const ROUTES = [
   ['configs', 'Resources', resources('Configs')],
   ['networks', 'Resources', resources('Networks')],
   ['disks', 'Resources', disks],
-  ['events', 'Events', events],
+  ['events', 'Events', allEvents],
+  ['timeline', 'Events', wholeTimeline],
   ['deploy', 'Deploy', deploy],
 ];
 

@@ -12,11 +12,13 @@ export const stepList = (steps) => h('ul.plan', steps.map(({ Action, Kind, Name,
   Changes.length > 0 && changeList(Changes),
   Notes.map((text) => h('p.muted', text)))));
 
+export const dangers = (steps) => steps.flatMap((step) => [...step.Dangers, ...step.Changes.filter((one) => one.Danger)]).length;
+
 // `button` gets whether a step is dangerous.
 export function planView({ Steps }, button) {
   if (!Steps?.length) return h('p.notice.bad', 'The daemon is too old to show a plan: upgrade it.');
   const changes = Steps.flatMap((step) => step.Changes);
-  const found = Steps.flatMap((step) => step.Dangers).length + changes.filter((one) => one.Danger).length;
+  const found = dangers(Steps);
   return [
     found > 0 && h('p.notice.bad', h('b', `This plan has ${count(found, 'dangerous change')}.`)),
     stepList(Steps),

@@ -1,6 +1,7 @@
 // The volumes, secrets, configs and networks of the whole swarm.
 
 import { call } from '../api.js';
+import { BACKUP } from '../backups.js';
 import { h, redraw } from '../dom.js';
 import { empty, filter, heading, paging, problem, table, tabs } from '../parts.js';
 import { COLUMNS, rowsOf, sizeColumn, swarmResources } from '../resources.js';
@@ -21,7 +22,7 @@ export const resources = (kind) => (_, life) => {
       heading('Resources', null, search.field, kind === 'Volumes' && all.length > 0 && sizes.button(shown)),
       resourceTabs(),
       problem(error || sizes.errors.join('; ')),
-      h('div.card', shown.length ? page(shown, (rows) => table([...COLUMNS[kind], ...sizes.columns], rows)) : empty(none)),
+      h('div.card', shown.length ? page(shown, (rows) => table([...COLUMNS[kind], ...(kind === 'Volumes' ? [BACKUP] : []), ...sizes.columns], rows)) : empty(none)),
       NOTES[kind] && h('p.muted.small', NOTES[kind]),
     ];
   };

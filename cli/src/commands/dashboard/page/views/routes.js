@@ -1,5 +1,6 @@
 // The routes of the swarm, with their requests of the last minute.
 
+import { routeAction } from '../actions.js';
 import { h } from '../dom.js';
 import { natural, sentence } from '../format.js';
 import { badge, card, empty, heading, paging, table } from '../parts.js';
@@ -8,20 +9,18 @@ import { routes } from '../swarm.js';
 const figure = (route, text) => (route.LatencyP95 == null ? '–' : text());
 const COLUMNS = [
   ['URL', '', ({ URL, Reason }) => [h('a', { href: URL, target: '_blank', rel: 'noreferrer' }, URL), Reason && h('p.muted', sentence(Reason))]],
-  ['Service', '', ({ Service, ServiceID }) => h('a', { href: `#/services/${ServiceID}` }, Service)],
-  ['State', '', ({ State }) => badge(State)],
+  ['Service', '.wide.time', ({ Service, ServiceID }) => h('a', { href: `#/services/${ServiceID}` }, Service)],
   ['Requests/s', '.number', (route) => figure(route, () => route.RequestsPerSecond.toFixed(1))],
   ['Errors', '.number', (route) => figure(route, () => `${route.ErrorPercent.toFixed(1)}%`)],
-  ['p95', '.number', (route) => figure(route, () => `${route.LatencyP95} ms`)],
-  ['Certificate until', '', ({ ExpiresAt }) => ExpiresAt.slice(0, 10) || '–'],
+  ['p95', '.wide.number', (route) => figure(route, () => `${route.LatencyP95} ms`)],
+  ['Certificate until', '.wide.time', ({ ExpiresAt }) => ExpiresAt.slice(0, 10) || '–'],
+  ['State', '.act', (route) => h('div.tools', badge(route.State), routeAction(route))],
 ];
 
 const sorted = () => [...routes.values()].sort((one, other) => natural(one.URL, other.URL));
 
-export function serviceRoutes(id) {
-  const own = sorted().filter(({ ServiceID }) => ServiceID === id);
-  return own.length > 0 && card('Routes', null, table(COLUMNS, own));
-}
+export const routesOf = (ids) => sorted().filter(({ ServiceID }) => ids.includes(ServiceID));
+export const routeCard = (own) => own.length > 0 && card('Routes', h('span.muted', 'requests in the last minute'), table(COLUMNS, own));
 
 export default function allRoutes() {
   const page = paging(100);

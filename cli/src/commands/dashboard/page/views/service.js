@@ -14,7 +14,7 @@ import { settingCards } from '../settings.js';
 import { services, version } from '../swarm.js';
 import { taskTable } from '../tasks.js';
 import { explanation } from '../why.js';
-import { serviceRoutes } from './routes.js';
+import { routeCard, routesOf } from './routes.js';
 
 // Details are also read again after this time, in case that has failed.
 const REFRESH_MS = 15000;
@@ -57,7 +57,7 @@ export const service = framed((id, life) => {
         Ports: own.Ports.join(', '),
         Stack: own.Stack && stackLink(own.Stack),
       }),
-      serviceRoutes(id),
+      routeCard(routesOf([id])),
       tasks(),
       history({
         capacity: { word: 'limit', CPUs: (limits.NanoCPUs / 1e9) * atOnce, Memory: limits.MemoryBytes * atOnce },

@@ -2,6 +2,7 @@
 
 import { stackActions } from '../actions.js';
 import { resource } from '../api.js';
+import { backupCard } from '../backups.js';
 import { h } from '../dom.js';
 import events from '../events.js';
 import { age, bytes, cpus, sentence } from '../format.js';
@@ -12,8 +13,10 @@ import { COLUMNS, rowsOf, swarmResources } from '../resources.js';
 import { serviceTables } from '../services.js';
 import { revealButton, revealed } from '../settings.js';
 import { serviceLoad, serviceNamed, services, stackServices, version } from '../swarm.js';
+import timeline from '../timeline.js';
+import { routeCard, routesOf } from './routes.js';
 
-const TABS = [['Overview', ''], ['Revisions', '/revisions'], ['File', '/file'], ['Logs', '/logs'], ['Events', '/events']];
+const TABS = [['Overview', ''], ['Timeline', '/timeline'], ['Revisions', '/revisions'], ['File', '/file'], ['Logs', '/logs'], ['Events', '/events']];
 const nameOf = (id) => [...services.values()].find(({ Stack }) => encodeURIComponent(Stack) === id)?.Stack;
 
 // `start` is like a view, whose description gets the stack's services.
@@ -32,8 +35,10 @@ export const stack = framed((id, life) => {
   return (own) => {
     const [{ value: record }, { value: all, error }] = [inspect(`/stacks/${id}`, version), resources()];
     const sum = (amount) => own.reduce((total, one) => total + (amount(one) ?? 0), 0);
+    const routes = routesOf(own.map((one) => one.id));
+    const ownRows = (kind) => rowsOf(all, kind).filter(({ Stack, Users }) => Stack === own[0].Stack || own.some(({ Name }) => Object.hasOwn(Users, Name)));
     const used = (kind) => {
-      const rows = rowsOf(all, kind).filter(({ Stack, Users }) => Stack === own[0].Stack || own.some(({ Name }) => Object.hasOwn(Users, Name)));
+      const rows = ownRows(kind);
       return rows.length > 0 && card(kind, null, table(COLUMNS[kind].filter(([, classes]) => !classes.includes('wide')), rows));
     };
     return [
@@ -41,12 +46,15 @@ export const stack = framed((id, life) => {
       facts({
         Tasks: `${sum((one) => (one.Job ? 0 : one.Running))} of ${sum((one) => (one.Job ? 0 : one.Desired))} running`,
         Restarts: `${sum((one) => one.Restarts)}`,
+        Requests: routes.length > 0 && `${routes.reduce((total, one) => total + one.RequestsPerSecond, 0).toFixed(1)}/s`,
         CPUs: cpus(sum((one) => serviceLoad(one, 'Cpu'))),
         Memory: bytes(sum((one) => serviceLoad(one, 'Memory'))),
         Revision: record?.Revision > 0 && `${record.Revision}${record.Spec ? `, deployed ${age(Date.parse(record.UpdatedAt) / 1000)}` : ''}`,
       }),
+      routeCard(routes),
       card('Services', null, serviceTables(own)),
       problem(error),
+      all && backupCard(ownRows('Volumes')),
       all && h('div.columns', Object.keys(COLUMNS).map(used)),
     ];
   };
@@ -83,8 +91,15 @@ export const stackLogs = framed((id, life) => {
   };
 });
 
+const belongsTo = (id) => ({ Service, Name }) => [Service, Name].some((name) => encodeURIComponent(serviceNamed(name)?.Stack ?? name.replace(/_[^_]*$/, '')) === id);
+
 export const stackEvents = framed((id, life) => {
   let list;
-  const belongs = ({ Service, Name }) => [Service, Name].some((name) => encodeURIComponent(serviceNamed(name)?.Stack ?? name.replace(/_[^_]*$/, '')) === id);
-  return () => (list ??= events(life, belongs))();
+  return () => (list ??= events(life, belongsTo(id)))();
+});
+
+// What happens to nodes concerns every stack.
+export const stackTimeline = framed((id, life) => {
+  let line;
+  return () => (line ??= timeline(life, (entry) => entry.Kind === 'node' || belongsTo(id)(entry)))();
 });
