@@ -16,7 +16,7 @@
 //! dockerd.rs        Docker's own daemon, to compare with
 //! registry.rs       an image registry
 //! seen_client.rs checks whether a task saw the client's real address
-//! small_disk.rs  a small file system for a data directory
+//! small_disk.rs  a small file system for a data directory; disk_trap.rs fills it at a chosen write
 //! http.rs        HTTP requests from inside a namespace
 //! datagram.rs    UDP requests from inside a namespace
 //! wire.rs        records the frames in a namespace
@@ -45,6 +45,7 @@ mod cluster;
 mod current_clients;
 mod database;
 mod datagram;
+mod disk_trap;
 mod dockerd;
 mod host;
 mod http;
@@ -73,6 +74,7 @@ pub use census::Census;
 pub use cluster::Cluster;
 pub use database::Database;
 pub use datagram::Datagrams;
+pub use disk_trap::DiskTrap;
 pub use dockerd::{Dockerd, RunDirectory};
 pub use host::{Host, Ran};
 pub use http::{Answer, Connection};
