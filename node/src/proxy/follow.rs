@@ -1,13 +1,17 @@
-//! Keeps the proxy up to date with the leader. Without one, the proxy goes on with its last table.
+//! Keeps the proxy up to date with the leader. Without one, the proxy goes on with its last table,
+//! less the tasks that this node cannot reach.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt;
+use skep_engine::{Engine, UnreachableTasks};
 use skep_identity::LiveIdentity;
 use skep_manager::{Contacts, routes};
 use skep_model::{ProxyReport, SwarmView};
 use skep_proxy::Table;
 use skep_runtime::{Backoff, Env, Latest};
+use tokio::sync::Mutex;
 
 use super::ProxySetup;
 use super::process::ProxyProcess;
@@ -26,23 +30,40 @@ pub(crate) struct RouteFollower {
     pub(crate) managers: Latest<Vec<String>>,
     /// It is set anew with each session, and so with each leader.
     pub(crate) swarm: Latest<Option<SwarmView>>,
+    pub(crate) engine: Arc<Engine>,
 }
 
 impl RouteFollower {
     pub(crate) async fn run(self, setup: ProxySetup) {
-        let (mut process, mut backoff) =
-            (ProxyProcess::resume(setup).await, Backoff::new(RETRY_FIRST, RETRY_LONGEST));
+        let process = Mutex::new(ProxyProcess::resume(setup).await);
+
+        // It must not wait for calls to managers, which may be on the node that is gone.
+        let avoid = async {
+            let mut tasks = UnreachableTasks::default();
+            loop {
+                tasks = self.engine.next_unreachable_tasks(&tasks).await;
+                process.lock().await.avoid(tasks.clone()).await;
+            }
+        };
+        tokio::join!(avoid, self.follow_leaders(&process));
+    }
+
+    async fn follow_leaders(&self, shared: &Mutex<ProxyProcess>) {
+        let mut backoff = Backoff::new(RETRY_FIRST, RETRY_LONGEST);
         loop {
             let (seen, swarm) = self.swarm.get_versioned();
             let has_routes = swarm.map(|swarm| swarm.has_routes);
-            match has_routes {
-                Some(true) if self.follow(&mut process, seen).await => backoff.reset(),
-                Some(false) if process.has_routes() => process.serve(Table::default()).await,
-                _ => {}
+            if has_routes == Some(true) && self.follow(shared, seen).await {
+                backoff.reset();
+            }
+            let mut process = shared.lock().await;
+            if has_routes == Some(false) && process.has_routes() {
+                process.serve(Table::default()).await;
             }
             process.traffic().await;
             process.repair().await;
             let is_needed = process.has_routes() || has_routes == Some(true);
+            drop(process);
             tokio::select! {
                 biased;
                 _ = self.swarm.changed(seen) => {}
@@ -52,7 +73,7 @@ impl RouteFollower {
     }
 
     /// Follows one leader, until it is gone or the node hears of another. Returns false if none answers.
-    async fn follow(&self, process: &mut ProxyProcess, seen: u64) -> bool {
+    async fn follow(&self, shared: &Mutex<ProxyProcess>, seen: u64) -> bool {
         let opened = routes::follow(&Contacts::new(self.identity.clone(), self.managers.get())).await;
         let Ok((reports, mut updates)) =
             opened.inspect_err(|error| tracing::debug!(%error, "no manager sends the routes"))
@@ -70,16 +91,17 @@ impl RouteFollower {
                 update = updates.next() => {
                     let Some(update) = update else { return true };
                     served.merge(update);
-                    process.serve(served.table()).await;
+                    shared.lock().await.serve(served.table()).await;
                 }
                 () = self.env.sleep(pause) => {}
             }
-            let mut traffic = Vec::new();
+            let (mut process, mut traffic) = (shared.lock().await, Vec::new());
             if self.env.uptime() >= look_at {
                 (traffic, look_at) = (process.traffic().await, self.env.uptime() + LOOK);
                 process.repair().await;
             }
             let (drained, problems) = (process.drained(&served.leaving).await, process.problems.clone());
+            drop(process);
             let report = ProxyReport { applied: served.version, drained, problems, traffic };
             if report != reported {
                 reported = ProxyReport { traffic: Vec::new(), ..report.clone() };

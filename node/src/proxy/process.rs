@@ -1,10 +1,12 @@
 //! Starts the proxy, gives it tables and reads its counters.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, Ipv4Addr};
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use skep_engine::UnreachableTasks;
 use skep_model::{LeavingTask, RouteProblem, RouteTraffic, TaskId, Traffic};
 use skep_proxy::{Error, Options, Problem, Proxy, Table};
 use skep_runtime::Latest;
@@ -46,6 +48,7 @@ impl ProxySetup {
 pub(super) struct ProxyProcess {
     setup: ProxySetup,
     table: Table,
+    unreachable: UnreachableTasks,
     running: Option<Proxy>,
     /// Whether the proxy has `table`.
     is_applied: bool,
@@ -66,6 +69,7 @@ impl ProxyProcess {
         let mut process = Self {
             setup,
             table,
+            unreachable: UnreachableTasks::default(),
             running: None,
             is_applied: false,
             problems: Vec::new(),
@@ -98,6 +102,12 @@ impl ProxyProcess {
         self.repair().await;
     }
 
+    /// Keeps requests away from these tasks.
+    pub(super) async fn avoid(&mut self, unreachable: UnreachableTasks) {
+        (self.unreachable, self.is_applied) = (unreachable, false);
+        self.repair().await;
+    }
+
     /// Starts the proxy if it does not run, and applies a table that it lacks.
     pub(super) async fn repair(&mut self) {
         if !self.has_routes() || self.is_applied {
@@ -125,6 +135,9 @@ impl ProxyProcess {
     }
 
     async fn apply(&mut self) -> Result<Vec<Problem>, Error> {
+        let addresses = |all: &BTreeSet<Ipv4Addr>| all.iter().copied().map(IpAddr::V4).collect();
+        (self.table.unreachable, self.table.lost) =
+            (addresses(&self.unreachable.avoided), addresses(&self.unreachable.lost));
         let proxy = match self.running.take() {
             Some(proxy) => proxy,
             None => Proxy::open(&self.setup.options, &self.table).await?,

@@ -59,6 +59,7 @@ impl RouteTable {
             certificates: certificates.collect(),
             challenges: challenges.map(|served| (served.token.clone(), served.answer.clone())).collect(),
             trusted_proxies: ranges(&self.trusted_proxies),
+            ..Table::default()
         }
     }
 }

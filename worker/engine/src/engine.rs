@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use skep_model::{EndpointTable, GenericResource, Labels};
+use skep_network::UnreachableTasks;
 use skep_runtime::{Env, Latest};
 use tokio::sync::RwLock;
 
@@ -134,6 +135,17 @@ impl Engine {
     /// The links, routes and rules of this host.
     pub(crate) fn host_network(&self) -> &skep_network::Network {
         &self.containers.links.host
+    }
+
+    /// Waits until the tasks that this node cannot reach are others than these.
+    pub async fn next_unreachable_tasks(&self, known: &UnreachableTasks) -> UnreachableTasks {
+        let mut tasks = self.host_network().unreachable_tasks();
+        // The sender ends with the network; then there are no more changes.
+        let next = tasks.wait_for(|tasks| tasks != known).await.map(|tasks| tasks.clone());
+        match next {
+            Ok(next) => next,
+            Err(_) => std::future::pending().await,
+        }
     }
 
     fn is_on_swarm(&self, standalone: &StandaloneRecord) -> bool {

@@ -76,8 +76,8 @@ pub use options::{ApiCalls, ApiListeners, EngineOptions};
 pub use skep_keeper::log::{LogLine, Stream as LogOrigin};
 pub use skep_keeper::{raise_open_files, restore_open_files};
 pub use skep_network::{
-    FirewallMode, check_basics, check_node_ports, check_port, check_published_ports, host_ranges,
-    is_container_link,
+    FirewallMode, UnreachableTasks, check_basics, check_node_ports, check_port, check_published_ports,
+    host_ranges, is_container_link,
 };
 pub use tasks::EngineExecutor;
 pub use volume_data::{Point, PointOptions, Progress, SendRequest, Sent, Source, Staging, VolumeData};

@@ -60,6 +60,8 @@ mod ipv6_test;
 #[cfg(test)]
 mod lab;
 #[cfg(test)]
+mod left_out_test;
+#[cfg(test)]
 mod name_test;
 #[cfg(test)]
 mod probe_test;
@@ -95,13 +97,16 @@ mod tunnel_test;
 pub use check::{check_basics, check_host, check_node_ports, check_port, check_published_ports};
 #[doc(hidden)]
 pub use dns::fuzzing;
+pub use dns::upstreams_of_host;
 pub use error::{NetworkError, Result};
 pub use firewall::FirewallMode;
-pub use host::{Applied, Deviation, GATEWAY, LINK_GROUP, Observed, ROUTE_PROTOCOL, is_container_link};
+pub use host::{
+    Applied, Deviation, GATEWAY, LINK_GROUP, Observed, ROUTE_PROTOCOL, UnreachableTasks, is_container_link,
+};
 pub use host_ranges::host_ranges;
 pub use listeners::{Listener, Listeners};
 pub use namespace::{in_namespace, namespace_of, new_namespace};
-pub use network::{Network, Options, upstreams_of_host};
+pub use network::{Network, Options};
 pub use reserve::{PortHold, PortInUse, reserve};
 pub use sandbox::{Address, Attached, Sandbox, mac_of};
 pub use seal::{SealedPeer, TunnelReport};

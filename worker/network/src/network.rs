@@ -8,13 +8,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use skep_model::{EndpointTable, Finding, PathReport, TunnelKey};
+use skep_model::{EndpointTable, Finding, PathReport, TaskId, TunnelKey};
 use tokio::sync::watch;
 
 use crate::check;
-use crate::dns::{
-    Directory, DnsClient, NamedAttachment, RESOLVER, RunningServer, Upstreams, open_listener, serve,
-};
+use crate::dns::{Directory, DnsClient, NamedAttachment, RunningServer, Upstreams, open_listener, serve};
 use crate::firewall::{Exceptions, FirewallMode};
 use crate::host::{ContainerLink, Host, HostThread, links};
 use crate::namespace::in_namespace;
@@ -22,7 +20,7 @@ use crate::probe::Prober;
 use crate::watch::Watcher;
 use crate::{
     Address, Applied, Attached, DescriptorStore, Deviation, NetworkError, Observed, Result, Sandbox,
-    TunnelReport,
+    TunnelReport, UnreachableTasks,
 };
 
 /// Options for opening a host's network.
@@ -30,7 +28,7 @@ use crate::{
 pub struct Options {
     /// A directory for our own small state; created if missing.
     pub directory: PathBuf,
-    /// Upstream DNS servers for names that are not ours; see [`upstreams_of_host`].
+    /// Upstream DNS servers for names that are not ours; see [`crate::upstreams_of_host`].
     pub dns_upstreams: Vec<SocketAddr>,
     /// MTU of the containers' links in bytes. 1450 leaves room for VXLAN on an Ethernet link.
     pub mtu: u32,
@@ -58,6 +56,7 @@ pub struct Network {
     /// Whether containers on this host have IPv6. If not, the IPv6 subnets of networks are ignored.
     ipv6: bool,
     tunnel_key: watch::Receiver<TunnelKey>,
+    unreachable: watch::Receiver<UnreachableTasks>,
 }
 
 /// The DNS server of one container.
@@ -87,13 +86,15 @@ impl Network {
         let host = Arc::new(host);
         // After a restart the names are known only once the first table arrives; until then queries wait.
         let fresh = host.call(|host| host.remembered()).await?.is_empty();
-        let (tunnel_key, ipv6) = host.call(|host| Ok((host.tunnel_key(), host.ipv6()))).await?;
+        let (tunnel_key, ipv6, unreachable) =
+            host.call(|host| Ok((host.tunnel_key(), host.ipv6(), host.unreachable_tasks()))).await?;
         Ok(Self {
             watcher: Mutex::new(Some(Watcher::start(&host, exceptions, firewall).await?)),
             firewall,
             prober: Prober::start(&host),
             host,
             tunnel_key,
+            unreachable,
             ipv6,
             directory: Arc::new(Directory::new(fresh)),
             upstreams: Arc::new(Upstreams(dns_upstreams)),
@@ -262,6 +263,19 @@ impl Network {
         self.directory.follow(&table, &undo);
         self.prober.follow(probe_targets).await;
         Ok(applied)
+    }
+
+    /// Takes a task of this node out of the load balancer while its process has ended, or puts it back.
+    ///
+    /// # Errors
+    /// When the kernel refuses.
+    pub async fn set_ended(&self, task: TaskId, has_ended: bool) -> Result<()> {
+        self.host.call(move |host| host.set_ended(task, has_ended)).await
+    }
+
+    /// The tasks that the load balancer leaves out; the receiver also gets every change.
+    pub fn unreachable_tasks(&self) -> watch::Receiver<UnreachableTasks> {
+        self.unreachable.clone()
     }
 
     /// Measures the paths to all other nodes now. Takes a few seconds if packets are lost.
@@ -460,38 +474,9 @@ fn held_name(container: &str) -> String {
 }
 
 /// All names under which other containers on the host find a container: its names, its id and its short id.
-fn names_of(container: &str, task: Option<skep_model::TaskId>, mut names: Vec<String>) -> Vec<String> {
+fn names_of(container: &str, task: Option<TaskId>, mut names: Vec<String>) -> Vec<String> {
     names.push(container.to_owned());
     names.extend(container.get(..12).map(str::to_owned));
     names.extend(task.map(|task| task.to_string()));
     names
-}
-
-/// The DNS servers of `/etc/resolv.conf`, without our own address.
-pub fn upstreams_of_host() -> Vec<SocketAddr> {
-    let text = fs::read_to_string("/etc/resolv.conf").unwrap_or_default();
-    servers_in(&text)
-}
-
-fn servers_in(text: &str) -> Vec<SocketAddr> {
-    let servers = text.lines().filter_map(|line| {
-        let mut words = line.split_ascii_whitespace();
-        let server: IpAddr =
-            words.next().filter(|word| *word == "nameserver").and(words.next())?.parse().ok()?;
-        (server != IpAddr::V4(RESOLVER)).then_some(SocketAddr::new(server, 53))
-    });
-    servers.collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn servers_are_read_and_our_own_skipped() {
-        let text =
-            "# a comment\nsearch example.com\nnameserver 127.0.0.11\nnameserver 10.0.0.2\nnameserver ::1\n";
-        let servers: Vec<_> = servers_in(text).iter().map(ToString::to_string).collect();
-        assert_eq!(servers, ["10.0.0.2:53", "[::1]:53"]);
-    }
 }

@@ -136,20 +136,22 @@ fn connections_within_fill_no_table_with_those_around() {
         let task = two.cell("task", vec![on(1, 6)]).await;
         serve(&task);
         follow(1, &[&one, &two], &[web(&[&task])]).await;
-        assert!(ask(&lab.client, HOST, 8080).is_ok());
-        for node in [&one, &two] {
+        let tunnel_flows = |node: &Node| {
             let flows = inside(&node.namespace, || {
                 // IPCTNL_MSG_CT_GET of linux/netfilter/nfnetlink_conntrack.h.
                 let list = Message::new(0x0101, 0, &[2, 0, 0, 0], "list the tracked connections");
                 NetlinkSocket::netfilter().unwrap().dump(list).unwrap()
             });
             // CTA_PROTO_DST_PORT.
-            let to = |port: u16| {
-                let attribute = [&[6, 0, 3, 0][..], &port.to_be_bytes()].concat();
-                flows.iter().filter(|flow| flow.windows(6).any(|bytes| bytes == attribute)).count()
-            };
-            assert!(!flows.is_empty());
-            assert_eq!(to(4789), 0, "node {}", node.number);
+            let attribute = [&[6, 0, 3, 0][..], &4789_u16.to_be_bytes()].concat();
+            (flows.len(), flows.iter().filter(|flow| flow.windows(6).any(|bytes| bytes == attribute)).count())
+        };
+        // A probe of the first node may have reached the second before that had a tunnel.
+        let before = [&one, &two].map(tunnel_flows);
+        assert!(ask(&lab.client, HOST, 8080).is_ok());
+        for (node, (all_before, before)) in [&one, &two].into_iter().zip(before) {
+            let (all, now) = tunnel_flows(node);
+            assert!(all > all_before && now == before, "node {}: {now} of {all}", node.number);
         }
     });
 }

@@ -3,7 +3,7 @@
 //! The table is stored and sent as JSON, and a proxy of an earlier release ignores fields that it does not
 //! know. So a new field needs a default.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -23,6 +23,10 @@ pub struct Table {
     /// Peers whose `X-Forwarded-*` fields are believed.
     #[serde(with = "ranges")]
     pub trusted_proxies: Vec<IpNet>,
+    /// Tasks that get no requests while their pool has others.
+    pub unreachable: BTreeSet<IpAddr>,
+    /// Tasks whose node is gone. When one comes onto this list, its open requests end, and idempotent ones go to another.
+    pub lost: BTreeSet<IpAddr>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -2,9 +2,9 @@
 
 use clap::Args;
 use skep_client::{Client, Failure};
-use skep_rest::RouteStatus;
+use skep_rest::{Node, RouteStatus};
 
-use crate::output::{Listing, ListingFlags, Row, natural};
+use crate::output::{self, Listing, ListingFlags, Row, natural};
 
 /// List routes with their tasks, certificates and requests.
 #[derive(Debug, Args)]
@@ -17,6 +17,9 @@ impl Ls {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let mut routes: Vec<RouteStatus> = client.get("/routes").await?;
         routes.sort_by(|one, other| natural(&one.url, &other.url));
+        if !routes.is_empty() {
+            warn_of_down_nodes(client).await?;
+        }
         let columns = &[
             ("URL", "URL"),
             ("SERVICE", "Service"),
@@ -27,6 +30,21 @@ impl Ls {
         ];
         Listing { columns, rows: routes.into_iter().map(row).collect(), identity: "URL" }.print(&self.listing)
     }
+}
+
+/// A proxy outlives its daemon, so neither DNS failover nor a TCP check avoids such a node.
+async fn warn_of_down_nodes(client: &Client) -> Result<(), Failure> {
+    let nodes: Vec<Node> = client.get("/nodes").await?;
+    let down = nodes.iter().filter(|node| node.status.state == "down");
+    let names: Vec<&str> = down.map(|node| node.description.hostname.as_str()).collect();
+    if !names.is_empty() {
+        output::warning(&format!(
+            "Warning: these nodes are down: {}. If only a daemon has ended, its proxy still accepts requests, with \
+             outdated tasks: start the daemon, or send no clients there",
+            names.join(", ")
+        ));
+    }
+    Ok(())
 }
 
 fn row(route: RouteStatus) -> Row {

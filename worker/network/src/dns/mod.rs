@@ -7,6 +7,7 @@ mod forward;
 #[doc(hidden)]
 pub mod fuzzing;
 mod listener;
+mod resolv_conf;
 mod server;
 mod zones;
 
@@ -32,3 +33,4 @@ pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const FIRST_TABLE_TIMEOUT: Duration = Duration::from_secs(4);
 /// Most forwarded queries, and most TCP connections, that a container may have open at a time.
 pub(crate) const IN_FLIGHT: usize = 100;
+pub use resolv_conf::upstreams_of_host;

@@ -10,7 +10,8 @@ impl Host {
     /// This node's end of the tunnel and the other nodes; none without a tunnel.
     pub(crate) fn probe_targets(&self) -> Option<ProbeTargets> {
         let (device, link) = (self.tunnel_plan.device(Kind::Unencrypted)?, self.tunnels.unencrypted_index()?);
-        Some(ProbeTargets { device, address: device.outer?.address, link, peers: self.tunnel_plan.others() })
+        let (peers, has_services) = (self.tunnel_plan.others(), !self.table.services.is_empty());
+        Some(ProbeTargets { device, address: device.outer?.address, link, peers, has_services })
     }
 
     /// Opens the sockets for probes in the host's namespace: one inside the tunnel and one outside.

@@ -8,7 +8,6 @@ use std::time::Duration;
 use skep_model::limits::INGRESS_NAME;
 use skep_model::{EndpointNetwork, EndpointTable};
 
-use super::Applied;
 use super::address_pairs::AddressPairs;
 use super::containers::ContainerLink;
 use super::frame::Frame;
@@ -23,6 +22,7 @@ use super::services::{Difference, Key, Part, ServicePlan};
 use super::stale::leading_anew;
 use super::tunnel::{Number, Route, TunnelPlan, restore_local_rule};
 use super::tunnels::Tunnels;
+use super::{Applied, LeftOut};
 use crate::conntrack::StaleFlows;
 use crate::family::Family;
 use crate::firewall::{Exceptions, FirewallMode};
@@ -76,6 +76,7 @@ pub(crate) struct Host {
     pub(super) table: EndpointTable,
     /// Which services the addresses in the table belong to.
     pub(super) owners: Owners,
+    pub(super) left_out: LeftOut,
     pub(super) sysctls: Sysctls,
     /// The nft generation at which the table was last found correct.
     pub(super) sound_at: Option<u32>,
@@ -123,6 +124,7 @@ impl Host {
             audits: AuditSchedule::new(AUDIT_DELAY),
             table: EndpointTable::default(),
             owners: Owners::default(),
+            left_out: LeftOut::default(),
             holds: ReservedPorts::default(),
         })
     }
@@ -167,6 +169,7 @@ impl Host {
         };
         let refused = refused.into_iter().chain(self.ports_of_containers(&undo)).collect();
         self.note_gone_targets(&undo);
+        self.left_out.follow(&self.table);
         self.adopted = false;
         self.replace(parts);
         self.applied = Some(self.table.version);
@@ -242,7 +245,7 @@ impl Host {
         }
     }
 
-    /// Applies the published ports of containers to the kernel. If a previous daemon's ports were taken over,
+    /// Applies the published ports of containers, and the tasks that are left out, to the kernel. If a previous daemon's ports were taken over,
     /// this waits for the first table.
     pub(super) fn refresh_ports(&mut self) -> Result<Vec<PortInUse>> {
         if self.adopted {
@@ -259,7 +262,7 @@ impl Host {
         let ports = self.containers.values().filter_map(|container_link| {
             Some((container_link.addresses.first()?.address, container_link.published.as_slice()))
         });
-        ServicePlan::new(&self.table, &self.tunnel_plan, ports, keys)
+        ServicePlan::new(&self.table, &self.tunnel_plan, &self.left_out, ports, keys)
     }
 
     /// Pairs of IPv4 and IPv6 addresses that belong together, if containers have IPv6.

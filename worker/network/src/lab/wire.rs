@@ -60,13 +60,16 @@ pub(crate) fn to_port(frames: &[Vec<u8>], port: u16) -> usize {
     frames.iter().filter(is).filter(|frame| !is_of_probe(frame)).count()
 }
 
-/// Whether a frame carries a probe, or the ICMP error with which a host without a daemon refuses one.
+/// Whether a frame carries a probe, a node's echo, or the ICMP error with which a host without a daemon refuses one.
 fn is_of_probe(frame: &[u8]) -> bool {
     let ports = [limits::PROBE_PORT.to_be_bytes(); 2].concat();
     // The ports follow the headers of Ethernet, IP, UDP and VXLAN, and the inner ones of Ethernet and IP. An error
     // adds its own header and the IP header of the refused packet.
     let at = if frame.get(73) == Some(&1) { 84 + 8 + 20 } else { 84 };
-    frame.get(at..at + 4) == Some(&ports[..])
+    // Our echoes and their replies have the identifier "sk".
+    let is_echo =
+        frame.get(73) == Some(&1) && matches!(frame.get(84..90), Some([0 | 8, 0, _, _, b's', b'k']));
+    is_echo || frame.get(at..at + 4) == Some(&ports[..])
 }
 
 /// Number of frames that contain the text unencrypted.

@@ -11,6 +11,7 @@ use tokio::sync::{Notify, Semaphore, watch};
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::ProbeTargets;
+use super::liveness::Liveness;
 use super::measure::{Target, measure};
 use super::probe_sockets::{ProbeSockets, random};
 use crate::conntrack_usage;
@@ -38,7 +39,7 @@ const ROOM_PERIOD: Duration = Duration::from_secs(60);
 #[derive(Debug)]
 pub(crate) struct Prober {
     shared: Arc<SharedProber>,
-    probing: JoinHandle<()>,
+    probing: [JoinHandle<()>; 2],
 }
 
 #[derive(Debug)]
@@ -48,6 +49,7 @@ struct SharedProber {
     /// The last measured paths, with a version that grows with each change.
     known: watch::Sender<(u64, BTreeMap<NodeId, PathReport>)>,
     changed: Notify,
+    liveness_changed: Notify,
     room: Arc<Semaphore>,
 }
 
@@ -74,7 +76,7 @@ impl ProberState {
 
 impl Drop for Prober {
     fn drop(&mut self) {
-        self.probing.abort();
+        self.probing.iter().for_each(JoinHandle::abort);
     }
 }
 
@@ -86,9 +88,11 @@ impl Prober {
             state: Mutex::default(),
             known: watch::Sender::new((0, BTreeMap::new())),
             changed: Notify::new(),
+            liveness_changed: Notify::new(),
             room: Arc::new(Semaphore::new(AT_ONCE)),
         });
-        let probing = tokio::spawn(run(Arc::clone(&shared)));
+        let probing =
+            [tokio::spawn(run(Arc::clone(&shared))), tokio::spawn(watch_liveness(Arc::clone(&shared)))];
         Self { shared, probing }
     }
 
@@ -156,6 +160,36 @@ async fn run(shared: Arc<SharedProber>) {
     }
 }
 
+/// Tells the host which nodes do not answer. A node without services asks nobody.
+async fn watch_liveness(shared: Arc<SharedProber>) {
+    let (mut liveness, mut applied) = (Liveness::default(), BTreeMap::new());
+    loop {
+        let (sockets, peers) = {
+            let state = shared.state();
+            let targets = state.targets.as_ref().filter(|targets| targets.has_services);
+            (state.probe_sockets.clone(), targets.map(|targets| targets.peers.clone()).unwrap_or_default())
+        };
+        if peers.is_empty() && applied.is_empty() {
+            shared.liveness_changed.notified().await;
+            // The others may learn about this node a little later.
+            tokio::time::sleep(FIRST).await;
+            continue;
+        }
+        liveness.round(sockets.as_deref(), &peers).await;
+        drop(sockets);
+        let silent = liveness.silent();
+        if silent != applied
+            && let Some(host) = shared.host.upgrade()
+        {
+            applied.clone_from(&silent);
+            if let Err(error) = host.call(move |host| host.set_silent(silent)).await {
+                tracing::warn!(%error, "cannot take the tasks of silent nodes out of the load balancer");
+            }
+        }
+        tokio::time::sleep(liveness.pause()).await;
+    }
+}
+
 impl SharedProber {
     fn state(&self) -> MutexGuard<'_, ProberState> {
         self.state.lock()
@@ -194,6 +228,7 @@ impl SharedProber {
         // Opened at once, so that other nodes get answers.
         self.open_station().await;
         self.changed.notify_one();
+        self.liveness_changed.notify_one();
     }
 
     /// Opens the sockets unless they are open. This fails while another program uses the port.

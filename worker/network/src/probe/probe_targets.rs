@@ -18,6 +18,8 @@ pub(crate) struct ProbeTargets {
     pub(crate) link: u32,
     /// The other nodes.
     pub(crate) peers: BTreeMap<NodeId, (Number, Ipv4Addr)>,
+    /// Whether this node balances connections, and so must know soon which nodes are gone.
+    pub(crate) has_services: bool,
 }
 
 impl ProbeTargets {

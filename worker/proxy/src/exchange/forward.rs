@@ -122,12 +122,17 @@ impl RequestContext<'_> {
     ) -> Result<(), AttemptError> {
         let port = Some(attempts.forward.port).filter(|port| *port != 0).unwrap_or(claim.port);
         let task = SocketAddr::new(claim.task.address, port);
+        let mut lost = std::pin::pin!(claim.task.lost.notified());
         let (mut link, reused) = self.link(attempts, task).await.map_err(|error| {
             claim.task.shun();
             AttemptError::Task(unreachable(&error))
         })?;
         let head = match link.send(self.request) {
-            Ok(()) => self.await_head(attempts, &mut link).await,
+            Ok(()) => tokio::select! {
+                biased;
+                head = self.await_head(attempts, &mut link) => head,
+                () = &mut lost => return Err(self.judge(attempts, RelayError::Task(Broken::Closed), false)),
+            },
             Err(Broken::Malformed) => {
                 Err(RelayError::Stop(LocalResponse::bad("the path is not valid").into()))
             }
@@ -135,9 +140,11 @@ impl RequestContext<'_> {
         };
         let mut response = head.map_err(|failure| self.judge(attempts, failure, reused))?;
         self.finish_head(attempts, claim, &mut response);
-        self.relay(attempts, &mut link, response, claim)
-            .await
-            .map_err(|_| AttemptError::Stop(Stop::Abort))?;
+        tokio::select! {
+            biased;
+            relayed = self.relay(attempts, &mut link, response, claim) => relayed.map_err(|_| AttemptError::Stop(Stop::Abort))?,
+            () = lost => return Err(AttemptError::Stop(Stop::Abort)),
+        }
         let thread = &self.peer.thread;
         if attempts.upload.is_done() && thread.routing.borrow().has_task(task.ip()) {
             thread.links.give_back(task, link);

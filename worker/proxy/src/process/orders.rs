@@ -120,6 +120,7 @@ impl Orders {
         let (routing, problems) = self.compiler.compile(table);
         let routing = Arc::new(routing);
         self.tell_all(|receipt| Message::Routing(Arc::clone(&routing), receipt));
+        self.compiler.give_up_lost(table);
         self.compiler.forget_unused(table);
         problems
     }

@@ -15,6 +15,8 @@ use crate::{Action, Problem, RouteStats, Table, limits};
 pub(crate) struct Compiler {
     tasks: BTreeMap<IpAddr, Arc<Task>>,
     tallies: BTreeMap<String, Arc<RouteCounters>>,
+    /// The lost tasks of the last table.
+    lost: BTreeSet<IpAddr>,
     /// Until when each pool that awaits a task holds requests.
     holds: BTreeMap<String, Instant>,
     /// By the digest of their text.
@@ -32,9 +34,12 @@ impl Compiler {
             let end = || held.get(&pool.name).copied().unwrap_or_else(|| Instant::now() + limits::HOLD_TIME);
             let holds_until = pool.awaits_task.then(end);
             self.holds.extend(holds_until.map(|until| (pool.name.clone(), until)));
-            routing.tasks.extend(pool.backends.iter().map(|backend| backend.address));
+            let addresses = pool.backends.iter().map(|backend| backend.address);
+            routing.tasks.extend(addresses.filter(|address| !table.lost.contains(address)));
             let task = |address| Arc::clone(self.tasks.entry(address).or_insert_with(|| Task::new(address)));
-            routing.pools.insert(pool.name.clone(), Balancer::new(pool, holds_until, task));
+            routing
+                .pools
+                .insert(pool.name.clone(), Balancer::new(pool, &table.unreachable, holds_until, task));
         }
         for route in &table.routes {
             let mut report = |reason| problems.push(Problem::Route { id: route.id.clone(), reason });
@@ -61,6 +66,13 @@ impl Compiler {
             }
         }
         (routing, problems)
+    }
+
+    /// Ends the open requests to tasks that are newly lost. All threads must have the table, so that those go elsewhere.
+    pub(crate) fn give_up_lost(&mut self, table: &Table) {
+        let tasks = table.lost.difference(&self.lost).filter_map(|address| self.tasks.get(address));
+        tasks.for_each(|task| task.lost.notify_waiters());
+        self.lost.clone_from(&table.lost);
     }
 
     /// To be called when no thread uses an earlier table any more.

@@ -1,5 +1,6 @@
 //! Chooses the task for a request.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
@@ -8,7 +9,7 @@ use std::time::Instant;
 
 use tokio::sync::Notify;
 
-use crate::{Canary, Pool, limits};
+use crate::{Backend, Canary, Pool, limits};
 
 /// The whole that a canary's share is a part of.
 pub(crate) const MILLION: u64 = 1_000_000;
@@ -49,6 +50,8 @@ pub(crate) struct Task {
     pub(crate) open: AtomicU64,
     /// Notified when it has left a pool whose requests now wait for its successor.
     pub(crate) superseded: Notify,
+    /// Notified when its node is gone.
+    pub(crate) lost: Notify,
     /// In milliseconds since `BEGAN`, or 0.
     shunned_until: AtomicU64,
 }
@@ -64,11 +67,14 @@ pub(crate) struct TaskPreference<'a> {
 impl Balancer {
     pub(super) fn new(
         pool: &Pool,
+        unreachable: &BTreeSet<IpAddr>,
         holds_until: Option<Instant>,
         mut task: impl FnMut(IpAddr) -> Arc<Task>,
     ) -> Self {
         let mut sides = [MemberGroup::default(), MemberGroup::default()];
-        for backend in &pool.backends {
+        let is_reachable = |backend: &&Backend| !unreachable.contains(&backend.address);
+        let has_others = pool.backends.iter().any(|backend| is_reachable(&backend));
+        for backend in pool.backends.iter().filter(|backend| !has_others || is_reachable(backend)) {
             let side = usize::from(pool.canary.is_some_and(|canary| canary.version == backend.version));
             let token = stable_hash(&format!("{} {}", pool.name, backend.address));
             sides[side].members.push(Member {
@@ -115,6 +121,7 @@ impl Task {
             address,
             open: AtomicU64::new(0),
             superseded: Notify::new(),
+            lost: Notify::new(),
             shunned_until: AtomicU64::new(0),
         })
     }

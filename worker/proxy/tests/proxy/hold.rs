@@ -1,8 +1,9 @@
-//! Requests in the gap between a task and its successor.
+//! Requests in the gap between a task and its successor, and to tasks that cannot be reached.
 
 use std::time::Duration;
 
 use crate::door::{Door, backend};
+use crate::task::address;
 use crate::wire::{PATIENCE, Wire};
 
 fn set_pool(door: &mut Door, task: Option<u8>, awaits_task: bool) {
@@ -39,4 +40,27 @@ fn endless_streams_do_not_keep_the_successor_waiting() {
     assert_eq!(events.head().unwrap().status(), 200);
     set_pool(&mut door, None, true);
     assert!(door.drained(1, PATIENCE) && socket.is_closed() && events.is_closed());
+}
+
+#[test]
+fn requests_leave_a_task_that_cannot_be_reached_and_end_when_it_is_lost() {
+    let mut door = Door::open(2);
+    door.table.unreachable = [address(2)].into();
+    door.apply();
+    assert!((0..4).all(|_| door.get("a.test/", "").body == "1"));
+    let [mut socket, mut read, mut write] = [door.socket(), door.connect(), door.connect()];
+    let before = door.tasks.seen().len();
+    read.send("GET /first-is-silent HTTP/1.1\r\nHost: a.test\r\n\r\n");
+    write.send("POST /first-is-silent HTTP/1.1\r\nHost: a.test\r\nContent-Length: 0\r\n\r\n");
+    while door.tasks.seen().len() < before + 2 {
+        std::thread::sleep(Duration::from_millis(5));
+    }
+    (door.table.unreachable, door.table.lost) = ([address(1)].into(), [address(1)].into());
+    door.apply();
+    assert_eq!(read.message().unwrap().body, "2");
+    assert_eq!(write.message().unwrap().status(), 502, "it may have been carried out");
+    assert!(socket.is_closed());
+    door.table.unreachable.insert(address(2));
+    door.apply();
+    assert_eq!(door.get("a.test/", "").status(), 200, "a guess is better than a refusal");
 }

@@ -70,6 +70,7 @@ fn serve(stream: TcpStream, number: u8, seen: &Mutex<Vec<Message>>) -> Option<()
             }
             "/events" => wire.send("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n"),
             "/silent" => drop(wire.line()?),
+            "/first-is-silent" if number == 1 => drop(wire.line()?),
             "/endless" => return endless(wire, seen),
             "/crash" => return None,
             "/stale" if earlier > 0 => return None,

@@ -35,6 +35,8 @@ pub(super) fn install(batch: &mut Batch, end: Option<&TunnelEnd>) {
     }
 }
 
+/// The type of an ICMP echo request (RFC 792).
+const ECHO_REQUEST: u8 = 8;
 /// Each link, and whether packets of encrypted networks are wrong there (true), or those of other networks
 /// (false).
 const STRANGE: [(Kind, bool); 2] = [(Kind::Unencrypted, true), (Kind::Encrypted, false)];
@@ -42,6 +44,11 @@ const STRANGE: [(Kind, bool); 2] = [(Kind::Unencrypted, true), (Kind::Encrypted,
 /// The last `length` bytes of the frame's source hardware address.
 fn from_mac(length: u32) -> Expression {
     Expression::Payload { base: Base::Link, offset: 12 - length, length, to: R0 }
+}
+
+/// Marks the connection with the node that the frame came from.
+fn remember_node() -> [Expression; 2] {
+    [from_mac(4), Expression::SetCt { key: CtKey::Mark, from: R0 }]
 }
 
 fn arrive(batch: &mut Batch) {
@@ -55,8 +62,8 @@ fn arrive(batch: &mut Batch) {
     for (kind, strange) in STRANGE {
         batch.rule("arrive", &rule([&link(MetaKey::GroupIn, kind), &of_sealed(family, strange), &[drop()]]));
     }
-    let remember = [from_mac(4), Expression::SetCt { key: CtKey::Mark, from: R0 }];
-    batch.rule("arrive", &rule([&from_tunnel, &direction(ORIGINAL), &remember]));
+
+    batch.rule("arrive", &rule([&from_tunnel, &direction(ORIGINAL), &remember_node()]));
     batch.rule("arrive", &rule([&from_tunnel, &direction(REPLY), &[accept()]]));
     // For packets that belong to no connection, the destination decides.
     for (kind, strange) in STRANGE {
@@ -85,6 +92,14 @@ fn probes(batch: &mut Batch) {
     let arriving = rule([&link(MetaKey::GroupIn, Kind::Unencrypted), &ours, &from_peer, &here]);
     batch.rule("apart", &rule([&arriving, &[Expression::NoTrack]]));
     batch.rule("arrive", &rule([&arriving, &[accept()]]));
+    // While the daemon is down, the kernel's echo shows that the tunnel works.
+    let request = [
+        Expression::Payload { base: Base::Transport, offset: 0, length: 1, to: R0 },
+        Expression::Compare { from: R0, equal: true, value: vec![ECHO_REQUEST] },
+    ];
+    let from_host = [source(Family::V4, R0), member(&PEERS, false)];
+    let echo = rule([&link(MetaKey::GroupIn, Kind::Unencrypted), &protocol(1), &request, &from_host, &here]);
+    batch.rule("arrive", &rule([&echo, &remember_node(), &[accept()]]));
     // Untracked packets are not translated, so they arrive with the address inside the tunnel.
     let to_peer = [destination(Family::V4, R0), member(&HOPS, false), Expression::NoTrack];
     batch.rule("send", &rule([&link(MetaKey::GroupOut, Kind::Unencrypted), &ours, &to_peer]));

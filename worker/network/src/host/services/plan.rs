@@ -9,6 +9,7 @@ use skep_model::{Backend, EndpointService, EndpointTable, NetworkId, PublishedPo
 use super::balance::Target;
 use super::{Balance, Chooser, Key, KeyKind};
 use crate::family::Family;
+use crate::host::LeftOut;
 use crate::host::address_pairs::AddressPairs;
 use crate::host::tunnel::TunnelPlan;
 use crate::nft::{Element, Set};
@@ -35,6 +36,7 @@ impl ServicePlan {
     pub(crate) fn new<'a>(
         table: &EndpointTable,
         tunnel_plan: &TunnelPlan,
+        left_out: &LeftOut,
         containers: impl Iterator<Item = (Ipv4Addr, &'a [PublishedPort])>,
         only: Option<&BTreeSet<Key>>,
     ) -> Self {
@@ -51,7 +53,7 @@ impl ServicePlan {
         for service in
             table.services.iter().filter(|service| Key::of_service(service).any(|key| wanted(&key)))
         {
-            plan.add(service, tunnel_plan, &published, wanted);
+            plan.add(service, tunnel_plan, left_out, &published, wanted);
         }
         for (address, ports) in containers {
             for port in ports.iter().filter(|port| wanted(&Key::of_port(port))) {
@@ -66,10 +68,14 @@ impl ServicePlan {
         &mut self,
         service: &EndpointService,
         tunnel_plan: &TunnelPlan,
+        left_out: &LeftOut,
         published: &PublishedNetworks,
         wanted: impl Fn(&Key) -> bool,
     ) {
-        let ready = || service.backends.iter().filter(|backend| backend.ready);
+        let listed = || service.backends.iter().filter(|backend| backend.ready);
+        // If none is left, a guess is better than a refusal.
+        let has_others = listed().any(|backend| !left_out.contains(backend));
+        let ready = || listed().filter(|backend| !has_others || !left_out.contains(backend));
         let local = || ready().filter(|backend| tunnel_plan.is_here(backend));
         let here_only = service.prefer_local && local().next().is_some();
         let backends: Vec<_> = if here_only { local().collect() } else { ready().collect() };
@@ -234,7 +240,7 @@ mod tests {
     }
 
     fn plan(table: &EndpointTable) -> ServicePlan {
-        ServicePlan::new(table, &TunnelPlan::default(), std::iter::empty(), None)
+        ServicePlan::new(table, &TunnelPlan::default(), &LeftOut::default(), std::iter::empty(), None)
     }
 
     fn at(plan: &ServicePlan, key: Key) -> Vec<Target> {
@@ -256,7 +262,7 @@ mod tests {
         assert_eq!(at(&plan(&wanted), port), target(2, Some(80)));
         let own = [PublishedPort { protocol: Protocol::Tcp, published: 8080, target: 90, address: None }];
         let single = std::iter::once((on(3, 5).address, own.as_slice()));
-        let found = ServicePlan::new(&wanted, &TunnelPlan::default(), single, None);
+        let found = ServicePlan::new(&wanted, &TunnelPlan::default(), &LeftOut::default(), single, None);
         assert_eq!(at(&found, port), target(3, Some(90)));
     }
 
@@ -305,7 +311,13 @@ mod tests {
         wanted.services[4] = published(service("other", 200, &[&cell]), 8080, 80);
         let keys = [vip(1, 4), vip(1, 5), vip(1, 200)];
         let keys: BTreeSet<Key> = keys.into_iter().chain([Key::Port(Protocol::Tcp, 8080, None)]).collect();
-        let part = ServicePlan::new(&wanted, &TunnelPlan::default(), std::iter::empty(), Some(&keys));
+        let part = ServicePlan::new(
+            &wanted,
+            &TunnelPlan::default(),
+            &LeftOut::default(),
+            std::iter::empty(),
+            Some(&keys),
+        );
         assert_eq!(part.leads.len(), 3);
         let contents = |plan: &ServicePlan| {
             let mut batch = Batch::recording(ruleset::table(Family::V4));
