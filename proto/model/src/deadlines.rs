@@ -68,6 +68,8 @@ pub const RECONNECT_LONGEST: Duration = Duration::from_secs(2);
 pub const AGENTS_LEASE: Duration = Duration::from_secs(2);
 /// How long managers may be silent before a node checks whether they still accept its certificate.
 pub const MANAGERS_SILENT: Duration = Duration::from_secs(5);
+/// How long managers may leave the end of a task unanswered before its node restarts it by itself.
+pub const LOCAL_RESTART: Duration = Duration::from_secs(10);
 /// How long the other managers may take to connect to a new leader before they count as lost.
 pub const MANAGERS_CONNECTED: Duration = Duration::from_secs(10);
 /// How long a host that shuts down keeps its tasks for their successors. The rest of the systemd unit's 150 s is for
@@ -106,6 +108,8 @@ const _: () = assert!(
 );
 // An agent that only waits to connect again has not lost its managers.
 const _: () = assert!(RECONNECT_LONGEST.as_millis() < MANAGERS_SILENT.as_millis());
+// A change of leader leaves restarts to the managers, even if the call to the old one gets no answer.
+const _: () = assert!(AGENT_CALL.as_millis() + RECONNECT_LONGEST.as_millis() < LOCAL_RESTART.as_millis());
 // Managers connect to a new leader as all agents do.
 const _: () = assert!(RECONNECT_LONGEST.as_millis() < MANAGERS_CONNECTED.as_millis());
 // The agent writes the table while it stops.

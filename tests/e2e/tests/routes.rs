@@ -6,6 +6,9 @@ mod clients;
 #[cfg(test)]
 #[path = "routes/handover.rs"]
 mod handover;
+#[cfg(test)]
+#[path = "routes/without_managers.rs"]
+mod without_managers;
 
 #[cfg(test)]
 mod tests {

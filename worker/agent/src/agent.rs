@@ -8,6 +8,7 @@ use skep_executor::{Executor, VolumeWorker};
 use skep_model::{SwarmView, deadlines};
 use skep_runtime::{Backoff, Env, Latest, Shutdown};
 
+use crate::contact::Contact;
 use crate::manager::{Manager, Managers, SessionError};
 use crate::reporter::Outbox;
 use crate::restart_notice::RestartNotice;
@@ -87,6 +88,7 @@ impl Agent {
             executor,
             storage,
             outbox: Outbox::new(),
+            contact: Contact::new(),
             swarm,
             tables,
             checkup,
@@ -140,7 +142,10 @@ async fn keep_session(
         };
         current.set(None);
         match &error {
-            SessionError::Refused(_) => tracing::error!(%error, "no session with a manager"),
+            SessionError::Refused(_) => {
+                shared.contact.refused();
+                tracing::error!(%error, "no session with a manager");
+            }
             SessionError::Unreachable(_)
             | SessionError::Elsewhere(_)
             | SessionError::Busy

@@ -19,9 +19,11 @@ use crate::{
 };
 
 /// A manager that sends scripted updates and records the reports.
-struct Script {
+pub(crate) struct Script {
+    /// What sessions, heartbeats and reports fail with.
+    pub(crate) error: Latest<Option<SessionError>>,
     updates: Latest<Vec<SessionUpdate>>,
-    reports: Latest<Vec<TaskReport>>,
+    pub(crate) reports: Latest<Vec<TaskReport>>,
     diagnoses: Latest<Vec<(u64, NodeReport)>>,
     /// The tunnel key with which each session was opened.
     keys: Latest<Vec<Option<TunnelKey>>>,
@@ -36,6 +38,7 @@ struct Script {
 #[async_trait]
 impl Manager for Script {
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError> {
+        self.error.get().map_or(Ok(()), Err)?;
         self.keys.update(|keys| keys.push(greeting.description.tunnel_key));
         if self.keys.get().len() <= self.busy.get() {
             return Err(SessionError::Busy);
@@ -52,10 +55,11 @@ impl Manager for Script {
     }
 
     async fn heartbeat(&self, _: SessionId, _: u64) -> Result<Duration, SessionError> {
-        Ok(Duration::from_secs(1))
+        self.error.get().map_or(Ok(Duration::from_secs(1)), Err)
     }
 
     async fn report(&self, _: SessionId, _: u64, reports: &[TaskReport]) -> Result<(), SessionError> {
+        self.error.get().map_or(Ok(()), Err)?;
         {
             let mut failing = self.failing_reports.lock().unwrap();
             if *failing > 0 {
@@ -82,16 +86,17 @@ impl Managers for Arc<Script> {
     }
 }
 
-struct Bench {
-    script: Arc<Script>,
-    executor: FakeExecutor,
+pub(crate) struct Bench {
+    pub(crate) script: Arc<Script>,
+    pub(crate) executor: FakeExecutor,
     storage: Arc<MemoryStorage>,
     shutdown: Shutdown,
 }
 
 impl Bench {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let script = Script {
+            error: Latest::new(None),
             updates: Latest::new(Vec::new()),
             reports: Latest::new(Vec::new()),
             diagnoses: Latest::new(Vec::new()),
@@ -108,7 +113,7 @@ impl Bench {
         }
     }
 
-    fn start(&self) -> Task<Result<(), StorageError>> {
+    pub(crate) fn start(&self) -> Task<Result<(), StorageError>> {
         let env = Env::real();
         let agent = Agent::new(AgentOptions {
             volumes: None,
@@ -121,7 +126,7 @@ impl Bench {
         env.spawn("agent", agent.run(self.shutdown.clone()))
     }
 
-    fn send(&self, complete: bool, assign: Vec<TaskAssignment>, forget: Vec<TaskId>) {
+    pub(crate) fn send(&self, complete: bool, assign: Vec<TaskAssignment>, forget: Vec<TaskId>) {
         let session = Session { id: SessionId::new(1), heartbeat_period: Duration::from_secs(1) };
         let update = SessionUpdate {
             session,
@@ -159,7 +164,7 @@ impl Bench {
         self.script.updates.update(|all| all.push(update));
     }
 
-    async fn reported(&self, task: TaskId, state: TaskState) -> TaskReport {
+    pub(crate) async fn reported(&self, task: TaskId, state: TaskState) -> TaskReport {
         let fits = |report: &&TaskReport| report.task == task && report.status.state == state;
         let wait = self.script.reports.wait_for(|all| all.iter().any(|report| fits(&report)));
         let all = tokio::time::timeout(Duration::from_secs(20), wait).await.expect("the report comes");
@@ -167,7 +172,7 @@ impl Bench {
     }
 }
 
-fn assignment(id: u128, desired: TaskState) -> TaskAssignment {
+pub(crate) fn assignment(id: u128, desired: TaskState) -> TaskAssignment {
     let mut spec = ServiceSpec { name: "web".into(), ..ServiceSpec::default() };
     spec.task.container.image = "web:1".into();
     TaskAssignment {

@@ -8,6 +8,7 @@
 //! agent.rs                                 resumes the stored tasks, then keeps a session
 //! session.rs                               one session: applies updates in the order network, disk, tasks; sends heartbeats and reports
 //! tasks.rs                                 all tasks; task_manager.rs: one task, from step to step
+//! local_restarts.rs, contact.rs            restarts of tasks while no manager answers
 //! reporter.rs                              the newest status of each task, until managers have it
 //! records.rs, table_writer.rs, storage.rs  assignments and endpoint tables on disk
 //! restart_notice.rs                        tells the leader that the daemon will be back
@@ -18,9 +19,11 @@
 
 mod agent;
 mod calls;
+mod contact;
 mod diagnosis;
 mod grpc;
 mod lease;
+mod local_restarts;
 mod manager;
 mod ranges;
 mod records;
@@ -37,6 +40,8 @@ mod writers;
 
 #[cfg(test)]
 mod agent_test;
+#[cfg(test)]
+mod local_restarts_test;
 
 pub use agent::{Agent, AgentOptions};
 pub use grpc::GrpcManager;

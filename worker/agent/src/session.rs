@@ -47,6 +47,7 @@ pub(crate) async fn run(shared: &TaskContext, manager: Arc<dyn Manager>, tasks: 
                 biased;
                 error = follow(shared, &manager, &lease, tasks, first, updates) => error,
                 error = lease.keep() => error,
+                error = shared.contact.keep(&*manager, session.id, &shared.outbox) => error,
                 error = volume_orders::report(shared, &*manager) => error,
                 error = report(&shared.env, &*manager, session.id, &shared.outbox) => error,
                 error = tell_clock(&*manager, session.id, shared.env.now()) => error,

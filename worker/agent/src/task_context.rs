@@ -7,6 +7,7 @@ use skep_executor::Executor;
 use skep_model::{Checkup, OrderReport, SwarmView, VolumeGroupId};
 use skep_runtime::{Env, Latest};
 
+use crate::contact::Contact;
 use crate::reporter::Outbox;
 use crate::storage::TaskStorage;
 use crate::table_writer::TableWriter;
@@ -19,6 +20,7 @@ pub(crate) struct TaskContext {
     pub(crate) executor: Arc<dyn Executor>,
     pub(crate) storage: Arc<dyn TaskStorage>,
     pub(crate) outbox: Outbox,
+    pub(crate) contact: Contact,
     pub(crate) swarm: Latest<Option<SwarmView>>,
     /// Endpoint tables that are being written to disk.
     pub(crate) tables: TableWriter,

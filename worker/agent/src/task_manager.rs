@@ -6,9 +6,10 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use skep_executor::{Controller, ControllerError, TaskAction, next_step};
-use skep_model::{ContainerStatus, TaskAssignment, TaskError, TaskMessage, TaskState, TaskStatus};
+use skep_model::{ContainerStatus, TaskAssignment, TaskError, TaskMessage, TaskState, TaskStatus, deadlines};
 use skep_runtime::{Backoff, Latest};
 
+use crate::local_restarts::LocalRestarts;
 use crate::task_context::TaskContext;
 
 /// Delay before the first retry after a temporary error.
@@ -23,6 +24,7 @@ pub(crate) struct TaskManager {
     controller: Arc<dyn Controller>,
     status: TaskStatus,
     removed: bool,
+    restarts: LocalRestarts,
 }
 
 impl TaskManager {
@@ -38,7 +40,14 @@ impl TaskManager {
         if status.state.is_ended() {
             shared.outbox.put(assignment.get().id, status.clone());
         }
-        Ok(Self { shared, assignment, controller, status, removed: false })
+        Ok(Self {
+            shared,
+            assignment,
+            controller,
+            status,
+            removed: false,
+            restarts: LocalRestarts::default(),
+        })
     }
 
     /// Runs the task until this future is dropped.
@@ -59,7 +68,10 @@ impl TaskManager {
             match done {
                 Some(Ok(Some(status))) => {
                     backoff.reset();
-                    self.set(status).await;
+                    match self.restart_locally(&status).await {
+                        true => self.status = self.next(TaskState::Ready, TaskMessage::Prepared),
+                        false => self.set(status).await,
+                    }
                 }
                 // Nothing to do until the assignment changes.
                 Some(Ok(None)) => {
@@ -78,6 +90,41 @@ impl TaskManager {
                 None => {}
             }
         }
+    }
+
+    /// Prepares the task again if it has ended, its policy restarts it, and no manager answers. The end is neither stored
+    /// nor reported before that is settled, so no manager knows of an end that a restart takes back.
+    async fn restart_locally(&mut self, end: &TaskStatus) -> bool {
+        let (latest, env) = (self.assignment.clone(), self.shared.env.clone());
+        let ((seen, task), now) = (latest.get_versioned(), env.uptime());
+        let Some(delay) = self.restarts.delay(&task, end, now) else { return false };
+        let (silent_since, answered) = self.shared.contact.ask(now);
+        let mut has_managers = std::pin::pin!(async {
+            tokio::select! {
+                biased;
+                () = answered => {}
+                () = stop_wanted(&latest, seen, TaskAction::Watch) => {}
+            }
+        });
+        let mut wait = delay.max((silent_since + deadlines::LOCAL_RESTART).saturating_sub(now));
+        let (service, slot, ended) = (&task.spec.name, task.slot, end.error_text());
+        let mut is_logged = false;
+        while env.timeout(wait, has_managers.as_mut()).await.is_err() {
+            match self.controller.prepare_again().await {
+                Ok(()) => {
+                    tracing::warn!(service, slot, %ended, "no manager answers, so this node restarts the task");
+                    self.restarts.note(end, env.uptime());
+                    return true;
+                }
+                Err(error) if !std::mem::replace(&mut is_logged, true) => {
+                    tracing::error!(service, slot, %ended, %error, "no manager answers, and this node cannot restart the task");
+                }
+                Err(_) => {}
+            }
+            // What it lacks may still come, such as room on the disk.
+            wait = RETRY_LONGEST;
+        }
+        false
     }
 
     /// Performs a step. Returns the new status, or none if there was nothing to do.
@@ -145,7 +192,13 @@ impl TaskManager {
                 if has_ended && self.assignment.read(|task| task.spec.uses_ingress()) {
                     return self.watch().await;
                 }
-                Ok(TaskStatus { container, ..self.next(TaskState::Running, TaskMessage::Started) })
+                self.restarts.has_seen_process |=
+                    container.as_ref().is_some_and(|container| container.pid.is_some());
+                let message = match self.restarts.count {
+                    0 => TaskMessage::Started,
+                    times => TaskMessage::RestartedLocally { times },
+                };
+                Ok(TaskStatus { container, ..self.next(TaskState::Running, message) })
             }
             Err(error) if error.is_temporary() => Err(error),
             Err(error) => Ok(self.failed(TaskState::Failed, TaskMessage::Starting, &error).await),
@@ -200,6 +253,7 @@ impl TaskManager {
         let code = container.exit_code.unwrap_or_default();
         let error = match container.oom_killed {
             true => Some(TaskError::OutOfMemory { code }),
+            false if container.killed_with_host => Some(TaskError::KilledWithHost),
             false => (code != 0).then_some(TaskError::NonZeroExit { code }),
         };
         let status = match error {

@@ -25,6 +25,10 @@ pub trait Controller: Send + Sync {
     /// and that is an error.
     async fn wait(&self) -> Result<ContainerStatus, ControllerError>;
 
+    /// Prepares a container that has ended to be started again, with the same files, volumes and addresses. It asks no
+    /// manager or registry. After an error, the container is as it was.
+    async fn prepare_again(&self) -> Result<(), ControllerError>;
+
     /// Stops the container: stop signal, grace period, then SIGKILL. Returns when it has ended.
     async fn shutdown(&self) -> Result<(), ControllerError>;
 

@@ -373,6 +373,12 @@ impl Controller for FakeController {
         }
     }
 
+    async fn prepare_again(&self) -> Result<(), ControllerError> {
+        let container = self.container().filter(|_| !self.executor.is_leaving());
+        container.ok_or(ControllerError::Rejected(TaskError::ContainerGone))?.set(FakeContainer::Prepared);
+        Ok(())
+    }
+
     async fn shutdown(&self) -> Result<(), ControllerError> {
         if let Some(container) = self.container() {
             let is_watched = container.get() == FakeContainer::Running && self.record(FakeEvent::Stopped);

@@ -11,7 +11,7 @@ use crate::error::EngineError;
 
 impl Engine {
     /// Serves a call until it is done or the caller has gone.
-    pub(crate) async fn serve(self: &Arc<Self>, call: NodeCall, mut line: Duplex<CallPiece>) {
+    pub async fn serve(self: &Arc<Self>, call: NodeCall, mut line: Duplex<CallPiece>) {
         let done = match call {
             NodeCall::Logs(task, query) => self.serve_logs(task, query, &line).await,
             NodeCall::Exec(task, spec) if spec.command.command.is_empty() => {

@@ -8,7 +8,6 @@ use async_trait::async_trait;
 use skep_executor::{Controller, ControllerError};
 use skep_image::Image;
 
-use skep_keeper::config::Mount as KeeperMount;
 use skep_keeper::protocol::LEASE_EXPIRED;
 use skep_model::{
     AdoptedTask, ContainerSpec, ContainerStatus, NamedNetwork, Neighbours, NetworkMode, Redactable,
@@ -36,6 +35,7 @@ use crate::host::facts::read_host_facts;
 use crate::images::ImageRequest;
 use crate::networks::HostPort;
 use crate::networks::ports::chosen;
+use crate::volume_data::ReusedVolumes;
 
 /// Marks a container whose post-start hooks have all run.
 const HOOKS_DONE: &str = "hooked";
@@ -54,6 +54,8 @@ pub(crate) struct ContainerController {
     open_ports: Latest<OpenPorts>,
     /// Set if the container is made only at its start, because its volumes depend on what its predecessor writes last.
     is_put_off: AtomicBool,
+    /// Whether the load balancer leaves the task out.
+    has_ended: AtomicBool,
 }
 
 impl ContainerController {
@@ -67,6 +69,7 @@ impl ContainerController {
             progress: Latest::new(TaskMessage::None),
             open_ports: Latest::new(OpenPorts::default()),
             is_put_off: AtomicBool::new(false),
+            has_ended: AtomicBool::new(false),
         }
     }
 
@@ -182,6 +185,31 @@ impl ContainerController {
         Ok(())
     }
 
+    /// Describes the container as it was made: with the image and the volumes that it has, whichever a new one would get.
+    async fn describe_again(
+        &self,
+        container: &Container,
+        spec: ContainerSpec,
+    ) -> Result<Launch, EngineError> {
+        let mut image = self.engine.images.find(&container.info.image_id).await?;
+        let copies = ProjectFileCopies::obtain(&self.engine.images, &self.assignment, &self.progress);
+        let copies = Box::pin(copies).await?;
+        image.config.volumes.retain(|path| !copies.cover(path));
+        let mut spec = with_image_volumes(spec, &image.config)?;
+        ReusedVolumes::of(&container.info).mount_in(&mut spec);
+        Ok(copies.mount_in(self.describe(spec, &image).await?, &self.containers).launch)
+    }
+
+    /// Tells this node's balancer and proxy at once. Managers may take a moment, or be gone.
+    async fn set_ended(&self, has_ended: bool) {
+        if !self.assignment.networks.is_empty()
+            && self.has_ended.swap(has_ended, Ordering::Relaxed) != has_ended
+            && let Err(error) = self.engine.host_network().set_ended(self.assignment.id, has_ended).await
+        {
+            tracing::warn!(container = self.id, %error, "cannot tell the load balancer whether the task runs");
+        }
+    }
+
     /// The container's spec on this node, and the files of its secrets and configs.
     fn on_node(&self) -> Result<(ContainerSpec, Vec<ContentFile>), ControllerError> {
         let (task, facts) = (&self.assignment, read_host_facts());
@@ -240,6 +268,7 @@ impl ContainerController {
             task: Some(task.id.to_string()),
             quota: task.quota.as_deref().map(Into::into),
             leased,
+            host_id: self.engine.host_id,
             networks,
             network_of,
             egress,
@@ -252,17 +281,12 @@ impl ContainerController {
     async fn create(
         &self,
         container: &Arc<Container>,
-        (spec, mut launch): (ContainerSpec, Launch),
+        (spec, launch): (ContainerSpec, Launch),
         files: Vec<ContentFile>,
     ) -> Result<(), EngineError> {
         let early = self.containers.launcher.begin_network(&container.info, &launch);
         self.containers.factory.create(container.info.clone(), spec).await?;
-        if !files.is_empty() {
-            let (containers, id) = (Arc::clone(&self.containers), self.id.clone());
-            let write = move || containers.contents.write(&id, &files);
-            let contents = self.engine.env.spawn_blocking("secrets", write).await??;
-            launch.config.mounts.extend(contents.into_iter().map(KeeperMount::Bind));
-        }
+        let launch = self.engine.with_contents(&self.id, launch, files).await?;
         self.containers.launcher.launch(container, launch, early).await
     }
 
@@ -391,7 +415,9 @@ impl Controller for ContainerController {
         if container.info.programs.health.is_some() {
             self.until_healthy(&container).await?;
         }
-        Box::pin(self.until_serving(&container)).await
+        Box::pin(self.until_serving(&container)).await?;
+        self.set_ended(container.state.get().phase == Phase::Exited).await;
+        Ok(())
     }
 
     async fn wait(&self) -> Result<ContainerStatus, ControllerError> {
@@ -406,7 +432,7 @@ impl Controller for ContainerController {
             }
             std::future::pending().await
         };
-        tokio::select! {
+        let end = tokio::select! {
             biased;
             state = container.state.wait_for(|state| state.phase == Phase::Exited) => match state.error == LEASE_EXPIRED {
                 true => Err(ControllerError::Failed { exit_code: state.exit_code, reason: TaskError::LeaseExpired }),
@@ -414,7 +440,20 @@ impl Controller for ContainerController {
             },
             _ = unhealthy, if self.assignment.spec.stops_unhealthy_tasks() => Err(self.stop_unhealthy(&container).await?),
             never = late_ports => never,
-        }
+        };
+        self.set_ended(true).await;
+        end
+    }
+
+    async fn prepare_again(&self) -> Result<(), ControllerError> {
+        let container = self.made().ok_or(ControllerError::Rejected(TaskError::ContainerGone))?;
+        self.engine.check_relaunch(&container).map_err(temporary)?;
+        let (spec, files) = self.on_node()?;
+        let launch = self.describe_again(&container, spec).await.map_err(temporary)?;
+        self.until_network_owner_runs().await?;
+        self.engine.volume_data().check_task(&self.assignment.data).await.map_err(volume_rejected)?;
+        self.containers.directories.of(&self.id).unmark(HOOKS_DONE).map_err(temporary)?;
+        Box::pin(self.engine.relaunch(&container, launch, files)).await.map_err(temporary)
     }
 
     async fn shutdown(&self) -> Result<(), ControllerError> {

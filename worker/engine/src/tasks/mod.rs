@@ -18,6 +18,7 @@ mod project_files;
 mod readiness;
 #[cfg(test)]
 mod readiness_test;
+mod relaunch;
 mod task_spec;
 
 pub use executor::EngineExecutor;

@@ -7,7 +7,7 @@ use skep_model::{AdoptedTask, ContainerSpec, MountKind, TaskData};
 
 use super::VolumeData;
 use super::data::Result;
-use crate::containers::model::container::Container;
+use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::state::Phase;
 use crate::volumes::stored_mount::StoredMount;
 use crate::volumes::{ANONYMOUS, InitialContent, Owner, Volume};
@@ -24,6 +24,15 @@ pub(crate) struct ReusedVolumes {
 }
 
 impl ReusedVolumes {
+    /// The anonymous volumes that a container has.
+    pub(crate) fn of(container: &ContainerInfo) -> Self {
+        let own = container.mounts.iter().filter(|mount| mount.anonymous);
+        Self {
+            names: own.map(|mount| (mount.target.clone(), mount.name.clone())).collect(),
+            may_change: false,
+        }
+    }
+
     pub(crate) fn mount_in(&self, spec: &mut ContainerSpec) {
         for mount in &mut spec.mounts {
             if let (MountKind::Volume(volume), Some(name)) = (&mut mount.kind, self.names.get(&mount.target))

@@ -102,6 +102,9 @@ pub struct ContainerInfo {
     /// True if it may run only while the node has a lease.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) leased: bool,
+    /// The id of the host on which a task's container was made; 0 if it is not known.
+    #[serde(default)]
+    pub(crate) host_id: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) quota: Option<crate::containers::model::quota::QuotaGroup>,
     /// Variables of its process that must not reach the disk.

@@ -1,0 +1,59 @@
+//! Finds out whether managers are there.
+
+use std::time::Duration;
+
+use skep_model::SessionId;
+use skep_runtime::Latest;
+
+use crate::manager::{Manager, SessionError};
+use crate::reporter::Outbox;
+
+/// Tasks' questions whether a manager answers. Each is answered by a heartbeat that was sent after it, because a session
+/// looks open for some seconds after its leader has died.
+#[derive(Clone, Debug)]
+pub(crate) struct Contact(Latest<Questions>);
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Questions {
+    asked: u64,
+    answered: u64,
+    /// The uptime of the first question since the last answer.
+    silent_since: Option<Duration>,
+}
+
+impl Contact {
+    pub(crate) fn new() -> Self {
+        Self(Latest::new(Questions::default()))
+    }
+
+    /// Returns the uptime since which managers have not answered, and a future that ends when they do.
+    pub(crate) fn ask(&self, uptime: Duration) -> (Duration, impl Future<Output = ()> + Send + use<>) {
+        let (questions, mut own, mut silent_since) = (self.0.clone(), 0, uptime);
+        questions.update(|questions| {
+            questions.asked += 1;
+            (own, silent_since) = (questions.asked, *questions.silent_since.get_or_insert(uptime));
+        });
+        (silent_since, async move { questions.until(|questions| questions.answered >= own).await })
+    }
+
+    /// Sends a heartbeat whenever there are open questions, until the session fails.
+    pub(crate) async fn keep(
+        &self,
+        manager: &dyn Manager,
+        session: SessionId,
+        outbox: &Outbox,
+    ) -> SessionError {
+        loop {
+            let asked = self.0.wait_for(|questions| questions.asked > questions.answered).await.asked;
+            if let Err(error) = manager.heartbeat(session, outbox.endpoints_version()).await {
+                return error;
+            }
+            self.0.update(|questions| (questions.answered, questions.silent_since) = (asked, None));
+        }
+    }
+
+    /// A refusal is an answer too: the node was removed, or this host is a copy of it.
+    pub(crate) fn refused(&self) {
+        self.0.update(|questions| (questions.answered, questions.silent_since) = (questions.asked, None));
+    }
+}
