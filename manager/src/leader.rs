@@ -8,7 +8,7 @@ use skep_runtime::{Env, Latest, Task};
 use skep_store::StoreWriter;
 
 use crate::consensus::leader_calls::LeaderCalls;
-use crate::consensus::{format, members};
+use crate::consensus::{format, members, replication};
 use crate::dispatcher::Dispatcher;
 use crate::routes::Proxies;
 
@@ -19,6 +19,7 @@ pub(crate) struct Leader {
     delays: Latest<Delays>,
     _planners: Task<()>,
     _members: Task<()>,
+    _replication: Task<()>,
     _format: Task<()>,
 }
 
@@ -42,6 +43,8 @@ impl Leader {
             dispatcher,
             delays,
             _planners: env.spawn("planners", planning),
+            _replication: env
+                .spawn("replication", replication::keep(env.clone(), writer.clone(), raft.clone())),
             _members: env.spawn("raft members", members::keep(env.clone(), writer.clone(), raft.clone())),
             _format: env.spawn("format", raising),
         }

@@ -1,5 +1,6 @@
 //! How closely a leader and its followers are in contact.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use openraft::Instant;
@@ -19,6 +20,16 @@ impl RaftNode {
         let has_others = metrics.membership_config.membership().voter_ids().nth(1).is_some();
         let confirmed = metrics.last_quorum_acked.filter(|_| has_others);
         confirmed.map_or(Duration::ZERO, |at| at.into_inner().elapsed())
+    }
+
+    /// For each follower of this leader, the time since the last message that it has answered; none if it has answered
+    /// nothing in this term.
+    #[must_use]
+    pub fn follower_silences(&self) -> BTreeMap<u64, Option<Duration>> {
+        let metrics = self.inner.raft().metrics();
+        let metrics = metrics.borrow_watched();
+        let followers = metrics.heartbeat.iter().flatten().filter(|(id, _)| **id != self.id());
+        followers.map(|(id, at)| (*id, at.map(|at| at.into_inner().elapsed()))).collect()
     }
 
     /// The leader that this member follows. None if it leads, knows no leader, or has stopped.

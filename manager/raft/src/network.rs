@@ -1,5 +1,6 @@
 //! The sending side: turns openraft's calls into messages.
 
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::io::Read;
 use std::sync::Arc;
@@ -16,6 +17,7 @@ use openraft::raft::{
 };
 use openraft::type_config::TypeConfigExt;
 use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -33,9 +35,13 @@ const PIECE_BYTES: usize = 1 << 20;
 
 type Answer<T> = Result<T, RPCError<TypeConfig>>;
 
+/// The members' addresses by id. openraft keeps a member's connection when its address changes, so each call looks here.
+pub(crate) type Addresses = Arc<Mutex<BTreeMap<u64, String>>>;
+
 /// What the connections to all other members share.
 pub(crate) struct Network {
     pub(crate) transport: Arc<dyn Transport>,
+    pub(crate) addresses: Addresses,
     pub(crate) id: u64,
     pub(crate) cluster: u128,
     pub(crate) epoch: u64,
@@ -55,7 +61,8 @@ impl RaftNetworkFactory<TypeConfig> for Peers {
     type Network = Peer;
 
     async fn new_client(&mut self, target: u64, node: &Member) -> Peer {
-        Peer { network: self.0.clone(), target, address: node.address.clone(), rests: Arc::default() }
+        self.0.addresses.lock().insert(target, node.address.clone());
+        Peer { network: self.0.clone(), target, rests: Arc::default() }
     }
 }
 
@@ -63,7 +70,6 @@ impl RaftNetworkFactory<TypeConfig> for Peers {
 pub(crate) struct Peer {
     network: Arc<Network>,
     target: u64,
-    address: String,
     /// Whether the next entries can wait ([`crate::spare`]).
     rests: Arc<AtomicBool>,
 }
@@ -84,7 +90,8 @@ impl Peer {
         }
         let (held, known) = (self.network.witness.held(), self.network.witness.known());
         let message = RaftMessage { kind, cluster, epoch, from: id, to: self.target, held, known, body };
-        let call = self.network.transport.call(self.target, &self.address, message);
+        let address = self.network.addresses.lock().get(&self.target).cloned().unwrap_or_default();
+        let call = self.network.transport.call(self.target, &address, message);
         let bytes = match TypeConfig::timeout(limit, call).await {
             Ok(Ok(bytes)) => bytes,
             Ok(Err(error @ TransportError::Unreachable(_))) => return Err(Unreachable::new(&error).into()),
@@ -93,10 +100,10 @@ impl Peer {
         };
         let answer: Result<A, Refusal> =
             postcard::from_bytes(&bytes).map_err(|error| NetworkError::new(&error))?;
-        answer.map_err(|refusal| self.refused(&refusal))
+        answer.map_err(|refusal| self.refused(&address, &refusal))
     }
 
-    fn refused(&self, refusal: &Refusal) -> RPCError<TypeConfig> {
+    fn refused(&self, address: &str, refusal: &Refusal) -> RPCError<TypeConfig> {
         if let Refusal::OtherEpoch { ours, .. } = refusal {
             // In a refusal, `ours` is the epoch of the member that refused.
             self.network.fence.hear(*ours);
@@ -106,7 +113,7 @@ impl Peer {
         {
             self.network.witness.check(*acknowledged);
         }
-        tracing::warn!(target = self.target, address = self.address, %refusal, "a manager refused a message");
+        tracing::warn!(target = self.target, address, %refusal, "a manager refused a message");
         match refusal {
             // The refused message was delayed: by now this member has stored more than the message said.
             Refusal::Older { .. } if self.network.witness.lost().is_none() => {

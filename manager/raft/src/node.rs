@@ -25,7 +25,7 @@ use crate::log_store::LogStore;
 use crate::message::{self, RaftMessage, Refusal};
 use crate::message_receiver::MessageReceiver;
 use crate::metrics::{self, Metrics};
-use crate::network::{Network, Peers};
+use crate::network::{Addresses, Network, Peers};
 use crate::options::Options;
 use crate::proposals::{self, Proposal, QUEUED_MAX};
 use crate::rekey::Rekeying;
@@ -63,6 +63,7 @@ pub(crate) struct Inner {
     fence: Fence,
     pub(crate) spare: Arc<Spare>,
     changes: Changes,
+    addresses: Addresses,
     max_command_bytes: usize,
     disk: Arc<dyn Disk>,
     rekeying: Rekeying,
@@ -135,9 +136,10 @@ impl RaftNode {
         let runtime = spawner.runtime();
         let rekeying = Rekeying { keys, disk: own_disk.clone(), jobs, snapshots: held, spawner };
         let (held_log, held_snapshots, fence) = (log.clone(), snapshots.clone(), Fence::new(epoch));
-        let spare = Arc::default();
+        let (spare, addresses) = (Arc::default(), Addresses::default());
         let network = Arc::new(Network {
             transport,
+            addresses: Arc::clone(&addresses),
             id,
             cluster,
             epoch,
@@ -158,6 +160,7 @@ impl RaftNode {
             fence,
             spare,
             changes: Changes::default(),
+            addresses,
             proposals,
             commit_notices,
             max_command_bytes: timings.max_command_bytes,
@@ -333,6 +336,7 @@ impl RaftNode {
     /// # Errors
     /// [`ChangeError`].
     pub async fn readdress(&self, id: u64, address: &str, limit: Duration) -> Result<(), ChangeError> {
+        self.inner.addresses.lock().insert(id, address.to_owned());
         self.inner.changes.readdress(&self.inner.raft, id, address.to_owned(), limit).await
     }
 

@@ -294,6 +294,12 @@ fn renewed(known: &Node, raft_id: u64, renewal: &Renewal) -> Node {
     match &mut node.manager {
         Some(manager) => {
             if !address.is_empty() {
+                // The leader's own agent calls through the loopback address, so no session tells its new one.
+                let host =
+                    |address: &str| Some(address.parse::<std::net::SocketAddr>().ok()?.ip().to_string());
+                if host(&manager.address).is_some_and(|old| old == node.status.address) {
+                    node.status.address = host(&address).unwrap_or_default();
+                }
                 manager.address = address;
             }
             if renewal.lost_raft_id == Some(manager.raft_id) {

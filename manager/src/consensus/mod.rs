@@ -21,6 +21,7 @@ pub(crate) mod members;
 pub(crate) mod proposer;
 pub(crate) mod quorum;
 pub(crate) mod replica;
+pub(crate) mod replication;
 pub(crate) mod status;
 pub(crate) mod thread;
 pub(crate) mod transport;

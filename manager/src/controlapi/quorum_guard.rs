@@ -8,7 +8,7 @@ use super::ControlError;
 /// Returns an error if, without this manager, the remaining reachable managers would not be a majority.
 pub(super) fn check(view: &View, leaving: NodeId) -> Result<(), ControlError> {
     let others: Vec<_> = managers(view).filter(|node| node.id != leaving).collect();
-    let ready = others.iter().filter(|node| node.status.state == NodeState::Ready).count();
+    let ready = others.iter().filter(|node| not_ready(node).is_none()).count();
     if others.is_empty() {
         let text = "attempting to demote the last manager of the swarm".to_owned();
         return Err(ControlError::Harmful(text));
@@ -58,7 +58,7 @@ pub(super) fn warning(view: &View, leaving: NodeId) -> Option<String> {
             "{head} Removing the last manager erases all current state of the swarm. Use `--force` to ignore this message."
         ));
     }
-    let ready = all.iter().filter(|node| node.id != leaving && node.status.state == NodeState::Ready).count();
+    let ready = all.iter().filter(|node| node.id != leaving && not_ready(node).is_none()).count();
     Some(format!("{head} {} Use `--force` to suppress this message.", of_leaving(ready, all.len() - 1)))
 }
 
@@ -83,8 +83,11 @@ fn managers(view: &View) -> impl Iterator<Item = &std::sync::Arc<Node>> {
 }
 
 fn not_ready(node: &Node) -> Option<String> {
-    let state = node.status.state;
-    (state != NodeState::Ready).then(|| format!("{} is {state}", node.description.hostname))
+    let name = &node.description.hostname;
+    match node.status.state {
+        NodeState::Ready => node.status.raft_unreachable.then(|| format!("{name} is unreachable")),
+        state => Some(format!("{name} is {state}")),
+    }
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ pub(crate) struct NodeMembership {
 #[boxed_async]
 impl MembershipHost for NodeMembership {
     async fn swarm_init(&self, request: SwarmInit) -> Result<String, HostError> {
-        init::init(&self.node, request).await
+        Box::pin(init::init(&self.node, request)).await
     }
 
     async fn swarm_join(&self, request: SwarmJoin) -> Result<(), HostError> {

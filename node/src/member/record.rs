@@ -43,6 +43,9 @@ pub(crate) struct Membership {
     pub(crate) listen: SocketAddr,
     /// The address at which other members reach it.
     pub(crate) advertise: SocketAddr,
+    /// The interface on which that address was last seen; empty if on none.
+    #[serde(default)]
+    pub(crate) advertise_interface: String,
     /// Address or interface of its end of the tunnel to other nodes, as the operator gave it; empty if not
     /// given.
     #[serde(default)]
@@ -81,6 +84,7 @@ impl Membership {
             epoch: certified.epoch,
             listen,
             advertise,
+            advertise_interface: String::new(),
             data_path: String::new(),
             data_path_translated: false,
             leaving: false,
@@ -95,8 +99,8 @@ impl Membership {
 
     /// Makes it the swarm's only manager from this epoch on.
     pub(crate) fn recovered(self, epoch: u64, (listen, advertise): (SocketAddr, SocketAddr)) -> Self {
-        let managers = vec![advertise.to_string()];
-        Self { epoch, lost: false, is_clone: false, listen, advertise, managers, ..self }
+        let (managers, advertise_interface) = (vec![advertise.to_string()], String::new());
+        Self { epoch, lost: false, is_clone: false, listen, advertise, advertise_interface, managers, ..self }
     }
 
     /// Updates it after a renewal of the certificate.

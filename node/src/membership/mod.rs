@@ -8,6 +8,7 @@ pub(crate) mod init;
 pub(crate) mod join;
 pub(crate) mod leave;
 pub(crate) mod old_log;
+mod readdress;
 pub(crate) mod reconcile;
 pub(crate) mod recover;
 pub(crate) mod removed;

@@ -11,7 +11,8 @@ use skep_runtime::Env;
 
 use super::certificate::{self, CertificateStep, in_use, next_step};
 use super::errors::FollowError;
-use super::{old_log, removed};
+use super::{old_log, readdress, removed};
+use crate::member::address;
 use crate::member::record::Membership;
 use crate::member::running::{Member, reached, start_manager};
 use crate::state::node::Node;
@@ -47,6 +48,7 @@ pub(crate) async fn follow(node: Weak<Node>, env: Env) {
             }
             () = happens(lost) => {}
             () = env.sleep_until(renew_at) => {}
+            () = readdress::until_gone(&env, &membership), if heard => view = swarm.get(),
             () = env.sleep(deadlines::MANAGERS_SILENT), if !heard => silent = true,
         }
         let Some(own) = node.upgrade() else { return };
@@ -95,9 +97,11 @@ async fn settle(node: &Node, view: Option<SwarmView>, due: bool) -> Result<(), F
         keep(node, &membership)?;
         change_role(node, &membership).await?;
     }
+    // Only with a session, for which the leader has made sure that this host is no clone.
+    let has_moved = view.is_some() && follow_address(node, &mut membership)?;
     let other_role = view.as_ref().is_some_and(|view| !has_role(&membership, view));
     let step = view.as_ref().map_or(CertificateStep::Keep, |view| next_step(&in_use(&membership), view));
-    if other_role || due || step == CertificateStep::Renew {
+    if has_moved || other_role || due || step == CertificateStep::Renew {
         membership = renew(node, membership).await?;
         if let Some(view) = &view {
             check(&membership, view)?;
@@ -116,6 +120,23 @@ async fn settle(node: &Node, view: Option<SwarmView>, due: bool) -> Result<(), F
         Some(view) => certificate::report(node, &membership, &view).await,
         None => Ok(()),
     }
+}
+
+/// Takes the host's new address. Returns true for a manager: a renewal must tell the others, and only then is it saved.
+fn follow_address(node: &Node, membership: &mut Membership) -> Result<bool, FollowError> {
+    let before = membership.advertise;
+    let Some(now) = readdress::advertised((before, &membership.advertise_interface), &address::of_host())
+    else {
+        return Ok(false);
+    };
+    (membership.advertise, membership.advertise_interface) = now;
+    if membership.advertise != before {
+        tracing::warn!(%before, now = %membership.advertise, "this node's address has changed");
+        if membership.raft_id.is_some() {
+            return Ok(true);
+        }
+    }
+    keep(node, membership).map(|()| false)
 }
 
 /// Checks that the new certificate is the one that the managers want.

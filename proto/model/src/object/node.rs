@@ -223,6 +223,8 @@ pub struct NodeStatus {
     pub lease_expired: bool,
     /// Whether its host is about to stop. It counts as down once its tasks have moved.
     pub shutting_down: bool,
+    /// Whether it is a manager that the leader cannot replicate to.
+    pub raft_unreachable: bool,
     /// The last few other hosts that have claimed to be this node.
     pub clones: Vec<ClonedHost>,
 }

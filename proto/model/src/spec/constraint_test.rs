@@ -22,6 +22,7 @@ fn node() -> Node {
             given_up: false,
             lease_expired: false,
             shutting_down: false,
+            raft_unreachable: false,
             clones: Vec::new(),
             state: NodeState::Ready,
             message: NodeMessage::None,

@@ -34,6 +34,7 @@ message!(NodeDescription {
 message!(HostRanges { addresses, routes });
 message!(NodeStatus {
     state, address, since, clock_ahead_ms, unreachable, given_up, lease_expired, shutting_down, clones,
+    raft_unreachable,
 } worded { message + message_reason });
 message!(ClonedHost { host_id, hostname, address, tried_at, confirmed });
 message!(ManagerStatus { raft_id, address });
