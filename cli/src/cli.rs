@@ -1,9 +1,10 @@
 //! The top level of the command line: global flags and the commands.
 
 use std::process::ExitCode;
+use std::sync::Once;
 
-use clap::Parser;
 use clap::error::{ContextKind, ErrorKind};
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser};
 use skep_client::contexts::DaemonSelection;
 use skep_client::{Failure, TlsFlags};
 
@@ -33,6 +34,8 @@ pub(crate) struct Cli {
     debug: bool,
     #[command(subcommand)]
     command: Command,
+    #[arg(skip)]
+    only_reads: bool,
 }
 
 /// Runs the command that this process's arguments name, and prints why it failed if it does.
@@ -52,7 +55,10 @@ pub fn run() -> ExitCode {
 /// # Errors
 /// The exit code to end with: after printing help or the version, or after printing what is wrong.
 fn parse() -> Result<Cli, ExitCode> {
-    Cli::try_parse().map_err(|error| {
+    let parsed = Cli::command()
+        .try_get_matches()
+        .and_then(|matches| Ok(Cli { only_reads: only_reads(&matches), ..Cli::from_arg_matches(&matches)? }));
+    parsed.map_err(|error| {
         let code = match error.kind() {
             ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => ExitCode::SUCCESS,
             _ => ExitCode::from(2),
@@ -76,6 +82,21 @@ fn parse() -> Result<Cli, ExitCode> {
     })
 }
 
+/// Whether the command only shows or saves the swarm's state. Others must not act on a stale one.
+fn only_reads(matches: &ArgMatches) -> bool {
+    let commands = std::iter::successors(matches.subcommand(), |(_, inner)| inner.subcommand());
+    let names: Vec<&str> = commands.map(|(name, _)| name).collect();
+    matches!(
+        names[..],
+        [.., "ls" | "ps" | "inspect" | "logs" | "why" | "history" | "services"] | ["swarm", "backup"]
+    )
+}
+
+fn warn_of_staleness(text: &str) {
+    static WARNED: Once = Once::new();
+    WARNED.call_once(|| output::warning(&format!("Warning: {text}")));
+}
+
 fn words() -> Vec<String> {
     std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect()
 }
@@ -90,6 +111,8 @@ impl Cli {
             Command::Local(local) => local.run(&choice),
             command => {
                 let client = choice.client(&self.tls, debug)?;
+                let client =
+                    if self.only_reads { client.with_stale_reads(warn_of_staleness) } else { client };
                 #[cfg(feature = "daemon")]
                 if command.acts_on_this_host() && choice.names_a_daemon()? {
                     crate::commands::refuse_other_daemon(client.host())?;
@@ -107,7 +130,6 @@ impl Cli {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use clap::CommandFactory;
 
     #[test]
     fn the_command_line_is_sound() {

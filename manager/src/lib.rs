@@ -42,7 +42,7 @@ pub mod routes;
 pub use access::autolock::{LockSetting, Locking};
 pub use consensus::contacts::{ContactError, Contacts, NoLeader};
 pub use consensus::leader_calls::LeaderCalls;
-pub use consensus::quorum::Quorum;
+pub use consensus::quorum::{LostQuorum, Quorum};
 pub use controlapi::{
     ContentKind, ContentRotated, ContentsDeployed, ControlApi, ControlError, GivenRoot, RevisionRequest,
     Rotation, ServiceRequest, StackDeployed, StackRequest, StackRolledBack, Updates, check_backup_target,

@@ -34,6 +34,8 @@ pub struct Client {
     secrets: Option<String>,
     /// The same for its logins.
     logins: Option<String>,
+    /// Gets the warning of an answer that may be stale. Without it, a manager that has no quorum refuses reads.
+    on_stale: Option<fn(&str)>,
     /// Whether a change may have been made that the command has not seen the end of.
     pub(crate) is_in_doubt: Arc<AtomicBool>,
 }
@@ -59,6 +61,7 @@ impl Client {
             login: None,
             secrets: None,
             logins: None,
+            on_stale: None,
             is_in_doubt: Arc::default(),
         }
     }
@@ -68,6 +71,12 @@ impl Client {
     pub fn without_questions(mut self) -> Self {
         self.connections.endpoint = self.connections.endpoint.without_questions();
         self
+    }
+
+    /// The same client for a command that only shows things: a manager without a quorum answers it from its own state.
+    #[must_use]
+    pub fn with_stale_reads(self, warn: fn(&str)) -> Self {
+        Self { on_stale: Some(warn), ..self }
     }
 
     /// A copy of this client that sends a registry login with every call.
@@ -221,6 +230,9 @@ impl Client {
         if let Some(kind) = kind {
             request = request.header(header::CONTENT_TYPE, kind);
         }
+        if self.on_stale.is_none() {
+            request = request.header(header::CACHE_CONTROL, "no-cache");
+        }
         if let Some(login) = &self.login {
             request = request.header("X-Registry-Auth", login);
         }
@@ -239,6 +251,9 @@ impl Client {
         let response = answer.map_err(|error| self.unanswered(error, &doing()))?;
         if self.debug {
             let _ = writeln!(std::io::stderr(), "{method} {path}: {}", response.status());
+        }
+        if let Some((warn, text)) = self.on_stale.zip(staleness(&response)) {
+            warn(&text);
         }
         if response.status().is_success() || response.status() == StatusCode::NOT_MODIFIED {
             return Ok(response);
@@ -280,6 +295,14 @@ impl Client {
             SendError::Unreachable(error) => Failure::Unreachable { host, reason: error.to_string() },
         }
     }
+}
+
+/// The text of the warning that an answer may be stale.
+fn staleness(response: &Response<Incoming>) -> Option<String> {
+    let mut warnings = response.headers().get_all(header::WARNING).iter();
+    let quoted =
+        warnings.find_map(|value| value.to_str().ok()?.strip_prefix("110 - \"")?.strip_suffix('"'))?;
+    Some(quoted.replace("\\\"", "\""))
 }
 
 fn versioned(path: &str) -> String {

@@ -4,10 +4,11 @@
 //! For an up-to-date read, a manager asks the leader for its index and waits until it has applied the log up
 //! to there.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_model::deadlines;
 use skep_raft::{Leadership, RaftNode, ReadError};
 use skep_runtime::Env;
@@ -25,6 +26,22 @@ const ELECTION_WAIT: Duration = Duration::from_secs(20);
 /// Time between checks whether a new manager has a vote.
 const VOTE_LOOK: Duration = Duration::from_millis(50);
 
+/// How long a read that may be stale waits for the leader before the other managers are asked, and between two such rounds.
+const STALE_WAIT: Duration = Duration::from_millis(150);
+/// How long a lost quorum is remembered, so that not each read waits for the missing managers.
+const LOSS_REMEMBERED: Duration = Duration::from_secs(10);
+/// How far a stale state may be behind this manager's own log. After a restart, the log is applied only under a leader.
+const STALE_ENTRIES_MAX: u64 = 64;
+
+/// Too few managers answer to elect a leader.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LostQuorum {
+    /// For users, with what to do.
+    pub reason: String,
+    /// The Raft ids of the managers that do not answer.
+    pub missing: BTreeSet<u64>,
+}
+
 /// The managers as seen by this one. It keeps the log open, so do not hold it for long.
 #[derive(Clone)]
 pub struct Quorum {
@@ -32,6 +49,8 @@ pub struct Quorum {
     raft: RaftNode,
     store: Arc<Store>,
     calls: Arc<dyn LeaderCalls>,
+    /// The last loss that was found, and the uptime then.
+    loss: Arc<Mutex<Option<(LostQuorum, Duration)>>>,
 }
 
 /// The message of a manager that was left behind by a recovery.
@@ -46,7 +65,7 @@ impl std::fmt::Debug for Quorum {
 
 impl Quorum {
     pub(crate) fn new(env: Env, raft: RaftNode, store: Arc<Store>, calls: Arc<dyn LeaderCalls>) -> Self {
-        Self { env, raft, store, calls }
+        Self { env, raft, store, calls, loss: Arc::default() }
     }
 
     /// Waits until this manager's state includes everything that any manager acknowledged before the call. If
@@ -78,6 +97,57 @@ impl Quorum {
                 outcome => return outcome.map_err(read_error),
             }
         }
+    }
+
+    /// [`Self::catch_up`] for a read that this manager's own state may answer if the quorum is lost. Returns the loss then.
+    ///
+    /// # Errors
+    /// If there is no leader for another reason, or this manager's state is of no use.
+    pub async fn catch_up_or_stale(&self) -> Result<Option<LostQuorum>, ProposeError> {
+        tokio::select! {
+            biased;
+            caught_up = self.catch_up() => {
+                caught_up?;
+                *self.loss.lock() = None;
+                Ok(None)
+            }
+            loss = Box::pin(self.until_lost()) => Ok(Some(loss)),
+        }
+    }
+
+    /// The loss of the quorum, if a read has just found one.
+    pub fn recent_loss(&self) -> Option<LostQuorum> {
+        let (loss, at) = self.loss.lock().clone()?;
+        (self.env.uptime() < at + LOSS_REMEMBERED).then_some(loss)
+    }
+
+    /// Ends when a majority has been silent twice in a row, and the own state can stand in.
+    async fn until_lost(&self) -> LostQuorum {
+        let mut was_lost = false;
+        loop {
+            self.env.sleep(STALE_WAIT).await;
+            if let Some(loss) = self.recent_loss() {
+                return loss;
+            }
+            let (voters, missing) = self.missing().await;
+            let names: Vec<String> = missing.values().cloned().collect();
+            let reason =
+                reason_to_give_up(voters, &names, Duration::ZERO).filter(|_| self.has_usable_state());
+            if std::mem::replace(&mut was_lost, reason.is_some())
+                && let Some(reason) = reason
+            {
+                let loss = LostQuorum { reason, missing: missing.into_keys().collect() };
+                *self.loss.lock() = Some((loss.clone(), self.env.uptime()));
+                return loss;
+            }
+        }
+    }
+
+    fn has_usable_state(&self) -> bool {
+        let metrics = self.raft.metrics();
+        metrics.last_log.unwrap_or(0) <= metrics.applied.unwrap_or(0) + STALE_ENTRIES_MAX
+            && self.store.view().cluster().is_some()
+            && self.raft.later_epoch().is_none()
     }
 
     async fn attempt(&self, limit: Duration) -> Result<(), ReadError> {
@@ -123,25 +193,27 @@ impl Quorum {
         if self.raft.later_epoch().is_some() {
             return Err(ProposeError::NoQuorum { reason: LEFT_BEHIND.to_owned() });
         }
-        let metrics = self.raft.metrics();
-        let (mut voters, mut missing) = (0, Vec::new());
-        let others = metrics.members.iter().filter(|(_, member)| member.voter);
-        let asked = others.map(async |(id, member)| {
-            let there = *id == metrics.id || self.calls.is_there(&member.address, PING_TIMEOUT).await;
-            (*id, member.address.clone(), there)
-        });
-        let view = self.store.view();
-        for (id, address, there) in futures::future::join_all(asked).await {
-            voters += 1;
-            if !there {
-                missing.push(shown(&view, id, &address));
-            }
-        }
+        let (voters, missing) = self.missing().await;
+        let missing: Vec<String> = missing.into_values().collect();
         if let Some(reason) = reason_to_give_up(voters, &missing, self.env.uptime() - began) {
             return Err(ProposeError::NoQuorum { reason });
         }
         self.env.sleep(RETRY_WAIT).await;
         Ok(())
+    }
+
+    /// The number of voters, and the names of those that do not answer now, by Raft id.
+    async fn missing(&self) -> (usize, BTreeMap<u64, String>) {
+        let metrics = self.raft.metrics();
+        let voters = metrics.members.iter().filter(|(_, member)| member.voter);
+        let asked = voters.map(async |(id, member)| {
+            // The call's own limit does not count the time to connect.
+            let ping = self.env.timeout(PING_TIMEOUT, self.calls.is_there(&member.address, PING_TIMEOUT));
+            let there = *id == metrics.id || ping.await.unwrap_or(false);
+            (!there).then(|| (*id, shown(&self.store.view(), *id, &member.address)))
+        });
+        let answers = futures::future::join_all(asked).await;
+        (answers.len(), answers.into_iter().flatten().collect())
     }
 }
 

@@ -33,16 +33,9 @@ impl RelayServer {
     fn dispatcher(&self) -> Result<Arc<Dispatcher>, Status> {
         self.leader.dispatcher().ok_or_else(not_leading)
     }
-
-    /// Forwards messages between this connection and the other end of the call.
-    fn joined(&self, messages: Streaming<v1::CallMessage>, line: Duplex<CallPiece>) -> Pieces {
-        self.env.spawn("relay", pass_on(messages, line.outgoing)).detach();
-        let message = |piece: CallPiece| Ok(v1::CallMessage { of: Some(Of::Piece(piece.to_wire())) });
-        ReceiverStream::new(line.incoming).map(message).boxed()
-    }
 }
 
-type Pieces = BoxStream<'static, Result<v1::CallMessage, Status>>;
+pub(crate) type Pieces = BoxStream<'static, Result<v1::CallMessage, Status>>;
 
 #[tonic::async_trait]
 impl v1::relay_server::Relay for RelayServer {
@@ -57,16 +50,9 @@ impl v1::relay_server::Relay for RelayServer {
             ));
         }
         let mut messages = request.into_inner();
-        let Some(Of::Start(start)) = messages.message().await?.and_then(|message| message.of) else {
-            return Err(Status::invalid_argument(
-                "the first message of a call must name the node and the request",
-            ));
-        };
-        let node = NodeId::from_wire(start.node)?;
-        let call = start.call.ok_or_else(|| Status::invalid_argument("the call has no request"))?;
-        let call = NodeCall::from_wire(call)?;
+        let (node, call) = start(&mut messages).await?;
         let line = self.dispatcher()?.call(node, call);
-        Ok(Response::new(self.joined(messages, line)))
+        Ok(Response::new(joined(&self.env, messages, line)))
     }
 
     async fn answer(&self, request: Request<Streaming<v1::CallMessage>>) -> Result<Response<Pieces>, Status> {
@@ -78,8 +64,26 @@ impl v1::relay_server::Relay for RelayServer {
         let id = CallId::from_wire(id)?;
         let line = self.dispatcher()?.calls().join(peer.node, id);
         let line = line.ok_or_else(|| Status::not_found("nobody waits for this answer any more"))?;
-        Ok(Response::new(self.joined(messages, line)))
+        Ok(Response::new(joined(&self.env, messages, line)))
     }
+}
+
+/// Reads the first message of a call.
+pub(crate) async fn start(messages: &mut Streaming<v1::CallMessage>) -> Result<(NodeId, NodeCall), Status> {
+    let Some(Of::Start(start)) = messages.message().await?.and_then(|message| message.of) else {
+        return Err(Status::invalid_argument(
+            "the first message of a call must name the node and the request",
+        ));
+    };
+    let call = start.call.ok_or_else(|| Status::invalid_argument("the call has no request"))?;
+    Ok((NodeId::from_wire(start.node)?, NodeCall::from_wire(call)?))
+}
+
+/// Forwards messages between this connection and the other end of the call.
+pub(crate) fn joined(env: &Env, messages: Streaming<v1::CallMessage>, line: Duplex<CallPiece>) -> Pieces {
+    env.spawn("relay", pass_on(messages, line.outgoing)).detach();
+    let message = |piece: CallPiece| Ok(v1::CallMessage { of: Some(Of::Piece(piece.to_wire())) });
+    ReceiverStream::new(line.incoming).map(message).boxed()
 }
 
 /// Forwards messages until either end has closed.

@@ -15,7 +15,7 @@ use tonic::transport::Channel;
 use crate::consensus::contacts::{ContactError, Contacts, NoLeader};
 
 /// Maximum number of messages queued in each direction.
-const PIECES_QUEUED: usize = 16;
+pub(super) const PIECES_QUEUED: usize = 16;
 
 /// A call to a node failed.
 #[derive(Debug, Error)]
@@ -23,6 +23,8 @@ pub enum RelayCallError {
     /// No manager leads or answers.
     #[error("no manager could forward the request: {0}")]
     NoManager(#[from] NoLeader),
+    #[error("the swarm has no leader, and the node cannot be asked directly: {0}")]
+    NotDirectly(String),
     /// The node did not answer in time.
     #[error("the node did not answer within {} s", deadlines::RELAY_BEGUN.as_secs())]
     Silent,
@@ -65,7 +67,7 @@ impl OwnCall {
     }
 }
 
-async fn open(
+pub(super) async fn open(
     env: &Env,
     channel: Channel,
     node: NodeId,
@@ -105,7 +107,10 @@ async fn hear(mut messages: Streaming<v1::CallMessage>, outgoing: mpsc::Sender<C
 }
 
 /// Waits until the node has started to answer.
-async fn begun(env: &Env, mut line: Duplex<CallPiece>) -> Result<Duplex<CallPiece>, RelayCallError> {
+pub(super) async fn begun(
+    env: &Env,
+    mut line: Duplex<CallPiece>,
+) -> Result<Duplex<CallPiece>, RelayCallError> {
     match env.timeout(deadlines::RELAY_BEGUN, line.incoming.recv()).await {
         Ok(Some(CallPiece::Begun)) => Ok(line),
         Ok(Some(CallPiece::Failed { missing, exit_code, reason })) => {

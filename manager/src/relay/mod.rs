@@ -7,9 +7,13 @@
 //! 4. The leader forwards the messages (`CallPiece`) in both directions.
 //!
 //! If one end disconnects, the other end notices. A node that does not join within five seconds is given up.
+//!
+//! Without a quorum, a manager asks nodes for their logs itself (`direct.rs`).
 
 mod client;
+mod direct;
 mod queue;
 
 pub use client::{OwnCall, RelayCallError, call};
+pub use direct::{DirectLogs, call_directly, reads_logs};
 pub(crate) use queue::CallQueue;

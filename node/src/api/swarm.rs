@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use skep_api::{HostError, HostErrorKind, SwarmHost, SwarmState};
 use skep_macros::boxed_async;
-use skep_manager::{Manager, ProposeError};
+use skep_manager::{LostQuorum, Manager, ProposeError, Quorum};
 use skep_model::{CallPiece, NodeCall, NodeId, ProxyStatus};
 use skep_runtime::{Duplex, Env};
 
@@ -36,15 +36,11 @@ impl SwarmHost for NodeSwarm {
     }
 
     async fn read_barrier(&self) -> Result<(), HostError> {
-        let quorum = self.state.member(|member| member.manager.as_ref().map(Manager::quorum)).flatten();
-        let Some(quorum) = quorum else {
-            return Err(HostError::new(HostErrorKind::NotInSwarm, "This node is not a manager of a swarm"));
-        };
-        quorum.catch_up().await.map_err(|error| match error {
-            // Its own text speaks of a write.
-            ProposeError::Stopped { reason } => HostError::new(HostErrorKind::Unavailable, reason),
-            other => HostError::new(HostErrorKind::Unavailable, other),
-        })
+        self.quorum()?.catch_up().await.map_err(no_leader)
+    }
+
+    async fn read_barrier_or_stale(&self) -> Result<Option<LostQuorum>, HostError> {
+        self.quorum()?.catch_up_or_stale().await.map_err(no_leader)
     }
 
     async fn node_call(&self, node: NodeId, what: NodeCall) -> Result<Duplex<CallPiece>, HostError> {
@@ -57,6 +53,22 @@ impl SwarmHost for NodeSwarm {
 
     async fn proxy_status(&self) -> Option<ProxyStatus> {
         skep_manager::routes::status(&self.state.member(Member::contacts)?).await.ok()
+    }
+}
+
+impl NodeSwarm {
+    fn quorum(&self) -> Result<Quorum, HostError> {
+        let quorum = self.state.member(|member| member.manager.as_ref().map(Manager::quorum)).flatten();
+        quorum
+            .ok_or_else(|| HostError::new(HostErrorKind::NotInSwarm, "This node is not a manager of a swarm"))
+    }
+}
+
+fn no_leader(error: ProposeError) -> HostError {
+    match error {
+        // Its own text speaks of a write.
+        ProposeError::Stopped { reason } => HostError::new(HostErrorKind::Unavailable, reason),
+        other => HostError::new(HostErrorKind::Unavailable, other),
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use skep_data::DataWorker;
 use skep_exchange::{Exchange, ExchangeOptions};
+use skep_manager::relay::DirectLogs;
 use skep_runtime::Task;
 
 use super::running::{Member, MemberSetup};
@@ -14,7 +15,7 @@ use crate::images::private;
 use crate::proxy::{ProxySetup, RouteFollower};
 
 impl Member {
-    /// Starts to exchange images with other nodes, and to receive their volumes on the same port.
+    /// Starts to exchange images with other nodes, and to receive their volumes and answer for logs on the same port.
     pub(crate) fn share_images(
         &mut self,
         setup: &MemberSetup,
@@ -31,7 +32,7 @@ impl Member {
             dir: setup.engine.data_root.join("images/arriving"),
             downloads: Arc::clone(transfers.downloads()),
             uploads: Arc::clone(transfers.uploads()),
-            others: volumes.routes(),
+            others: self.direct_logs().beside(volumes.routes()),
         });
         let exchange = exchange.inspect_err(|error| {
             tracing::error!(%error, "this node has no port to exchange images with other nodes");
@@ -54,6 +55,20 @@ impl Member {
         Some(self.env.spawn("images", own.keep(self.swarm.clone())))
     }
 
+    fn direct_logs(&self) -> DirectLogs {
+        let (env, engine) = (self.env.clone(), Arc::downgrade(&self.engine));
+        let serve = move |call, line| {
+            let Some(engine) = engine.upgrade() else { return };
+            env.spawn("call", async move { Box::pin(engine.serve(call, line)).await }).detach();
+        };
+        DirectLogs {
+            env: self.env.clone(),
+            cluster: self.cluster,
+            managers: self.managers.clone(),
+            serve: Arc::new(serve),
+        }
+    }
+
     /// Keeps the images of services with a registry login while this member is a manager.
     pub(crate) fn keep_private_images(&mut self, setup: &MemberSetup) {
         self.pulling = None;
@@ -67,6 +82,7 @@ impl Member {
 
     pub(crate) fn follow_routes(&self, setup: ProxySetup) -> Task<()> {
         let (identity, managers, swarm) = (self.identity.clone(), self.managers.clone(), self.swarm.clone());
-        self.env.spawn("proxy", RouteFollower { env: self.env.clone(), identity, managers, swarm }.run(setup))
+        let (env, engine) = (self.env.clone(), Arc::clone(&self.engine));
+        self.env.spawn("proxy", RouteFollower { env, identity, managers, swarm, engine }.run(setup))
     }
 }

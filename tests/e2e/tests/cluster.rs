@@ -263,14 +263,14 @@ mod tests {
         cluster.host_mut(1).kill_daemon();
         cluster.host_mut(2).kill_daemon();
         std::thread::sleep(Duration::from_secs(2));
-        let refused = cluster.host(0).skep(&["service", "ls"]).failed();
+        let refused = cluster.host(0).skep(&["node", "update", "--label-add", "a=b", "host0"]).failed();
         for word in ["does not have a leader", "host1", "host2", "--force-new-cluster"] {
             assert!(refused.contains(word), "{word} is missing in: {refused}");
         }
         cluster.host_mut(1).start();
         eventually(|| {
             let listed = cluster.host(0).skep(&["service", "ls"]);
-            if listed.code == 0 { Ok(()) } else { Err(listed.err) }
+            if listed.code == 0 && listed.err.is_empty() { Ok(()) } else { Err(listed.err) }
         });
     }
 

@@ -64,6 +64,7 @@ mod plans;
 mod ports;
 mod postgres;
 mod process_options;
+mod quorum;
 mod random_kills;
 mod reach;
 mod recovery_advice;

@@ -1,9 +1,9 @@
 //! Stands before every handler, and gives it the [`Api`] with the caller's rights. Without it a handler has none.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::extract::{FromRequestParts, RawPathParams, Request, State};
-use axum::http::{HeaderValue, StatusCode, header};
+use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use skep_manager::access::{Call, check_inside};
@@ -22,6 +22,22 @@ pub(crate) async fn gate(
     next: Next,
 ) -> Response {
     let mut api = Api::clone(&api);
+    // RFC 9111, 5.2.1.4.
+    let wants_fresh = request.headers().get(header::CACHE_CONTROL).is_some_and(|value| value == "no-cache");
+    let stale = (request.method() == Method::GET && !wants_fresh).then(Arc::default);
+    api.stale.clone_from(&stale);
+    let mut response = pass(api, rule, request, next).await;
+    if let Some(loss) = stale.as_deref().and_then(OnceLock::get) {
+        let text = format!("this answer may be stale. {}", loss.reason);
+        response.headers_mut().extend(
+            HeaderValue::from_str(&format!("110 - \"{}\"", text.escape_default()))
+                .map(|value| (header::WARNING, value)),
+        );
+    }
+    response
+}
+
+async fn pass(mut api: Api, rule: &'static Rule, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     // The daemon's own calls have no peer, and a local read needs neither a check nor a name.
     let peer = parts

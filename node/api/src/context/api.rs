@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::Router;
 use axum::extract::FromRequestParts;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use parking_lot::Mutex;
-use skep_manager::ControlApi;
 use skep_manager::access::{Call, Caller};
+use skep_manager::{ControlApi, LostQuorum};
 use skep_model::NodeId;
 use skep_rest::ErrorCode;
 use skep_runtime::{Env, Shutdown};
@@ -41,6 +41,8 @@ pub(crate) struct Api {
     pub(crate) is_remote: bool,
     /// Whether this manager has caught up with the leader since it came.
     pub(crate) is_fresh: bool,
+    /// Some if a stale answer will do. It gets the reason if the answer is one.
+    pub(crate) stale: Option<Arc<OnceLock<LostQuorum>>>,
 }
 
 /// Routes the calls about this node that managers may make through the relay.
@@ -73,6 +75,8 @@ pub(crate) struct Managing {
     pub(crate) leader: Option<NodeId>,
     /// Raft ids of the managers that can vote.
     pub(crate) voters: BTreeSet<u64>,
+    /// Those that do not answer, if the quorum is lost.
+    pub(crate) silent: BTreeSet<u64>,
 }
 
 impl Managing {
@@ -90,7 +94,7 @@ impl Api {
         shutdown: Shutdown,
         reports: ReportRouter,
     ) -> Self {
-        let (audited, catch_up, call, is_remote, is_fresh) = Default::default();
+        let (audited, catch_up, call, is_remote, is_fresh, stale) = Default::default();
         Self {
             swarm,
             env,
@@ -102,6 +106,7 @@ impl Api {
             call,
             is_remote,
             is_fresh,
+            stale,
         }
     }
 
@@ -141,7 +146,8 @@ impl Api {
             SwarmState::Member(member) => match member.control {
                 Some(control) => {
                     let (node, leader, voters) = (member.node, member.leader, member.voters);
-                    Ok(Managing { control: control.on_behalf_of(self.call.clone()), node, leader, voters })
+                    let control = control.on_behalf_of(self.call.clone());
+                    Ok(Managing { control, node, leader, voters, silent: BTreeSet::new() })
                 }
                 None => unavailable(
                     ErrorCode::NotManager,
@@ -152,11 +158,19 @@ impl Api {
         }
     }
 
-    /// This node as a manager whose state includes everything that was acknowledged before this call.
+    /// This node as a manager whose state includes everything that was acknowledged before this call. Without a quorum, a
+    /// plain read gets the state that it has.
     pub(crate) async fn reading(&self) -> Result<Managing, Refusal> {
         self.managing()?;
-        if !self.is_fresh {
-            self.swarm.read_barrier().await?;
+        match &self.stale {
+            _ if self.is_fresh => {}
+            None => self.swarm.read_barrier().await?,
+            Some(stale) => {
+                if let Some(loss) = self.swarm.read_barrier_or_stale().await? {
+                    let silent = stale.get_or_init(|| loss).missing.clone();
+                    return Ok(Managing { leader: None, silent, ..self.managing()? });
+                }
+            }
         }
         // The leader may have changed during the wait.
         self.managing()

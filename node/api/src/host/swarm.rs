@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 use skep_macros::boxed_async;
-use skep_manager::ControlApi;
+use skep_manager::{ControlApi, LostQuorum};
 use skep_model::{CallPiece, NodeCall, NodeId, ProxyStatus};
 use skep_rest::{SwarmInit, SwarmJoin};
 use skep_runtime::Duplex;
@@ -57,6 +57,12 @@ pub trait SwarmHost: Debug + Send + Sync {
     /// # Errors
     /// If there is no leader or no majority.
     async fn read_barrier(&self) -> Result<(), HostError>;
+
+    /// The same, but if the quorum is lost, it returns that soon. This manager's state may be stale then.
+    ///
+    /// # Errors
+    /// If there is no leader for another reason.
+    async fn read_barrier_or_stale(&self) -> Result<Option<LostQuorum>, HostError>;
 
     /// Makes a call to another node of the swarm and returns the connection once the node has answered.
     /// Dropping the connection ends the call.

@@ -61,6 +61,19 @@ async fn an_external_authority_is_refused() {
 }
 
 #[tokio::test]
+async fn without_a_quorum_reads_are_marked_as_stale_and_writes_refused() {
+    let bench = Bench::manager().await;
+    assert!(!bench.get("/nodes").await.headers.contains_key("warning"));
+    bench.host.node().barrier = Some(HostError::new(HostErrorKind::Unavailable, "no leader"));
+    let reason = "\"b\u{fc}ro\" is gone".into();
+    bench.host.node().lost_quorum = Some(skep_manager::LostQuorum { reason, missing: BTreeSet::new() });
+    let answer = bench.get("/nodes").await;
+    assert_eq!(answer.status, 200);
+    assert_eq!(answer.headers["warning"], r#"110 - "this answer may be stale. \"b\u{fc}ro\" is gone""#);
+    assert_eq!(bench.post("/swarm/update?version=1", "{}").await.status, 503);
+}
+
+#[tokio::test]
 async fn who_cannot_answer_says_why() {
     let bench = Bench::manager().await;
     bench.host.node().barrier =

@@ -27,6 +27,8 @@ pub struct FakeNode {
     pub swarm: SwarmState,
     /// The error for reads of the swarm's state, if they should fail.
     pub barrier: Option<HostError>,
+    /// What a read that may be stale finds.
+    pub lost_quorum: Option<skep_manager::LostQuorum>,
     /// The result of `doctor`.
     pub diagnosis: Diagnosis,
     /// Ports that the checks of the host find closed.
@@ -67,6 +69,7 @@ impl Default for FakeHost {
             },
             swarm: SwarmState::Inactive,
             barrier: None,
+            lost_quorum: None,
             diagnosis: Diagnosis::default(),
             closed_ports: Vec::new(),
             ports: BTreeMap::new(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use skep_macros::boxed_async;
-use skep_manager::ControlApi;
+use skep_manager::{ControlApi, LostQuorum};
 use skep_model::{
     CallPiece, CertIssuer, Change, Cluster, ClusterId, ClusterSpec, JoinTokens, ManagerStatus, Meta, Node,
     NodeCall, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState, NodeStatus, ProxyStatus, RootCa,
@@ -89,6 +89,11 @@ impl SwarmHost for FakeHost {
 
     async fn read_barrier(&self) -> Result<(), HostError> {
         self.node().barrier.clone().map_or(Ok(()), Err)
+    }
+
+    async fn read_barrier_or_stale(&self) -> Result<Option<LostQuorum>, HostError> {
+        let loss = self.node().lost_quorum.clone();
+        if loss.is_some() { Ok(loss) } else { self.read_barrier().await.map(|()| None) }
     }
 
     async fn node_call(&self, node: NodeId, _call: NodeCall) -> Result<Duplex<CallPiece>, HostError> {

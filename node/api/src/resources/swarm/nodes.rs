@@ -85,9 +85,11 @@ fn shown(managing: &Managing, node: &skep_model::Node) -> Node {
         reachability: match node.status.state {
             // The leader is reachable, because a majority follows it, even if its agent does not report.
             _ if leader => "reachable",
+            _ if managing.silent.contains(&manager.raft_id) => "unreachable",
             // The manager is still joining Raft and cannot vote. It must not look like a reachable manager
             // yet: losing another one could cost the majority.
             NodeState::Ready if !managing.voters.contains(&manager.raft_id) => "unknown",
+            NodeState::Ready if node.status.raft_unreachable => "unreachable",
             NodeState::Ready => "reachable",
             NodeState::Down | NodeState::Disconnected => "unreachable",
             NodeState::Unknown => "unknown",

@@ -1,0 +1,108 @@
+//! Tests of managers that lose their quorum, their address, or Raft's messages.
+
+#[cfg(test)]
+mod tests {
+    use skep_harness::{Cluster, Host, Ran, eventually};
+
+    fn skep(host: &Host, line: &str) -> Ran {
+        host.skep(&line.split(' ').collect::<Vec<_>>())
+    }
+
+    fn until_shown(host: &Host, line: &str, wanted: &str) {
+        eventually(|| {
+            let ran = skep(host, line);
+            if ran.out.contains(wanted) { Ok(()) } else { Err(format!("{wanted}: {ran:?}")) }
+        });
+    }
+
+    #[test]
+    fn a_manager_without_a_quorum_answers_reads_as_stale_and_refuses_changes() {
+        let mut cluster = Cluster::new(2, 1);
+        (0..3).for_each(|number| cluster.host(number).import_busybox("local"));
+        let create = [
+            "service",
+            "create",
+            "--name",
+            "web",
+            "--mode",
+            "global",
+            "--init",
+            "--hostname",
+            "{{.Node.Hostname}}",
+        ];
+        cluster
+            .host(0)
+            .skep(&[&create[..], &["local", "sh", "-c", "hostname; exec sleep 600"]].concat())
+            .ok();
+        cluster.set_cut(1, true);
+        cluster.host_mut(1).kill_daemon();
+        let (host, backup) = (cluster.host(0), cluster.host(0).path("swarm.backup"));
+        for (line, wanted) in [
+            ("service ls", "web"),
+            ("node ls", "Unreachable"),
+            ("service ps web", "host2"),
+            ("service logs --raw web", "host0\n"),
+            ("service logs --raw web", "host2\n"),
+            (&format!("swarm backup {}", backup.display()), ""),
+        ] {
+            let began = std::time::Instant::now();
+            let ran = skep(host, line);
+            println!("{line}: {:?}", began.elapsed());
+            assert!(ran.code == 0 && ran.out.contains(wanted), "{line}: {ran:?}");
+            assert_eq!(
+                ran.err.matches("may be stale. The swarm does not have a leader").count(),
+                1,
+                "{ran:?}"
+            );
+        }
+        for line in ["service rm web", "service scale web=1", "stack rm unknown"] {
+            let refused = skep(host, line).failed();
+            assert!(
+                refused.contains("does not have a leader") && !refused.contains("stale"),
+                "{line}: {refused}"
+            );
+        }
+        let other = Host::started();
+        skep(&other, &format!("swarm restore {}", backup.display())).ok();
+        until_shown(&other, "service ls", "web");
+
+        cluster.set_cut(1, false);
+        cluster.host_mut(1).start();
+        eventually(|| {
+            Some(skep(cluster.host(0), "service ls").err).filter(|err| !err.is_empty()).map_or(Ok(()), Err)
+        });
+    }
+
+    #[test]
+    fn a_manager_is_followed_to_its_new_address_and_reachable_only_while_it_replicates() {
+        let mut cluster = Cluster::new(3, 0);
+        let leader = cluster.leader();
+        let (moved, third) = ((leader + 1) % 3, (leader + 2) % 3);
+        let status = format!(
+            "node inspect host{moved} --format {{{{.ManagerStatus.Reachability}}}}@{{{{.ManagerStatus.Addr}}}}"
+        );
+        cluster.set_rules(moved, "iifname eth0 tcp dport 2377 drop");
+        until_shown(cluster.host(third), &status, "unreachable@");
+        assert!(
+            skep(cluster.host(leader), &format!("node demote host{third}"))
+                .failed()
+                .contains("is unreachable")
+        );
+        cluster.set_rules(moved, "");
+        cluster.until_whole(3);
+
+        let host = cluster.host_mut(moved);
+        host.kill_everything();
+        let [a, b, c, _] = host.namespaces().address().octets();
+        host.namespaces_mut().move_to([a, b, c, 77].into());
+        host.start();
+        until_shown(cluster.host(third), &status, &format!("{a}.{b}.{c}.77:2377"));
+        cluster.until_whole(3);
+        let leader = cluster.leader();
+        cluster.host_mut(if leader == moved { third } else { leader }).kill_daemon();
+        eventually(|| {
+            let ran = skep(cluster.host(moved), &format!("node update --label-add moved=yes host{moved}"));
+            if ran.code == 0 { Ok(()) } else { Err(ran.err) }
+        });
+    }
+}
