@@ -19,6 +19,7 @@ const TABLE: &[(&str, &[&str])] = &[
         &[
             "skep-backup",
             "skep-compose",
+            "skep-logstore",
             "skep-macros",
             "skep-manager",
             "skep-model",
@@ -58,6 +59,7 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-exchange",
             "skep-identity",
             "skep-image",
+            "skep-logstore",
             "skep-macros",
             "skep-manager",
             "skep-model",
@@ -118,6 +120,7 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-files",
             "skep-image",
             "skep-keeper",
+            "skep-logstore",
             "skep-model",
             "skep-network",
             "skep-registry",
@@ -126,6 +129,7 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-transfer",
         ],
     ),
+    ("skep-logstore", &["skep-files", "skep-keeper", "skep-model"]),
     ("skep-snapshot", &["skep-files"]),
     ("skep-keeper", &["skep-files", "skep-model"]),
     (

@@ -12,7 +12,8 @@ use rustix::fs::{XattrFlags, fgetxattr, fsetxattr};
 const SERIAL: &str = "trusted.skep.serial";
 
 /// The file `number` steps back; 0 is the current one.
-pub(super) fn numbered(path: &Path, number: u32) -> PathBuf {
+#[must_use]
+pub fn numbered(path: &Path, number: u32) -> PathBuf {
     if number == 0 {
         return path.to_owned();
     }
@@ -30,7 +31,8 @@ pub(super) fn existing(path: &Path) -> Vec<PathBuf> {
 }
 
 /// A file's serial number. It is 0 for the first file, and for those of earlier versions.
-pub(super) fn serial(file: &File) -> u64 {
+#[must_use]
+pub fn serial(file: &File) -> u64 {
     let mut bytes = [0; 8];
     fgetxattr(file, SERIAL, &mut bytes).map_or(0, |_| u64::from_le_bytes(bytes))
 }

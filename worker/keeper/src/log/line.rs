@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::time::{parse_rfc3339, write_rfc3339};
 
+/// Length of what [`write_line`] puts before the content.
+pub const HEADER_BYTES: usize = 40;
+
 /// One of a process's outputs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Stream {
@@ -51,7 +54,7 @@ impl LogLine {
 }
 
 /// Appends a line in the file's format to `out`.
-pub(super) fn write_line(timestamp_ns: u64, stream: Stream, bytes: &[u8], partial: bool, out: &mut Vec<u8>) {
+pub fn write_line(timestamp_ns: u64, stream: Stream, bytes: &[u8], partial: bool, out: &mut Vec<u8>) {
     write_rfc3339(timestamp_ns, out);
     out.extend_from_slice(match (stream, partial) {
         (Stream::Stdout, false) => b" stdout F ",
@@ -72,6 +75,7 @@ mod tests {
         let mut text = Vec::new();
         write_line(5_000_000_001, Stream::Stderr, b"a b  c", true, &mut text);
         assert_eq!(text, b"1970-01-01T00:00:05.000000001Z stderr P a b  c\n");
+        assert_eq!(&text[HEADER_BYTES..], b"a b  c\n");
         let line = LogLine::parse(&text[..text.len() - 1]).unwrap();
         assert_eq!((line.timestamp_ns, line.stream, line.partial), (5_000_000_001, Stream::Stderr, true));
         assert_eq!(line.bytes, b"a b  c");

@@ -7,7 +7,8 @@ mod reader;
 mod splitter;
 mod writer;
 
-pub use line::{LogLine, Stream};
+pub use files::{numbered, serial};
+pub use line::{HEADER_BYTES, LogLine, Stream, write_line};
 pub use reader::{LogOptions, LogReader, Position};
-pub use splitter::Splitter;
+pub use splitter::{PART_MAX, Splitter};
 pub(crate) use writer::LogWriter;

@@ -3,7 +3,7 @@
 use std::io::BufRead;
 
 /// Longest part of a line in bytes, the usual value for the CRI format.
-pub(crate) const PART_MAX: usize = 16 * 1024;
+pub const PART_MAX: usize = 16 * 1024;
 
 /// Holds the start of a line until its end arrives.
 #[derive(Debug, Default)]
