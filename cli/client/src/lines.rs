@@ -5,11 +5,12 @@ use http_body_util::BodyExt;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use skep_model::TASK_ID_LABEL;
+use skep_rest::{LOG_SERVICE_DETAIL, LOG_SLOT_DETAIL};
 use tokio_util::codec::{FramedRead, LinesCodec};
 use tokio_util::io::StreamReader;
 
 use crate::failure::Failure;
-use crate::{Channel, Client};
+use crate::{Channel, Client, Query};
 
 /// A line that a task has written.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -19,6 +20,8 @@ pub struct TaskLine {
     pub at: String,
     /// The id of the task.
     pub task: String,
+    /// The task's name, like `web.2`, which is known even if the task is gone. Empty if the daemon does not give it.
+    pub name: String,
     pub stderr: bool,
     /// Without colours and the line end.
     pub text: String,
@@ -52,9 +55,20 @@ impl Client {
         path: &str,
         tail: usize,
     ) -> Result<impl Stream<Item = TaskLine> + use<>, Failure> {
-        let log = self
-            .log(&format!("{path}/logs?stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail={tail}"))
-            .await?;
+        self.task_lines_with(path, tail, "").await
+    }
+
+    /// The same for the lines that have this text, ignoring case. A daemon of an earlier version sends all.
+    pub async fn task_lines_with(
+        &self,
+        path: &str,
+        tail: usize,
+        text: &str,
+    ) -> Result<impl Stream<Item = TaskLine> + use<>, Failure> {
+        let flags = ["stdout", "stderr", "follow", "timestamps", "details", "kept", "ignorecase"];
+        let query =
+            flags.iter().fold(Query::new(format!("{path}/logs")), |query, flag| query.with(flag, "1"));
+        let log = self.log(query.with("tail", tail.to_string()).with("grep", text).as_str()).await?;
         let pieces = stream::unfold(Some(log), |log| async {
             let mut log = log?;
             Some(match log.next().await.transpose()? {
@@ -76,10 +90,16 @@ impl TaskLine {
     fn parse(line: &str, channel: Channel) -> Self {
         let mut parts = line.splitn(3, ' ');
         let [at, details, text] = [(); 3].map(|()| parts.next().unwrap_or_default());
-        let task = details.split(',').find_map(|pair| pair.strip_prefix(TASK_ID_LABEL)?.strip_prefix('='));
+        let detail = |key| details.split(',').find_map(|pair| pair.strip_prefix(key)?.strip_prefix('='));
+        let name =
+            detail(LOG_SERVICE_DETAIL).zip(detail(LOG_SLOT_DETAIL)).map(|(service, slot)| match slot {
+                "0" => service.to_owned(),
+                slot => format!("{service}.{slot}"),
+            });
         Self {
             at: at.into(),
-            task: task.unwrap_or_default().into(),
+            task: detail(TASK_ID_LABEL).unwrap_or_default().into(),
+            name: name.unwrap_or_default(),
             stderr: channel == Channel::Error,
             text: without_colours(text),
         }
@@ -102,12 +122,18 @@ mod tests {
     #[test]
     fn a_line_is_split_and_loses_its_colours() {
         let line = TaskLine::parse(
-            &format!("noon a=b,{TASK_ID_LABEL}=t1  \x1b[1;31mno\x1b[0m db\x1b["),
+            &format!("noon skep.service=web,skep.slot=2,{TASK_ID_LABEL}=t1  \x1b[1;31mno\x1b[0m db\x1b["),
             Channel::Error,
         );
         assert_eq!(
             line,
-            TaskLine { at: "noon".into(), task: "t1".into(), stderr: true, text: " no db".into() }
+            TaskLine {
+                at: "noon".into(),
+                task: "t1".into(),
+                name: "web.2".into(),
+                stderr: true,
+                text: " no db".into()
+            }
         );
         assert_eq!(TaskLine::parse("", Channel::Out), TaskLine::default());
     }

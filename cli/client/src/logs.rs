@@ -43,6 +43,11 @@ impl LogReader {
         Self { raw, ..Self::new(answer.into_body()) }
     }
 
+    /// Whether it is the output of a terminal, in which everything counts as standard output.
+    pub fn is_raw(&self) -> bool {
+        self.raw
+    }
+
     /// The next piece; `None` at the end of the log.
     pub async fn next(&mut self) -> Result<Option<(Channel, Bytes)>, Failure> {
         loop {

@@ -1,16 +1,22 @@
 //! The flags for showing logs, shared by all `logs` commands.
 
+use std::time::{Duration, Instant};
+
 use bytes::Bytes;
 use clap::Args;
 use jiff::Timestamp;
 use skep_client::{Channel, Client, Failure, LogReader, Query};
+use skep_model::NODE_ID_LABEL;
 
+use super::log_position::LogPosition;
 use super::moment_flag::moment;
 use super::service_lines::ServiceLines;
 use crate::output;
 
 /// Time before an interrupted log is opened again.
-const RESUME_PAUSE: std::time::Duration = std::time::Duration::from_millis(200);
+const RESUME_PAUSE: Duration = Duration::from_millis(200);
+/// How long a followed log waits for its daemon to come back.
+const RESUME_PATIENCE: Duration = Duration::from_secs(60);
 
 /// Flags that choose log lines and their format.
 #[derive(Debug, Args)]
@@ -21,12 +27,18 @@ pub(crate) struct LogFlags {
     /// Number of lines to show from the end of the logs.
     #[arg(short = 'n', long, default_value = "all")]
     tail: String,
-    /// Show logs since a timestamp (2026-01-02T13:23:37) or relative (42m for 42 minutes).
+    /// Show logs since a timestamp (2026-01-02T13:23:37) or relative (42m for 42 minutes, 2d for two days).
     #[arg(long, value_parser = moment)]
     since: Option<String>,
     /// Show logs before a timestamp or relative time.
     #[arg(long, value_parser = moment)]
     until: Option<String>,
+    /// Show only lines that contain this text. Each node searches its own logs.
+    #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
+    grep: Option<String>,
+    /// Ignore the case of letters in --grep.
+    #[arg(short, long, requires = "grep")]
+    ignore_case: bool,
     /// Show timestamps.
     #[arg(short, long)]
     timestamps: bool,
@@ -40,24 +52,43 @@ impl LogFlags {
         self.details
     }
 
+    /// Prints what is kept of a service or task that is gone. `missing` is the error if there is nothing.
+    pub(crate) async fn show_removed(
+        &self,
+        client: &Client,
+        name: &str,
+        mut lines: Option<ServiceLines>,
+        missing: Failure,
+    ) -> Result<(), Failure> {
+        let [service, task] =
+            ["services", "tasks"].map(|kind| format!("/{kind}/{}/logs", Query::segment(name)));
+        for path in [service, task] {
+            match self.open(client, &path, self.details || lines.is_some()).await {
+                Ok(log) => return self.print(log, lines.take()).await,
+                Err(Failure::Daemon { status: 404 | 503, .. }) => {}
+                Err(failure) => return Err(failure),
+            }
+        }
+        Err(missing)
+    }
+
     /// Prints the log unchanged.
     pub(crate) async fn copy(&self, client: &Client, path: &str) -> Result<(), Failure> {
-        let mut log = self.open(client, path, self.details).await?;
-        while let Some((channel, bytes)) = log.next().await? {
-            write(channel, &bytes)?;
-        }
-        Ok(())
+        self.print(self.open(client, path, self.details).await?, None).await
     }
 
     /// Prints a service's log with the task's name before each line.
-    pub(crate) async fn show(
-        &self,
-        client: &Client,
-        path: &str,
-        mut lines: ServiceLines,
-    ) -> Result<(), Failure> {
-        let mut log = self.open(client, path, true).await?;
+    pub(crate) async fn show(&self, client: &Client, path: &str, lines: ServiceLines) -> Result<(), Failure> {
+        self.print(self.open(client, path, true).await?, Some(lines)).await
+    }
+
+    async fn print(&self, mut log: Log<'_>, mut lines: Option<ServiceLines>) -> Result<(), Failure> {
+        let client = log.request.client;
         while let Some((channel, bytes)) = log.next().await? {
+            let Some(lines) = &mut lines else {
+                write(channel, &bytes)?;
+                continue;
+            };
             let text = String::from_utf8_lossy(&bytes);
             let coloured = match channel {
                 Channel::Out => output::stdout_has_colours(),
@@ -77,63 +108,112 @@ impl LogFlags {
         path: &'a str,
         details: bool,
     ) -> Result<Log<'a>, Failure> {
-        let reader = client.log(self.query(client, path, details, None).as_str()).await?;
-        Ok(Log { flags: self, client, path, details, reader, last: None })
+        let is_of_tasks = !path.starts_with("/containers/");
+        let resumes = client.is_swarm() || (self.follow && is_of_tasks);
+        let is_parsed = resumes || self.grep.is_some();
+        let has_details = details || (is_parsed && is_of_tasks);
+        let request = Request { flags: self, client, path, is_of_tasks, is_parsed, has_details };
+        let position = LogPosition::new(Timestamp::now(), self.tail.parse::<u64>().is_ok());
+        Ok(Log { reader: request.send(None).await?, request, resumes, details, position })
     }
 
-    /// With `after`, the lines that are newer than that.
-    fn query(&self, client: &Client, path: &str, details: bool, after: Option<Timestamp>) -> Query {
-        let next = after
-            .map(|last| last.as_nanosecond() + 1)
-            .map(|at| format!("{}.{:09}", at / 1_000_000_000, at % 1_000_000_000));
-        Query::new(path)
-            .with("stdout", "1")
-            .with("stderr", "1")
-            .with("tail", if after.is_some() { "all" } else { &self.tail })
-            .with_flag("follow", self.follow)
-            .with_flag("timestamps", self.timestamps || client.is_swarm())
-            .with_flag("details", details)
-            .with_some("since", next.as_deref().or(self.since.as_deref()))
-            .with_some("until", self.until.as_deref())
+    /// A daemon of an earlier version sends all lines.
+    fn matches(&self, text: &[u8]) -> bool {
+        let text = || String::from_utf8_lossy(text);
+        self.grep.as_ref().is_none_or(|wanted| match self.ignore_case {
+            true => text().to_lowercase().contains(&wanted.to_lowercase()),
+            false => text().contains(wanted),
+        })
     }
 }
 
-/// A log that goes on at another manager if its own is lost. For that, its lines come with their times.
-struct Log<'a> {
+struct Request<'a> {
     flags: &'a LogFlags,
     client: &'a Client,
     path: &'a str,
-    details: bool,
+    is_of_tasks: bool,
+    /// Whether the lines are looked at, and so come with their times.
+    is_parsed: bool,
+    has_details: bool,
+}
+
+impl Request<'_> {
+    /// With `since`, for all lines from then on.
+    async fn send(&self, since: Option<&str>) -> Result<LogReader, Failure> {
+        let flags = self.flags;
+        let query = Query::new(self.path)
+            .with("stdout", "1")
+            .with("stderr", "1")
+            .with("tail", if since.is_some() { "all" } else { &flags.tail })
+            .with_flag("follow", flags.follow)
+            .with_flag("timestamps", flags.timestamps || self.is_parsed)
+            .with_flag("details", self.has_details)
+            .with_flag("kept", self.is_of_tasks)
+            .with_some("since", since.or(flags.since.as_deref()))
+            .with_some("until", flags.until.as_deref())
+            .with_some("grep", flags.grep.as_deref())
+            .with_flag("ignorecase", flags.ignore_case);
+        self.client.log(query.as_str()).await
+    }
+}
+
+/// A log that may go on after its daemon has restarted, or at another manager.
+struct Log<'a> {
+    request: Request<'a>,
     reader: LogReader,
-    /// The time of the newest line so far.
-    last: Option<Timestamp>,
+    resumes: bool,
+    /// Whether the caller wants the details.
+    details: bool,
+    position: LogPosition,
 }
 
 impl Log<'_> {
     async fn next(&mut self) -> Result<Option<(Channel, Bytes)>, Failure> {
-        let Self { flags, client, path, details, .. } = *self;
         loop {
             match self.reader.next().await {
-                piece if !client.is_swarm() => return piece,
-                Ok(piece) => return Ok(piece.map(|(channel, bytes)| (channel, self.without_times(&bytes)))),
-                Err(_) => {
-                    tokio::time::sleep(RESUME_PAUSE).await;
-                    self.reader = client.log(flags.query(client, path, details, self.last).as_str()).await?;
+                Ok(Some((channel, bytes))) if self.request.is_parsed => {
+                    let lines = bytes.split_inclusive(|byte| *byte == b'\n');
+                    let shown: Vec<_> =
+                        lines.filter_map(|line| self.shown(channel, line)).flatten().collect();
+                    return Ok(Some((channel, shown.concat().into())));
                 }
+                Err(Failure::Operation { .. }) if self.resumes => self.resume().await?,
+                other => return other,
             }
         }
     }
 
-    fn without_times(&mut self, piece: &[u8]) -> Bytes {
-        let mut kept = Vec::new();
-        for line in piece.split_inclusive(|byte| *byte == b'\n') {
-            let word = line.split(|byte| *byte == b' ').next().unwrap_or_default();
-            let time = str::from_utf8(word).ok().and_then(|text| text.parse::<Timestamp>().ok());
-            self.last = self.last.max(time);
-            let cut = if time.is_some() && !self.flags.timestamps { word.len() + 1 } else { 0 };
-            kept.extend_from_slice(line.get(cut..).unwrap_or_default());
+    async fn resume(&mut self) -> Result<(), Failure> {
+        let (since, deadline) = (self.position.resume(), Instant::now() + RESUME_PATIENCE);
+        loop {
+            tokio::time::sleep(RESUME_PAUSE).await;
+            match self.request.send(since.as_deref()).await {
+                Err(failure @ Failure::Daemon { status: ..500, .. }) => return Err(failure),
+                Err(_) if Instant::now() < deadline && !self.request.client.is_swarm() => {}
+                reader => return reader.map(|reader| self.reader = reader),
+            }
         }
-        kept.into()
+    }
+
+    /// The time, details and text of a line, as far as they were asked for. None for a line that is not shown.
+    fn shown<'l>(&mut self, channel: Channel, line: &'l [u8]) -> Option<[&'l [u8]; 3]> {
+        let word =
+            |text: &'l [u8]| text.split_at(text.iter().position(|byte| *byte == b' ').map_or(0, |at| at + 1));
+        let (stamp, rest) = word(line);
+        // The rest of a very long line on a terminal has no time.
+        let Some(at) = str::from_utf8(stamp).ok().and_then(|text| text.trim_end().parse().ok()) else {
+            return self.request.flags.matches(line).then_some([b"", b"", line]);
+        };
+        let (details, text) = if self.request.has_details { word(rest) } else { rest.split_at(0) };
+        let mut pairs = str::from_utf8(details).unwrap_or_default().split(',');
+        let node = pairs.find(|pair| pair.starts_with(NODE_ID_LABEL)).unwrap_or_default();
+        if (channel == Channel::Error || self.reader.is_raw()) && text.starts_with(b"skep: ") {
+            self.position.note_gap();
+        } else if !self.position.is_new(node, at) || !self.request.flags.matches(text) {
+            return None;
+        }
+        let only = |is_wanted, part: &'l [u8]| if is_wanted { part } else { b"" };
+        Some([only(self.request.flags.timestamps, stamp), only(self.details, details), text])
     }
 }
 

@@ -24,6 +24,7 @@ mod inspect;
 mod job;
 mod local;
 mod log_flags;
+mod log_position;
 mod login;
 mod logout;
 mod man;

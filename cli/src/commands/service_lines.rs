@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use skep_client::{Client, Failure};
 use skep_model::{NODE_ID_LABEL, SERVICE_ID_LABEL, TASK_ID_LABEL};
-use skep_rest::{Node, Service, Task};
+use skep_rest::{LOG_SERVICE_DETAIL, LOG_SLOT_DETAIL, Node, Service, Task};
 
 use crate::output::{by_name, short_id};
 
@@ -63,7 +63,13 @@ impl ServiceLines {
         let details: BTreeMap<&str, &str> =
             details.split(',').filter_map(|pair| pair.split_once('=')).collect();
         let of = |key: &str| details.get(key).copied().unwrap_or_default();
-        if !self.tasks.contains_key(of(TASK_ID_LABEL)) {
+        // The service and the task may be gone.
+        if let Ok(slot) = of(LOG_SLOT_DETAIL).parse() {
+            self.tasks.insert(of(TASK_ID_LABEL).to_owned(), slot);
+            self.services
+                .entry(of(SERVICE_ID_LABEL).to_owned())
+                .or_insert_with(|| of(LOG_SERVICE_DETAIL).to_owned());
+        } else if !self.tasks.contains_key(of(TASK_ID_LABEL)) {
             // The task was started after the names were read.
             self.read_tasks(client).await?;
         }
@@ -97,8 +103,8 @@ impl ServiceLines {
 }
 
 fn others(details: &BTreeMap<&str, &str>) -> String {
-    let own =
-        details.iter().filter(|(key, _)| ![NODE_ID_LABEL, SERVICE_ID_LABEL, TASK_ID_LABEL].contains(key));
+    let in_name = [NODE_ID_LABEL, SERVICE_ID_LABEL, TASK_ID_LABEL, LOG_SERVICE_DETAIL, LOG_SLOT_DETAIL];
+    let own = details.iter().filter(|(key, _)| !in_name.contains(key));
     let pairs: Vec<String> = own.map(|(key, value)| format!("{key}={value}")).collect();
     if pairs.is_empty() { String::new() } else { format!("{} ", pairs.join(",")) }
 }

@@ -8,7 +8,7 @@ pub(super) const EXAMPLES: &[(&str, &[&str])] = &[
     ("doctor", &["doctor", "doctor --repair"]),
     ("dashboard", &["dashboard --open", "-H ssh://ann@node1.example.com dashboard --read-only"]),
     ("top", &["top"]),
-    ("logs", &["logs -f shop", "logs --since 10m shop_web"]),
+    ("logs", &["logs -f shop", "logs --since 10m shop_web", "logs --grep timeout --since 2d shop"]),
     ("exec", &["exec -it shop_db.1 sh"]),
     ("port-forward", &["port-forward shop_db 5432", "port-forward shop_web.2 8080:80 :9090"]),
     ("start", &["start shop"]),

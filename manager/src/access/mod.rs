@@ -43,6 +43,7 @@ pub use error::ControlError;
 pub use guard::{check_inside, holds_names, stack_of};
 pub use images::{check_image_name, is_own_image_name, needs_proof};
 pub(crate) use join_tokens::limited_join_token;
+pub use redact::redacted;
 pub(crate) use redact::unhidden;
 pub(crate) use shared::check_reservation;
 pub(crate) use visibility::visible;

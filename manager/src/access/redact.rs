@@ -8,7 +8,7 @@ use skep_model::{
 };
 
 /// Without environments and the contents of configs; for the role view also without lines of logs.
-pub(super) fn redacted(object: Object, role: Role) -> Object {
+pub fn redacted(object: Object, role: Role) -> Object {
     let spec = |spec: &Arc<ServiceSpec>| Arc::new(spec.redacted());
     let stack = |spec: &Arc<StackSpec>| {
         Arc::new(StackSpec {

@@ -9,6 +9,7 @@ mod content_test;
 mod docker_test;
 mod docs_test;
 mod event_test;
+mod kept_log_test;
 mod lock_test;
 mod log_test;
 mod network_test;

@@ -1,14 +1,17 @@
 //! The API's calls that concern the daemon itself.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures::StreamExt;
 use futures::stream::BoxStream;
+use parking_lot::Mutex;
 use skep_api::{DaemonFacts, DaemonHost, HostCheck, HostError};
-use skep_engine::{DiskSpace, DiskUser};
+use skep_engine::{DiskSpace, DiskUser, EngineEvent};
 use skep_macros::boxed_async;
 use skep_model::{Diagnosis, Finding, Inquiry, Protocol};
 use skep_rest::Event;
+use tokio::sync::broadcast::Receiver;
 
 use super::engine::EngineAccess;
 use super::{doctor, events};
@@ -17,8 +20,17 @@ use crate::state::node::Node;
 /// The daemon and its machine.
 #[derive(Debug)]
 pub(crate) struct NodeDaemon {
-    pub(crate) node: Arc<Node>,
-    pub(crate) engine: EngineAccess,
+    node: Arc<Node>,
+    engine: EngineAccess,
+    /// The events from before the API starts, such as the ends of containers that the previous daemon has missed.
+    early_events: Mutex<Option<Receiver<EngineEvent>>>,
+}
+
+impl NodeDaemon {
+    pub(crate) fn new(node: &Arc<Node>) -> Self {
+        let early_events = Mutex::new(Some(node.setup.engine.events.subscribe()));
+        Self { node: Arc::clone(node), engine: EngineAccess::new(node), early_events }
+    }
 }
 
 #[boxed_async]
@@ -36,7 +48,12 @@ impl DaemonHost for NodeDaemon {
     }
 
     fn events(&self) -> BoxStream<'static, Event> {
-        events::stream(self.node.setup.engine.events.subscribe()).boxed()
+        let early = self.early_events.lock().take();
+        events::stream(early.unwrap_or_else(|| self.node.setup.engine.events.subscribe())).boxed()
+    }
+
+    fn events_directory(&self) -> Option<PathBuf> {
+        Some(self.node.directories.events())
     }
 
     fn port_in_use(&self, protocol: Protocol, port: u16) -> Option<String> {

@@ -44,11 +44,12 @@ pub(crate) fn host(node: &Arc<Node>) -> Host {
             relayed_calls: Arc::clone(&node.relayed_calls),
         }),
         membership: Arc::new(NodeMembership { node: Arc::clone(node) }),
-        daemon: Arc::new(NodeDaemon { node: Arc::clone(node), engine: engine() }),
+        daemon: Arc::new(NodeDaemon::new(node)),
         containers: Arc::new(NodeContainers {
             env: env(),
             engine: engine(),
             state: state(),
+            kept_logs: Arc::clone(&node.setup.engine.kept_logs),
             memory_bytes: node.facts.memory_bytes,
         }),
         lifecycle: Arc::new(NodeLifecycle { engine: engine() }),

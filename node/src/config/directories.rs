@@ -19,7 +19,7 @@ const PASSABLE: u32 = 0o711;
 const PARTS: [&str; 5] = ["node", "raft", "images", "containers", "volumes"];
 
 /// More of them, which exist once they are needed.
-const LATER_PARTS: [&str; 4] = ["networks", "builds", "usage", "proxy"];
+const LATER_PARTS: [&str; 6] = ["networks", "builds", "usage", "proxy", "logs", "events"];
 const KEYS: &str = "swarm.keys";
 const FIREWALL: &str = "firewall";
 
@@ -95,6 +95,16 @@ impl Directories {
     /// The copy of the node's record as a member, which outlasts the loss of the database.
     pub(crate) fn membership(&self) -> PathBuf {
         self.data_root.join("membership.json")
+    }
+
+    /// The logs of tasks, by service.
+    pub(crate) fn logs(&self) -> PathBuf {
+        self.data_root.join("logs")
+    }
+
+    /// The events that this node has seen.
+    pub(crate) fn events(&self) -> PathBuf {
+        self.data_root.join("events")
     }
 
     /// The file with this node's secrets.

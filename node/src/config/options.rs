@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use skep_engine::FirewallMode;
+use skep_logstore::LogLimits;
 use skep_model::{GenericResource, Ulimit};
 
 use crate::error::DaemonError;
@@ -41,6 +42,8 @@ pub struct DaemonOptions {
     pub transfers: skep_transfer::TransferSettings,
     /// Disk budget for the node's images in bytes; 0 means unlimited.
     pub image_budget: u64,
+    /// How much of the logs of tasks the node keeps.
+    pub log_limits: LogLimits,
     /// The lowest level of messages to log.
     pub log_level: String,
     /// True when log lines are JSON objects.

@@ -22,6 +22,7 @@ pub(crate) fn apply(
     telemetry::change(new.lowest_level()).map_err(DaemonError::Option)?;
     node.transfers.limit(new.transfers);
     node.setup.engine.labels.set(labels);
+    node.setup.engine.kept_logs.set_limits(new.log_limits);
     node.settings.set(new.into());
     Ok(needing_a_restart(started, new))
 }

@@ -21,7 +21,7 @@ use crate::api::host::host;
 use crate::config::directories::Directories;
 use crate::config::options::DaemonOptions;
 use crate::error::DaemonError;
-use crate::housekeeping::{disk, image_budget, usage};
+use crate::housekeeping::{disk, image_budget, kept_logs, usage};
 use crate::member::running::Departure;
 use crate::membership::resume::resume;
 use crate::state::node::Node;
@@ -95,6 +95,7 @@ async fn serve(
     let _memory = env.spawn("memory", process::give_back(env.clone()));
     let _budget = env.spawn("image budget", image_budget::keep(Arc::downgrade(&node)));
     let _disk = env.spawn("disk", disk::watch(Arc::downgrade(&node)));
+    let _logs = env.spawn("kept logs", kept_logs::keep(Arc::downgrade(&node)));
     // Until then, connections wait in the socket, so that a command after a restart sees the resumed node.
     let resuming = resume_in_background(&node);
     if env.timeout(deadlines::NODE_RESUMED, resuming.wait_for(|ready| *ready)).await.is_err() {

@@ -6,6 +6,7 @@ use std::sync::{Arc, Weak};
 use skep_durable::Database;
 use skep_engine::{ApiListeners, EngineEvents, EngineOptions, read_host_facts};
 use skep_image::ImageStore;
+use skep_logstore::LogStore;
 use skep_model::{CallPiece, HostFacts, NodeCall};
 use skep_registry::Registries;
 use skep_runtime::{Duplex, Env, Latest};
@@ -90,6 +91,7 @@ impl Node {
             cdi_directories: options.cdi_directories.clone(),
             firewall,
             default_ulimits: options.default_ulimits.clone(),
+            kept_logs: Arc::new(LogStore::new(directories.logs(), options.log_limits)),
             events: EngineEvents::new(),
             api_listeners,
             api_calls,

@@ -30,6 +30,10 @@ pub use swarm::*;
 pub use system::*;
 pub use volume::*;
 
+/// The details of a log line that give the name of its service and the slot of its task, if `kept=1` was asked for.
+pub const LOG_SERVICE_DETAIL: &str = "skep.service";
+pub const LOG_SLOT_DETAIL: &str = "skep.slot";
+
 /// The newest supported version of the API.
 pub const API_VERSION: &str = "1.51";
 /// The oldest supported version of the API.

@@ -2,8 +2,10 @@
 
 use std::os::unix::net::UnixListener;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use skep_durable::Database;
+use skep_logstore::LogStore;
 use skep_model::{CallPiece, GenericResource, Labels, NodeCall, Ulimit};
 use skep_network::FirewallMode;
 use skep_runtime::{Duplex, Env, Latest};
@@ -39,6 +41,8 @@ pub struct EngineOptions {
     pub firewall: FirewallMode,
     /// Limits for processes whose container does not set them.
     pub default_ulimits: Vec<Ulimit>,
+    /// Keeps the logs of tasks.
+    pub kept_logs: Arc<LogStore>,
     /// Receives the engine's events.
     pub events: EngineEvents,
     /// Receives the sockets on which containers reach the API.

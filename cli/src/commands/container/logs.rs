@@ -29,8 +29,19 @@ impl Logs {
     /// Shows the logs of what has this name: a container, a task, a service or a stack.
     pub(crate) async fn run_anywhere(self, client: &Client) -> Result<(), Failure> {
         let mut found = Vec::new();
-        for name in full_names(client, &self.name).await? {
-            found.push(names::find(client, &name).await?);
+        let all = full_names(client, &self.name).await?;
+        for name in &all {
+            match names::find(client, name).await {
+                Err(missing) if missing.is_not_found() && all.len() == 1 => {
+                    // Only a manager can tell of removed services.
+                    let Ok(lines) = ServiceLines::read(client, false, false, self.flags.details()).await
+                    else {
+                        return Err(missing);
+                    };
+                    return self.flags.show_removed(client, name, Some(lines), missing).await;
+                }
+                named => found.push(named?),
+            }
         }
         futures::future::try_join_all(found.into_iter().map(|named| self.show(client, named))).await.map(drop)
     }

@@ -9,6 +9,7 @@ use skep_client::{Failure, read_text};
 use skep_model::{GenericResource, Ulimit};
 use skep_node::{DaemonOptions, FirewallMode, RegistrySettings, TransferSettings};
 
+use super::log_limits;
 use super::tls::DaemonTls;
 use super::ulimits::{self, FileUlimit};
 use crate::commands::service::flags::ulimit;
@@ -92,6 +93,12 @@ pub(crate) struct Daemon {
     /// [default: no limit].
     #[arg(long, value_name = "BYTES", value_parser = skep_model::units::parse_bytes)]
     image_budget: Option<u64>,
+    /// How long the logs of tasks are kept after their rotation or removal, e.g. 30d; 0 keeps none [default: 7d].
+    #[arg(long, value_name = "AGE", value_parser = log_limits::age)]
+    log_retention: Option<std::time::Duration>,
+    /// Disk space for these logs, compressed. Above it, the services with the most lose their oldest [default: 1GB].
+    #[arg(long, value_name = "BYTES", value_parser = skep_model::units::parse_bytes)]
+    log_budget: Option<u64>,
     /// Log level: debug, info, warn, error or fatal [default: info].
     #[arg(short, long, value_name = "LEVEL")]
     log_level: Option<String>,
@@ -130,6 +137,8 @@ struct ConfigFile {
     max_concurrent_downloads: Option<usize>,
     max_concurrent_uploads: Option<usize>,
     image_budget: Option<String>,
+    log_retention: Option<String>,
+    log_budget: Option<String>,
     log_level: Option<String>,
     log_format: Option<String>,
     debug: Option<bool>,
@@ -227,6 +236,10 @@ impl Daemon {
             registries,
             transfers,
             image_budget: self.image_budget.or(budget).unwrap_or_default(),
+            log_limits: log_limits::of(
+                (self.log_retention, file.log_retention),
+                (self.log_budget, file.log_budget),
+            )?,
             log_level: known(
                 "log-level",
                 self.log_level.or(file.log_level),
@@ -267,6 +280,8 @@ impl Daemon {
                 self.max_concurrent_uploads.is_some() && file.max_concurrent_uploads.is_some(),
             ),
             ("image-budget", self.image_budget.is_some() && file.image_budget.is_some()),
+            ("log-retention", self.log_retention.is_some() && file.log_retention.is_some()),
+            ("log-budget", self.log_budget.is_some() && file.log_budget.is_some()),
             ("log-level", self.log_level.is_some() && file.log_level.is_some()),
             ("log-format", self.log_format.is_some() && file.log_format.is_some()),
             ("debug", self.debug && file.debug.is_some()),

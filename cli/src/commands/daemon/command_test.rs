@@ -72,6 +72,15 @@ fn mistakes_are_reported() {
 }
 
 #[test]
+fn the_limits_of_kept_logs_are_flags_or_keys() {
+    let file = options(&[], r#"{"log-retention": "2d", "log-budget": "5g"}"#).unwrap().log_limits;
+    assert_eq!((file.age.as_secs(), file.bytes), (2 * 24 * 3600, 5 << 30));
+    assert_eq!(options(&["--log-retention", "48h", "--log-budget", "5g"], "{}").unwrap().log_limits, file);
+    let wrong = options(&[], r#"{"log-retention": "long"}"#).unwrap_err().to_string();
+    assert!(wrong.starts_with("log-retention: "), "{wrong}");
+}
+
+#[test]
 fn registries_are_set_as_with_dockerd() {
     let text = r#"{"registry-mirrors": ["https://m"], "insecure-registries": ["r:5000"], "max-concurrent-downloads": 2, "image-budget": "5g"}"#;
     let file = options(&[], text).unwrap();

@@ -1,6 +1,7 @@
 //! `skep daemon`, and what other commands need to know of this host's daemon.
 
 mod command;
+mod log_limits;
 mod start;
 mod this_host;
 mod tls;

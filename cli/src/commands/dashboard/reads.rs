@@ -13,8 +13,8 @@ use super::stack_file::stack_services;
 
 /// Earlier lines of each task that a log begins with.
 const TAIL: usize = 200;
-/// Earlier lines of each task that a search reads.
-const SEARCHED: usize = 100_000;
+/// Earlier lines of each task that a search finds. The page shows no more than these.
+const FOUND: usize = 1000;
 
 #[derive(Deserialize)]
 pub(super) struct Search {
@@ -35,7 +35,7 @@ pub(super) async fn logs(
     uri: Uri,
 ) -> Result<Response, Refusal> {
     let path = uri.path().strip_suffix("/logs").unwrap_or_default();
-    Ok(asked.matching(client.task_lines(path, asked.tail()).await?))
+    Ok(asked.matching(client.task_lines_with(path, asked.tail(), &asked.search).await?))
 }
 
 /// Follows the logs of a stack's services in one answer, because a browser opens only six connections.
@@ -47,18 +47,22 @@ pub(super) async fn stack_logs(
     let mut logs = Vec::new();
     for service in stack_services(&client, &name).await? {
         let path = format!("/services/{}", service["ID"].as_str().unwrap_or_default());
-        logs.push(client.task_lines(&path, asked.tail()).await?.boxed());
+        logs.push(client.task_lines_with(&path, asked.tail(), &asked.search).await?.boxed());
     }
     Ok(asked.matching(stream::select_all(logs)))
 }
 
 impl Search {
     fn tail(&self) -> usize {
-        if self.search.is_empty() { TAIL } else { SEARCHED }
+        if self.search.is_empty() { TAIL } else { FOUND }
     }
 
+    /// Nodes search their logs themselves, unless they are too old for that. What Skep says of missing lines stays.
     fn matching(&self, all: impl Stream<Item = TaskLine> + Send + 'static) -> Response {
         let wanted = self.search.to_lowercase();
-        lines(all.filter(move |line| future::ready(line.text.to_lowercase().contains(&wanted))))
+        let is_shown = move |line: &TaskLine| {
+            line.text.starts_with("skep: ") || line.text.to_lowercase().contains(&wanted)
+        };
+        lines(all.filter(move |line| future::ready(is_shown(line))))
     }
 }

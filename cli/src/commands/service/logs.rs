@@ -27,20 +27,26 @@ pub(crate) struct Logs {
 
 impl Logs {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let lines = async || match self.raw {
+            true => Ok(None),
+            false => ServiceLines::read(client, self.no_task_ids, self.no_trunc, self.flags.details())
+                .await
+                .map(Some),
+        };
         let path = match one(client, &self.service).await {
             Ok(service) => format!("/services/{}/logs", service.id),
             Err(failure) if failure.is_not_found() => {
                 let path = format!("/tasks/{}", Query::segment(&self.service));
-                let task: Result<skep_rest::Task, Failure> = client.get(&path).await;
-                // The name is neither a service nor a task: report the missing service.
-                format!("/tasks/{}/logs", task.map_err(|_| failure)?.id)
+                let Ok(task) = client.get::<skep_rest::Task>(&path).await else {
+                    return self.flags.show_removed(client, &self.service, lines().await?, failure).await;
+                };
+                format!("/tasks/{}/logs", task.id)
             }
             Err(failure) => return Err(failure),
         };
-        if self.raw {
-            return self.flags.copy(client, &path).await;
+        match lines().await? {
+            Some(lines) => self.flags.show(client, &path, lines).await,
+            None => self.flags.copy(client, &path).await,
         }
-        let lines = ServiceLines::read(client, self.no_task_ids, self.no_trunc, self.flags.details()).await?;
-        self.flags.show(client, &path, lines).await
     }
 }

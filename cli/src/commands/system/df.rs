@@ -92,7 +92,14 @@ fn rows(usage: &DiskUsage) -> Vec<Row> {
                 .sum(),
         },
     ];
-    kinds.iter().map(row).collect()
+    let logs = usage.kept_logs.map(|logs| UsageSummary {
+        name: "Kept Logs",
+        total: logs.services,
+        active: 0,
+        bytes: logs.size,
+        unused_bytes: 0,
+    });
+    kinds.iter().chain(&logs).map(row).collect()
 }
 
 fn row(kind: &UsageSummary) -> Row {
@@ -142,6 +149,7 @@ mod tests {
             containers: Some(vec![container("running", 3), container("exited", 1)]),
             volumes: Some(vec![volume(7, 1), volume(0, 0)]),
             build_cache: None,
+            kept_logs: Some(skep_rest::KeptLogsUsage { services: 2, size: 9 }),
         };
         let text: Vec<String> = rows(&usage)
             .into_iter()
@@ -152,6 +160,7 @@ mod tests {
             "Containers 2 1 4B 1B (25%)",
             "Local Volumes 2 1 7B 0B (0%)",
             "Build Cache 0 0 0B 0B",
+            "Kept Logs 2 0 9B 0B (0%)",
         ];
         assert_eq!(text, expected);
     }

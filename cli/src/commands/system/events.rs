@@ -5,12 +5,12 @@ use futures::TryStreamExt;
 use serde_json::Value;
 use skep_client::{Client, Failure, Filters, Query};
 use skep_model::Timestamp;
-use skep_rest::{Event, rfc3339};
+use skep_rest::{Event, MISSING_EVENTS, rfc3339};
 
 use crate::commands::moment_flag::moment;
 use crate::output::{self, Template};
 
-/// Show events as they happen.
+/// Show events as they happen; on a manager, those of all nodes.
 #[derive(Debug, Args)]
 pub(crate) struct Events {
     /// Filter output based on conditions provided.
@@ -22,6 +22,9 @@ pub(crate) struct Events {
     /// Show events until a timestamp.
     #[arg(long, value_parser = moment)]
     until: Option<String>,
+    /// Leave out the events of other nodes' containers, images and volumes.
+    #[arg(long)]
+    local: bool,
     /// Format output: 'json', or a template like '{{.Action}}'.
     #[arg(long, value_name = "FORMAT")]
     format: Option<String>,
@@ -37,6 +40,7 @@ impl Events {
         let query = Query::new("/events")
             .with_some("since", self.since.as_deref())
             .with_some("until", self.until.as_deref())
+            .with_some("nodes", (!self.local).then_some("all"))
             .with_some("filters", filters.json().as_deref());
         let mut lines = client.lines(query.as_str()).await?;
         while let Some(line) = lines.try_next().await? {
@@ -47,13 +51,20 @@ impl Events {
 
     fn show(&self, line: &str, template: Option<&Template>) -> Result<(), Failure> {
         let unreadable = |error| Failure::operation("an event cannot be read", error);
+        let event: Event = serde_json::from_str(line).map_err(unreadable)?;
+        if event.action == MISSING_EVENTS {
+            let [name, reason] =
+                ["name", "reason"].map(|key| event.actor.attributes.get(key).map_or("", String::as_str));
+            let warning = format!("skep: events of node {name} are missing: {reason}");
+            return output::raw_error(format!("{}\n", output::one_line(&warning)).as_bytes());
+        }
         if let Some(template) = template {
             return output::line(template.render(&serde_json::from_str::<Value>(line).map_err(unreadable)?)?);
         }
         if self.format.is_some() {
             return output::line(line);
         }
-        output::line(output::one_line(&plain(&serde_json::from_str(line).map_err(unreadable)?)))
+        output::line(output::one_line(&plain(&event)))
     }
 }
 

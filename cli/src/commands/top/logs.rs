@@ -57,7 +57,7 @@ mod tests {
             at: "2024-05-01T10:20:30.5Z".into(),
             task: "t".into(),
             text: "up".into(),
-            stderr: false,
+            ..TaskLine::default()
         };
         let names = BTreeMap::from([("t".into(), "web.1".into())]);
         assert_eq!(label(line, &names, &TimeZone::fixed(jiff::tz::offset(2))), "12:20:30 web.1 | up");

@@ -1,16 +1,24 @@
-//! Answers `GET /events`, and keeps the latest events for it.
+//! Answers `GET /events`, and keeps events for it.
 
 use std::collections::VecDeque;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::response::Response;
+use futures::stream::BoxStream;
 use futures::{Stream, StreamExt, stream};
 use parking_lot::Mutex;
-use skep_model::{ImageName, STACK_LABEL, TASK_ID_LABEL, Timestamp};
-use skep_rest::Event;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use skep_model::{ImageName, TASK_ID_LABEL, Timestamp};
+use skep_rest::{Event, MISSING_EVENTS};
 use skep_runtime::{Env, Latest};
 
+use super::by_time::{Events, by_time};
+use super::journal::Journal;
+use super::other_nodes::OtherNodes;
+use super::visibility::Visibility;
 use crate::context::api::Api;
 use crate::context::uses::Uses;
 use crate::host::daemon::DaemonHost;
@@ -20,7 +28,7 @@ use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 use crate::http::time_parameter::parse_time;
 
-/// Number of events kept for the `since` parameter and for slow readers.
+/// Number of events kept in memory, for slow readers and for times when the disk is full.
 const EVENTS_KEPT: usize = 1024;
 /// How long a call that enters a swarm waits until the swarm's events are recorded.
 const FOLLOW_TIMEOUT: Duration = Duration::from_millis(300);
@@ -28,10 +36,10 @@ const FOLLOW_TIMEOUT: Duration = Duration::from_millis(300);
 const FILTERS: &[&str] = &["type", "event", "scope", "label", "daemon"];
 const OBJECTS: &[&str] = &["container", "image", "service", "node", "network", "secret", "config", "stack"];
 
-/// The latest events of this daemon, numbered from 1.
+/// The events that this node has seen. Those of this daemon are numbered from 1.
 #[derive(Clone, Debug)]
 pub(crate) struct EventHistory {
-    kept: Arc<Mutex<VecDeque<(u64, Event)>>>,
+    kept: Arc<Mutex<KeptEvents>>,
     newest: Latest<u64>,
     /// Whether events of the swarm's objects are being recorded.
     pub(crate) following: Latest<bool>,
@@ -39,11 +47,28 @@ pub(crate) struct EventHistory {
     pub(crate) entered: Latest<u64>,
 }
 
+#[derive(Debug)]
+struct KeptEvents {
+    latest: VecDeque<LatestEvent>,
+    routine: Journal,
+    others: Journal,
+    overview: Journal,
+}
+
+#[derive(Clone, Debug)]
+struct LatestEvent {
+    number: u64,
+    event: Event,
+    is_on_disk: bool,
+}
+
 impl EventHistory {
-    /// Creates an empty history.
-    pub(crate) fn new() -> Self {
+    /// Continues the history in this directory.
+    pub(crate) fn new(directory: Option<PathBuf>) -> Self {
+        let [routine, others, overview] = ["containers", "node", "tasks"]
+            .map(|name| Journal::new(directory.as_ref().map(|it| it.join(name))));
         Self {
-            kept: Arc::default(),
+            kept: Arc::new(Mutex::new(KeptEvents { latest: VecDeque::new(), routine, others, overview })),
             newest: Latest::new(0),
             following: Latest::new(false),
             entered: Latest::new(0),
@@ -69,35 +94,59 @@ impl EventHistory {
 
     pub(crate) fn push(&self, event: Event) {
         let event = event.with_old_fields();
+        let mut kept = self.kept.lock();
+        let journal = if is_routine(&event) { &mut kept.routine } else { &mut kept.others };
+        let is_on_disk = journal.append(event.time_nano, &event);
         let number = self.newest.get() + 1;
-        {
-            let mut kept = self.kept.lock();
-            kept.push_back((number, event));
-            if kept.len() > EVENTS_KEPT {
-                kept.pop_front();
-            }
+        kept.latest.push_back(LatestEvent { number, event, is_on_disk });
+        if kept.latest.len() > EVENTS_KEPT {
+            kept.latest.pop_front();
         }
         self.newest.set(number);
     }
 
-    /// The kept events and the number of the newest one.
-    fn past(&self) -> (u64, Vec<Event>) {
+    /// Keeps something for the dashboard, which `GET /events` does not show.
+    pub(crate) fn keep_overview(&self, at_ns: u64, value: &impl Serialize) {
+        self.kept.lock().overview.append(at_ns, value);
+    }
+
+    pub(crate) fn overview<T: DeserializeOwned + Send + 'static>(
+        &self,
+        since_ns: u64,
+    ) -> BoxStream<'static, T> {
+        self.kept.lock().overview.read(since_ns)
+    }
+
+    /// The number of the newest event, and the events up to it from this time on, if any.
+    fn past(&self, since_ns: Option<u64>, with_routine: bool) -> (u64, Vec<Events>) {
         let kept = self.kept.lock();
-        let newest = kept.back().map_or(0, |entry| entry.0);
-        (newest, kept.iter().map(|entry| entry.1.clone()).collect())
+        let Some(since_ns) = since_ns else { return (self.newest.get(), Vec::new()) };
+        let unsaved: Vec<_> =
+            kept.latest.iter().filter(|it| !it.is_on_disk).map(|it| it.event.clone()).collect();
+        let mut past = vec![kept.others.read(since_ns), stream::iter(unsaved).boxed()];
+        past.extend(with_routine.then(|| kept.routine.read(since_ns)));
+        (self.newest.get(), past)
     }
 
     fn after(self, seen: u64) -> impl Stream<Item = Event> + Send {
         stream::unfold((self, seen), |(history, seen)| async move {
             history.newest.wait_for(|newest| *newest > seen).await;
             // A reader that is too slow misses events and continues with the oldest one kept.
-            let next = history.kept.lock().iter().find(|entry| entry.0 > seen).cloned();
-            next.map(|(number, event)| (event, (history, number)))
+            let next = history.kept.lock().latest.iter().find(|latest| latest.number > seen).cloned();
+            next.map(|latest| (latest.event, (history, latest.number)))
         })
     }
 }
 
+/// The steps in the life of a task's container. A crash loop makes thousands, which must not push out other events.
+fn is_routine(event: &Event) -> bool {
+    event.actor.attributes.contains_key(TASK_ID_LABEL)
+        && !matches!(event.action.as_str(), "oom" | "health_status: unhealthy")
+}
+
 /// Streams events from `since` to `until` (default: shutdown). Without both, only new events.
+///
+/// With `nodes=all`, a manager adds those of the other nodes. `routine=0` leaves out past steps of tasks' containers.
 pub(crate) async fn events(
     api: Api,
     events: Uses<EventHistory>,
@@ -107,16 +156,21 @@ pub(crate) async fn events(
     let now = api.env.now();
     let moment = |key: &str| params.get(key).map(|text| parse_time(key, text, now)).transpose();
     let (since, until) = (moment("since")?, moment("until")?);
-    let (newest, mut past) = events.past();
-    let own = api.clone();
+    let since_ns = since.map(Timestamp::as_nanos).or(until.map(|_| 0));
+    let (newest, mut past) = events.past(since_ns, params.get("routine").is_none() || params.flag("routine"));
+    let mut live = EventHistory::clone(&events).after(newest).boxed();
+    if params.get("nodes") == Some("all") {
+        let (nodes, end_ns) = (OtherNodes::new(api.clone()), until.unwrap_or(now).min(now).as_nanos());
+        past.extend(since_ns.into_iter().flat_map(|since_ns| nodes.past(since_ns, end_ns)));
+        live = stream::select(live, nodes.follow(now.as_nanos() + 1)).boxed();
+    }
+    let visibility = Visibility::new(&api);
     let wanted = move |event: &Event| {
         let at = Timestamp::from_nanos(event.time_nano);
-        since.is_none_or(|since| at >= since)
-            && until.is_none_or(|until| at <= until)
-            && fits(&filters, event)
-            && is_visible(&own, event)
+        let is_in_time = since.is_none_or(|since| at >= since) && until.is_none_or(|until| at <= until);
+        let is_asked = event.action == MISSING_EVENTS || (is_in_time && fits(&filters, event));
+        std::future::ready(is_asked && visibility.shows(event))
     };
-    past.retain(|event| (since.is_some() || until.is_some()) && wanted(event));
     let ended = api.shutdown.clone().cancelled_owned();
     let env = api.env.clone();
     let end = async move {
@@ -125,23 +179,8 @@ pub(crate) async fn events(
             None => std::future::pending().await,
         }
     };
-    let live =
-        EventHistory::clone(&events).after(newest).filter(move |event| std::future::ready(wanted(event)));
-    let all = stream::iter(past).chain(live.take_until(Box::pin(end))).take_until(Box::pin(ended));
+    let all = by_time(past).chain(live.take_until(Box::pin(end))).filter(wanted).take_until(Box::pin(ended));
     Ok(streamed("application/json", all.map(|event| json_line(&event))))
-}
-
-/// Without all rights, a caller sees the events of nodes, and those of its stacks' objects and tasks.
-pub(crate) fn is_visible(api: &Api, event: &Event) -> bool {
-    let attributes = &event.actor.attributes;
-    // The action of an exec has its arguments.
-    let is_of_task = event.kind == "container"
-        && attributes.contains_key(TASK_ID_LABEL)
-        && !event.action.starts_with("exec_");
-    api.confined().is_none()
-        || event.kind == "node"
-        || ((event.scope == "swarm" || is_of_task)
-            && api.sees(attributes.get(STACK_LABEL).map(String::as_str)))
 }
 
 fn fits(filters: &Filters, event: &Event) -> bool {

@@ -1,6 +1,10 @@
-//! `GET /events`: the latest events of this node, and those derived from changes to the swarm's objects.
+//! `GET /events`: the events of this node, and those derived from changes to the swarm's objects.
 
+mod by_time;
 pub(crate) mod history;
+mod journal;
+mod other_nodes;
 pub(crate) mod swarm;
+pub(crate) mod visibility;
 
 pub(crate) use history::events;

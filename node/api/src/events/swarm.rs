@@ -8,7 +8,7 @@ use skep_manager::access::stack_of;
 use skep_model::{Network, Node, Object, STACK_LABEL, Service, Timestamp};
 use skep_rest::{Event, EventActor};
 use skep_runtime::Env;
-use skep_store::{Event as Change, Store};
+use skep_store::{Event as Change, Store, View};
 
 use super::history::EventHistory;
 use crate::host::swarm::{SwarmHost, SwarmState};
@@ -16,8 +16,11 @@ use crate::host::swarm::{SwarmHost, SwarmState};
 /// How often to check whether this node is still a manager of the same swarm.
 const LOOK: Duration = Duration::from_secs(1);
 
+/// Is told of every change, with the state after it.
+pub(crate) type OnChange = fn(&EventHistory, &View, &Change);
+
 /// Records changes to the swarm's objects while this node is a manager.
-pub(crate) async fn record(history: EventHistory, host: Arc<dyn SwarmHost>, env: Env) {
+pub(crate) async fn record(history: EventHistory, host: Arc<dyn SwarmHost>, env: Env, on_change: OnChange) {
     loop {
         // Read this before checking for a store. If the node enters a swarm in between, the wait below ends
         // at once.
@@ -25,7 +28,7 @@ pub(crate) async fn record(history: EventHistory, host: Arc<dyn SwarmHost>, env:
         match store(&*host) {
             // A manager that starts first applies its log again. Those changes are no events.
             Some(store) if host.read_barrier().await.is_ok() => {
-                follow(&history, &*host, &env, &store).await;
+                follow(&history, &*host, &env, &store, on_change).await;
                 history.following.set(false);
             }
             Some(_) => env.sleep(LOOK).await,
@@ -44,17 +47,23 @@ fn store(host: &dyn SwarmHost) -> Option<Arc<Store>> {
 }
 
 /// Records changes until this node is no longer a manager of this swarm.
-async fn follow(history: &EventHistory, host: &dyn SwarmHost, env: &Env, own: &Arc<Store>) {
+async fn follow(
+    history: &EventHistory,
+    host: &dyn SwarmHost,
+    env: &Env,
+    own: &Arc<Store>,
+    on_change: OnChange,
+) {
     let mut watch = own.watch(own.view().version());
     history.following.set(true);
     loop {
         match env.timeout(LOOK, watch.next()).await {
             Ok(Ok(commit)) => {
-                commit
-                    .events
-                    .iter()
-                    .filter_map(|change| event(change, env.now()))
-                    .for_each(|event| history.push(event));
+                let view = own.view();
+                for change in &commit.events {
+                    event(change, env.now()).into_iter().for_each(|event| history.push(event));
+                    on_change(history, &view, change);
+                }
             }
             Ok(Err(behind)) => {
                 tracing::warn!(%behind, "events of the swarm were missed");

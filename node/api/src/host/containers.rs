@@ -1,13 +1,15 @@
 //! The interface to this node's containers.
 
 use std::fmt::Debug;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
+use skep_logstore::{ContainerLog, LogStore};
 use skep_macros::boxed_async;
-use skep_model::{CallPiece, ExecSpec, StandaloneSpec, TaskId, WaitCondition};
+use skep_model::{CallPiece, ExecSpec, ServiceId, StandaloneSpec, TaskId, WaitCondition};
 use skep_rest::{ContainerInspect, ContainerStats, ContainerSummary, HostConfig};
 use skep_runtime::Duplex;
 use tokio::net::TcpStream;
@@ -55,6 +57,15 @@ pub trait ContainerHost: Debug + Send + Sync {
 
     /// The id of the container on this node that runs or ran the task.
     fn task_container(&self, task: TaskId) -> Option<String>;
+
+    /// Where this node keeps the logs of tasks. Without such a place, only those of containers can be read.
+    fn kept_logs(&self) -> Option<Arc<LogStore>>;
+
+    /// The logs of the service's containers on this node.
+    ///
+    /// # Errors
+    /// If the node is not ready, or the service's log driver stores nothing.
+    fn service_logs(&self, service: ServiceId) -> Result<Vec<ContainerLog>, HostError>;
 
     /// Reads a container's log.
     ///

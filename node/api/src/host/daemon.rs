@@ -2,6 +2,7 @@
 
 use std::fmt::Debug;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 
 use futures::stream::BoxStream;
 use skep_macros::boxed_async;
@@ -55,6 +56,9 @@ pub trait DaemonHost: Debug + Send + Sync {
 
     /// The events on this node from now on.
     fn events(&self) -> BoxStream<'static, Event>;
+
+    /// Where events are kept across restarts; none to keep them in memory only.
+    fn events_directory(&self) -> Option<PathBuf>;
 
     /// If another process uses this port of the host: which one, and what to do.
     fn port_in_use(&self, protocol: Protocol, port: u16) -> Option<String>;

@@ -52,8 +52,8 @@ pub(crate) async fn attach(
     let form = LogFormat { request: LogRequest::attached(&params)?, version, terminal };
     let keys = Some(detach_keys(params.get("detachKeys").unwrap_or_default())?).filter(|_| terminal);
     let (pieces, input) = match params.flag("logs") {
-        true if !params.flag("stream") => (logged(&parts, &container.id, form, 0).await?, None),
-        with_log => live(&parts, &container.id, form, types, with_log).await?,
+        true if !params.flag("stream") => (logged(&parts, &container.id, form.clone(), 0).await?, None),
+        with_log => live(&parts, &container.id, form.clone(), types, with_log).await?,
     };
     if !upgrades {
         return Ok(streamed(form.content_type(), pieces));
@@ -88,7 +88,7 @@ async fn live(
     let Console { output, input, since_ns } =
         parts.exec.container_console(container, types, with_log).await?;
     let past = if with_log {
-        logged(parts, container, form, since_ns).await?
+        logged(parts, container, form.clone(), since_ns).await?
     } else {
         futures::stream::empty().boxed()
     };

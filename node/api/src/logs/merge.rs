@@ -14,43 +14,46 @@ use crate::host::logs::LogStream;
 /// Longest line that is put together from its pieces.
 const WHOLE_LINE_BYTES_MAX: usize = 1024 * 1024;
 
-/// The log of one container.
+/// A line, with the attributes that `details` adds to it.
+pub(crate) type SourceLine = Result<(Arc<str>, LogLine), HostError>;
+
+/// The log of one container, or of the tasks on one node.
 pub(crate) struct LogSource {
-    /// The attributes that `details` adds to each line.
-    pub(crate) attributes: Arc<str>,
-    pub(crate) lines: LogStream,
-    head: Option<LogLine>,
-    /// The beginnings of lines whose end has not arrived yet, one for each output stream.
-    open: Vec<LogLine>,
+    lines: BoxStream<'static, SourceLine>,
+    head: Option<(Arc<str>, LogLine)>,
+    /// The beginnings of lines whose end has not arrived yet, one for each task and output stream.
+    open: Vec<(Arc<str>, LogLine)>,
 }
 
 impl LogSource {
     pub(crate) fn new(attributes: impl Into<Arc<str>>, lines: LogStream) -> Self {
+        let attributes = attributes.into();
+        Self::of_tasks(lines.map(move |line| Ok((Arc::clone(&attributes), line?))).boxed())
+    }
+
+    pub(super) fn of_tasks(lines: BoxStream<'static, SourceLine>) -> Self {
         // After its end, it is asked again for each line that lacks its line end.
-        Self { attributes: attributes.into(), lines: lines.fuse().boxed(), head: None, open: Vec::new() }
+        Self { lines: lines.fuse().boxed(), head: None, open: Vec::new() }
     }
 
     /// The next line. With `whole`, pieces of a line are collected until it ends or is very long.
-    fn poll_line(
-        &mut self,
-        context: &mut Context<'_>,
-        whole: bool,
-    ) -> Poll<Option<Result<LogLine, HostError>>> {
+    fn poll_line(&mut self, context: &mut Context<'_>, whole: bool) -> Poll<Option<SourceLine>> {
         loop {
-            let piece = match ready!(self.lines.poll_next_unpin(context)) {
+            let (attributes, piece) = match ready!(self.lines.poll_next_unpin(context)) {
                 Some(Ok(piece)) if whole => piece,
                 None => return Poll::Ready(self.open.pop().map(Ok)),
                 other => return Poll::Ready(other),
             };
-            let begun = self.open.iter().position(|line| line.origin == piece.origin);
-            let line = match begun.map(|index| self.open.swap_remove(index)) {
+            let begun =
+                self.open.iter().position(|(of, line)| line.origin == piece.origin && *of == attributes);
+            let line = match begun.map(|index| self.open.swap_remove(index).1) {
                 Some(begun) => LogLine { text: [begun.text, piece.text].concat().into(), ..begun },
                 None => piece,
             };
             if line.text.ends_with(b"\n") || line.text.len() >= WHOLE_LINE_BYTES_MAX {
-                return Poll::Ready(Some(Ok(line)));
+                return Poll::Ready(Some(Ok((attributes, line))));
             }
-            self.open.push(line);
+            self.open.push((attributes, line));
         }
     }
 }
@@ -114,13 +117,12 @@ impl LogMerge {
 
     fn oldest(&mut self) -> Option<(Arc<str>, LogLine)> {
         let with_head = self.sources.iter_mut().filter(|source| source.head.is_some());
-        let oldest = with_head.min_by_key(|source| source.head.as_ref().map(|line| line.at_ns))?;
-        Some((Arc::clone(&oldest.attributes), oldest.head.take()?))
+        with_head.min_by_key(|source| source.head.as_ref().map(|(_, line)| line.at_ns))?.head.take()
     }
 }
 
 impl Stream for LogMerge {
-    type Item = Result<(Arc<str>, LogLine), HostError>;
+    type Item = SourceLine;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         self.welcome(context);

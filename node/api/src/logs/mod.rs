@@ -1,14 +1,26 @@
 //! Logs of containers, tasks and services, in the formats of Docker's clients.
+//!
+//! For a service, each node searches and merges its own tasks' lines (`own_logs.rs`). The manager reads them node by node
+//! (`node_log.rs`), and merges those. Nodes of earlier versions are read container by container (`task_logs.rs`, `remote.rs`).
 
 mod answer;
 mod attach;
 mod calls;
 mod frame;
+mod kept_services;
 mod merge;
+mod node_frame;
+mod node_log;
+mod own_logs;
 mod remote;
 mod request;
+mod service_log;
 mod task_logs;
 
 pub(crate) use attach::attach;
 pub(crate) use calls::{container, service, task};
 pub(crate) use frame::framed;
+pub(crate) use kept_services::kept_services;
+#[cfg(test)]
+pub(crate) use node_frame::NodeFrame;
+pub(crate) use own_logs::{search, services};

@@ -1,4 +1,4 @@
-//! Logs of containers on other nodes. A node that does not answer does not delay the others: a line in the
+//! Logs of single containers on other nodes. A node that does not answer does not delay the others: a line in the
 //! log says that its lines are missing.
 
 use futures::stream::{self, StreamExt};
@@ -9,6 +9,9 @@ use crate::context::api::Api;
 use crate::host::error::{HostError, HostErrorKind};
 use crate::host::logs::LogStream;
 use crate::host::logs::{LogLine, LogOptions, LogOrigin};
+
+/// How a line begins that is from Skep itself.
+pub(super) const MARKER: &str = "skep: ";
 
 /// Opens the log of a task's container on another node. Returns `None` if it has no container (yet).
 pub(super) fn open(api: &Api, view: &View, task: &Task, options: LogOptions) -> Option<LogStream> {
@@ -55,10 +58,10 @@ fn shown(api: &Api, name: &str, piece: CallPiece) -> Option<Result<LogLine, Host
 }
 
 /// A log line that says which lines are missing.
-fn marker(api: &Api, text: &str) -> LogLine {
+pub(super) fn marker(api: &Api, text: &str) -> LogLine {
     LogLine {
         at_ns: api.env.now().as_nanos(),
         origin: LogOrigin::Stderr,
-        text: format!("skep: {text}\n").into(),
+        text: format!("{MARKER}{text}\n").into(),
     }
 }

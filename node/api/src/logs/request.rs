@@ -1,15 +1,22 @@
 //! The parameters of calls that read logs.
 
+use std::sync::Arc;
+
 use axum::http::StatusCode;
+use skep_logstore::Pattern;
 use skep_model::Timestamp;
 
+use super::remote::MARKER;
 use crate::host::logs::{LogLine, LogOptions, LogOrigin};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 use crate::http::time_parameter::parse_time;
 
+/// Longest text to search for, in bytes.
+const PATTERN_BYTES_MAX: usize = 1024;
+
 /// Which log lines a client wants, and what to put in front of them.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct LogRequest {
     /// Selects the lines.
     pub(crate) options: LogOptions,
@@ -17,6 +24,10 @@ pub(crate) struct LogRequest {
     pub(crate) timestamps: bool,
     /// Whether to put the line's attributes (node, service and task) in front of it.
     pub(crate) details: bool,
+    /// The text that lines must contain.
+    pub(crate) pattern: Option<Arc<Pattern>>,
+    /// Whether the lines of tasks that are gone are wanted too.
+    pub(crate) kept: bool,
     stdout: bool,
     stderr: bool,
 }
@@ -39,7 +50,8 @@ impl LogRequest {
             follow: params.flag("follow"),
         };
         let (timestamps, details) = (params.flag("timestamps"), params.flag("details"));
-        Ok(Self { options, timestamps, details, stdout, stderr })
+        let (pattern, kept) = (pattern(params)?.map(Arc::new), params.flag("kept"));
+        Ok(Self { options, timestamps, details, pattern, kept, stdout, stderr })
     }
 
     /// Parses the parameters of a request to attach, which only chooses streams. A client that only types wants none.
@@ -48,12 +60,15 @@ impl LogRequest {
         if !stdout && !stderr && !params.flag("stdin") {
             return Err(no_stream());
         }
-        Ok(Self { options: LogOptions::default(), timestamps: false, details: false, stdout, stderr })
+        let (options, timestamps, details, pattern, kept) = Default::default();
+        Ok(Self { options, timestamps, details, pattern, kept, stdout, stderr })
     }
 
-    /// Whether the client wants lines of this output stream.
+    /// Whether the client wants this line. Nodes search the logs of services themselves, unless they are too old for that.
     pub(crate) fn wants(&self, line: &LogLine) -> bool {
+        let is_marker = line.origin == LogOrigin::Stderr && line.text.starts_with(MARKER.as_bytes());
         self.wants_origin(line.origin)
+            && (is_marker || self.pattern.as_ref().is_none_or(|it| it.is_in(&line.text)))
     }
 
     /// Whether the client wants this output stream.
@@ -63,6 +78,16 @@ impl LogRequest {
             LogOrigin::Stderr => self.stderr,
         }
     }
+}
+
+/// Parses `grep` and `ignorecase`.
+pub(super) fn pattern(params: &Params) -> Result<Option<Pattern>, Refusal> {
+    let pattern = params.get("grep").map(|text| Pattern::new(text, params.flag("ignorecase")));
+    if pattern.as_ref().is_some_and(|it| it.text().len() > PATTERN_BYTES_MAX || it.text().contains(&b'\n')) {
+        let limit = format!("the text to search for must be one line of at most {PATTERN_BYTES_MAX} bytes");
+        return Err(Refusal::malformed(limit));
+    }
+    Ok(pattern)
 }
 
 fn no_stream() -> Refusal {

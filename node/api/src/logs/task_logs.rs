@@ -1,52 +1,58 @@
-//! Finds the logs of a service's tasks, including tasks that start while the log is followed.
+//! Reads the logs of a service's containers on one node one by one, including those that start while the log is followed.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::sync::Arc;
 
 use futures::stream::{self, BoxStream, StreamExt};
 use skep_manager::ControlApi;
-use skep_model::{NODE_ID_LABEL, ObjectKey, SERVICE_ID_LABEL, ServiceId, TASK_ID_LABEL, Task, TaskId};
+use skep_model::{
+    NODE_ID_LABEL, NodeId, ObjectKey, SERVICE_ID_LABEL, ServiceId, TASK_ID_LABEL, Task, TaskId,
+};
 use skep_store::{Commit, View, Watch};
 
-use super::merge::LogSource;
+use super::merge::{LogMerge, LogSource};
 use super::remote;
+use super::service_log::ServiceLog;
 use crate::context::api::Api;
 use crate::host::containers::ContainerHost;
 use crate::host::error::HostErrorKind;
 use crate::host::logs::LogOptions;
 use crate::host::swarm::SwarmState;
 
-/// Opens the logs of a service's tasks on all nodes.
-pub(crate) struct TaskLogs {
-    api: Api,
-    containers: Arc<dyn ContainerHost>,
+/// The lines of the log's containers on this node.
+pub(super) async fn on_node(log: ServiceLog, node: NodeId) -> LogMerge {
+    let Ok(control) = log.api.managing().map(|managing| managing.control) else {
+        return LogMerge::ending(Vec::new());
+    };
+    let skep_logstore::LogQuery { service, task, since_ns, until_ns, tail, follow, .. } = log.query;
+    let options =
+        LogOptions { since_ns, until_ns: if until_ns == u64::MAX { 0 } else { until_ns }, tail, follow };
+    let watch = control.store().watch(control.view().version());
+    let mut logs = TaskLogs { log, control, service, node, options, watch, known: BTreeSet::new() };
+    let sources = logs.look().await;
+    if follow && task.is_none() { LogMerge::live(sources, logs.later()) } else { LogMerge::ending(sources) }
+}
+
+struct TaskLogs {
+    log: ServiceLog,
     control: ControlApi,
     service: ServiceId,
+    node: NodeId,
     options: LogOptions,
     watch: Watch,
     known: BTreeSet<TaskId>,
 }
 
 impl TaskLogs {
-    /// Starts from the current state of the swarm.
-    pub(crate) fn new(
-        api: Api,
-        containers: Arc<dyn ContainerHost>,
-        control: ControlApi,
-        service: ServiceId,
-        options: LogOptions,
-    ) -> Self {
-        let watch = control.store().watch(control.view().version());
-        Self { api, containers, control, service, options, watch, known: BTreeSet::new() }
-    }
-
     /// Opens the logs of tasks that have a container and were not seen before.
-    pub(crate) async fn look(&mut self) -> Vec<LogSource> {
+    async fn look(&mut self) -> Vec<LogSource> {
         let view = self.control.view();
         let mut found = Vec::new();
         for task in view.service_tasks(self.service) {
-            if !self.known.contains(&task.id)
-                && let Some(source) = open(&self.api, &*self.containers, &view, task, self.options).await
+            if task.node == Some(self.node)
+                && self.log.query.task.is_none_or(|asked| asked == task.id)
+                && !self.known.contains(&task.id)
+                && let Some(source) =
+                    open(&self.log.api, &*self.log.containers, &view, task, self.options).await
             {
                 self.known.insert(task.id);
                 found.push(source);
@@ -56,7 +62,7 @@ impl TaskLogs {
     }
 
     /// Streams the logs of later tasks, with all their lines, until the service is removed.
-    pub(crate) fn later(mut self) -> BoxStream<'static, LogSource> {
+    fn later(mut self) -> BoxStream<'static, LogSource> {
         self.options.tail = None;
         let start = (self, VecDeque::new());
         stream::unfold(start, |(mut task_logs, mut found)| async move {
@@ -75,7 +81,7 @@ impl TaskLogs {
 
     /// Waits until a task of the service changes. Returns false if the service has been removed.
     async fn wait(&mut self) -> bool {
-        loop {
+        while self.control.view().service(self.service).is_some() {
             let touched = match self.watch.next().await {
                 Ok(commit) => touches(&commit, self.service),
                 Err(_) => {
@@ -83,28 +89,27 @@ impl TaskLogs {
                     true
                 }
             };
-            if self.control.view().service(self.service).is_none() {
-                return false;
-            }
             if touched {
                 return true;
             }
         }
+        false
     }
 }
 
 /// Opens the log of a task's container. Returns `None` if it has no container (yet).
-pub(super) async fn open(
+async fn open(
     api: &Api,
     container_host: &dyn ContainerHost,
     view: &View,
     task: &Task,
     options: LogOptions,
 ) -> Option<LogSource> {
+    let attributes = attributes(task.node?, task.service, task.id);
     let Some(container) = container_host.task_container(task.id) else {
         let here = matches!(api.swarm.swarm(), SwarmState::Member(own) if Some(own.node) == task.node);
         let lines = if here { None } else { remote::open(api, view, task, options) };
-        return lines.map(|lines| LogSource::new(attributes(task), lines));
+        return lines.map(|lines| LogSource::new(attributes, lines));
     };
     let lines = match container_host.container_logs(&container, options).await {
         Ok(lines) => lines,
@@ -112,7 +117,7 @@ pub(super) async fn open(
         Err(error) if error.kind == HostErrorKind::NotFound => return None,
         Err(error) => stream::iter([Err(error)]).boxed(),
     };
-    Some(LogSource::new(attributes(task), lines))
+    Some(LogSource::new(attributes, lines))
 }
 
 fn touches(commit: &Commit, service: ServiceId) -> bool {
@@ -123,7 +128,6 @@ fn touches(commit: &Commit, service: ServiceId) -> bool {
 }
 
 /// The attributes that `details` adds to each line of a task. Clients use them to find the task's name.
-pub(super) fn attributes(task: &Task) -> String {
-    let node = task.node.map(|node| node.to_string()).unwrap_or_default();
-    format!("{NODE_ID_LABEL}={node},{SERVICE_ID_LABEL}={},{TASK_ID_LABEL}={}", task.service, task.id)
+pub(super) fn attributes(node: NodeId, service: ServiceId, task: TaskId) -> String {
+    format!("{NODE_ID_LABEL}={node},{SERVICE_ID_LABEL}={service},{TASK_ID_LABEL}={task}")
 }

@@ -30,8 +30,8 @@ pub(crate) struct Parts {
 impl Parts {
     pub(crate) fn new(host: Host) -> Arc<Self> {
         Arc::new(Self {
+            events: Arc::new(EventHistory::new(host.daemon.events_directory())),
             host,
-            events: Arc::new(EventHistory::new()),
             execs: Arc::default(),
             sessions: Arc::default(),
         })

@@ -106,6 +106,8 @@ const REPORTS: &[Route] = routes! {
     DELETE "/volumes/{name}" => volumes::local::remove, Admin All Access "volume rm";
     POST "/volumes/{name}/rename" => volumes::local::rename, Admin All Access "volume rename";
     GET "/system/df" => system::disk_usage::df, Admin All Read "system df";
+    GET "/system/logs" => logs::search, Admin All Read "logs of this node";
+    GET "/system/logs/services" => logs::services, Admin All Read "logs of this node";
     GET "/system/usage" => system::usage::now, Admin All Read "usage of this node";
     GET "/system/history" => system::usage::history, Admin All Read "usage of this node";
 };

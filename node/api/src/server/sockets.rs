@@ -18,6 +18,7 @@ use crate::access::Peer;
 use crate::events::history::EventHistory;
 use crate::events::swarm;
 use crate::host::parts::Host;
+use crate::monitoring::overview;
 use crate::relay::reach::TaskAccess;
 
 /// Pause after a connection cannot be accepted, for example because too many files are open.
@@ -36,7 +37,7 @@ pub async fn serve(
     let parts = Parts::new(host.clone());
     let events = || EventHistory::clone(&parts.events);
     let recording = env.spawn("api events", events().record(Arc::clone(&host.daemon)));
-    let swarm = swarm::record(events(), Arc::clone(&host.swarm), env.clone());
+    let swarm = swarm::record(events(), Arc::clone(&host.swarm), env.clone(), overview::record_change);
     let recording = (recording, env.spawn("swarm events", swarm));
     let api = context(&parts, env.clone(), shutdown.clone());
     let _answering = env.spawn("relayed calls", super::relayed::serve(TaskAccess::new(api.clone(), &host)));

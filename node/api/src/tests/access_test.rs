@@ -322,3 +322,52 @@ async fn every_write_of_the_router_is_audited() {
         assert!(state(&bench) == before || has_entry(AuditClass::Change), "{label}");
     }
 }
+
+#[tokio::test]
+async fn a_stack_with_a_reused_name_sees_nothing_of_its_predecessor() {
+    let (bench, home) = (team().await, tempfile::tempdir().unwrap());
+    let store = Arc::new(skep_logstore::LogStore::new(home.path().join("logs"), Default::default()));
+    bench.host.node().kept_logs = Some(Arc::clone(&store));
+    let old = bench.control.view().service_named("shop_web").unwrap().id;
+    let (task, path) = (TaskId::new(1), home.path().join("container.log"));
+    std::fs::write(&path, "2026-01-01T00:00:00.000000000Z stdout F private\n").unwrap();
+    let service_name = "shop_web".into();
+    store
+        .keep(&skep_logstore::ContainerLog {
+            service: old,
+            service_name,
+            task,
+            slot: 1,
+            path,
+            has_ended: true,
+        })
+        .unwrap();
+    let attributes = [(STACK_LABEL.into(), "shop".into()), ("name".into(), "private".into())].into();
+    let (actor, time_nano) =
+        (skep_rest::EventActor { id: old.to_string(), attributes }, bench.env.now().as_nanos());
+    // Lets the recording of events begin.
+    tokio::task::yield_now().await;
+    bench.host.happens(skep_rest::Event { actor, scope: "swarm".into(), time_nano, ..Default::default() });
+
+    let (own, admin) = (token(&bench, Role::Deploy, &["shop"]).await, token(&bench, Role::Admin, &[]).await);
+    let reads = async |token: &str, path: &str| {
+        let session = Session::new([10, 0, 0, 9].into(), Binding([0; 32]), Throttle::default());
+        let request = Request::get(format!("{path}?stdout=1&kept=1&since=1&until=0s"));
+        let request = request.header("authorization", format!("Bearer {token}"));
+        let request = request.extension(Arc::new(Peer::Port(Arc::new(session)))).body(Body::empty()).unwrap();
+        let body = axum::body::to_bytes(bench.open(request).await.into_body(), usize::MAX).await.unwrap();
+        String::from_utf8_lossy(&body).contains("private")
+    };
+    let (by_name, by_id) = ("/services/shop_web/logs", &format!("/services/{old}/logs"));
+    assert!(reads(&own, by_name).await);
+    assert!(reads(&own, "/events").await);
+    for path in ["/services/shop_web", "/networks/shop_web"] {
+        assert!(bench.ask("DELETE", path, "").await.status.is_success());
+    }
+    assert!(reads(&admin, by_name).await && !reads(&own, by_name).await && !reads(&own, "/events").await);
+    bench.post("/services/create", &service("shop", "web", 1).to_string()).await;
+    for path in [by_name, by_id, "/events"] {
+        assert!(!reads(&own, path).await, "{path}");
+    }
+    assert!(reads(&admin, by_id).await && reads(&admin, "/events").await);
+}

@@ -18,7 +18,7 @@ fn line(second: u64, origin: LogOrigin, text: &'static str) -> LogLine {
 }
 
 /// Decodes frames as `1:text`.
-fn frames(mut body: &[u8]) -> Vec<String> {
+pub(super) fn frames(mut body: &[u8]) -> Vec<String> {
     let mut found = Vec::new();
     while let [kind, 0, 0, 0, a, b, c, d, rest @ ..] = body {
         let length = u32::from_be_bytes([*a, *b, *c, *d]) as usize;

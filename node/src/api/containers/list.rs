@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use skep_api::{ContainerHost, HostError, LogOptions, LogStream, Processes};
+use skep_api::{ContainerHost, HostError, HostErrorKind, LogOptions, LogStream, Processes};
 use skep_engine::PROCESS_TITLES;
+use skep_logstore::{ContainerLog, LogStore};
 use skep_macros::boxed_async;
-use skep_model::TaskId;
+use skep_model::{ServiceId, TaskId};
 use skep_rest::{ContainerInspect, ContainerStats, ContainerSummary};
 use skep_runtime::Env;
 
@@ -19,6 +20,7 @@ pub(crate) struct NodeContainers {
     pub(crate) env: Env,
     pub(crate) engine: EngineAccess,
     pub(crate) state: Arc<LocalState>,
+    pub(crate) kept_logs: Arc<LogStore>,
     pub(crate) memory_bytes: u64,
 }
 
@@ -50,6 +52,15 @@ impl ContainerHost for NodeContainers {
         let task = task.to_string();
         let mut all = self.engine.running()?.containers.store.all().into_iter();
         all.find(|one| one.info.task.as_ref() == Some(&task)).map(|one| one.info.id.clone())
+    }
+
+    fn kept_logs(&self) -> Option<Arc<LogStore>> {
+        Some(Arc::clone(&self.kept_logs))
+    }
+
+    fn service_logs(&self, service: ServiceId) -> Result<Vec<ContainerLog>, HostError> {
+        let not_ready = || HostError::new(HostErrorKind::Unavailable, "the node is not ready");
+        self.engine.running().ok_or_else(not_ready)?.containers.logs.of_service(service).map_err(refused)
     }
 
     async fn container_logs(&self, reference: &str, options: LogOptions) -> Result<LogStream, HostError> {

@@ -17,6 +17,19 @@ pub struct DiskUsage {
     pub volumes: Option<Vec<Volume>>,
     /// Layers that are kept for later builds.
     pub build_cache: Option<Vec<BuildCacheEntry>>,
+    /// None if the node keeps no logs now. Docker's API does not have this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kept_logs: Option<KeptLogsUsage>,
+}
+
+/// The logs that a node keeps after their rotation or the removal of their tasks.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct KeptLogsUsage {
+    /// The number of services that they are from.
+    pub services: usize,
+    /// In bytes.
+    pub size: u64,
 }
 
 /// A layer that is kept for later builds.

@@ -4,6 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+/// The action of a line in `GET /events?nodes=all` that names a node whose events cannot be read.
+pub const MISSING_EVENTS: &str = "missing";
+
 /// One event.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

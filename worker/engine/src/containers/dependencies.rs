@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use skep_keeper::protocol::Record;
+use skep_logstore::LogStore;
 use skep_model::Ulimit;
 use skep_runtime::Env;
 
@@ -32,6 +33,7 @@ pub(crate) struct Dependencies {
     pub(super) keeper: Arc<Keeper>,
     pub(super) links: Arc<Links>,
     pub(super) directories: Arc<Directories>,
+    pub(super) kept_logs: Arc<LogStore>,
     pub(super) contents: Arc<Contents>,
     pub(super) api_socket: Arc<ApiSocket>,
     pub(super) data_root: PathBuf,
@@ -77,6 +79,7 @@ impl Dependencies {
             table,
             links: Arc::new(links),
             directories,
+            kept_logs: options.kept_logs.clone(),
             contents: Arc::new(Contents::new(exec_root.join("contents"))),
             api_socket: Arc::new(ApiSocket::new(exec_root, descriptors(), options.api_listeners.clone())),
             keeper,

@@ -66,7 +66,7 @@ impl Containers {
         let consoles = Consoles::new(&shared);
         let health_checks = HealthChecks::new(&shared, &exec);
         let processes = ProcessControl::new(&shared, &logs, &exec, &consoles, &health_checks);
-        let cleanup = Cleanup::new(&shared, &quota_groups);
+        let cleanup = Cleanup::new(&shared, &quota_groups, &logs);
         let factory = ContainerFactory::new(&shared);
         let launcher = Launcher::new(&shared, &mount_sources, &quota_groups, &cleanup);
         let files = ContainerFiles::new(&shared, &mount_sources);

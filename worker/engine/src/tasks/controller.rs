@@ -481,9 +481,6 @@ impl Controller for ContainerController {
 
     async fn log_tail(&self) -> Vec<String> {
         let Some(container) = self.made() else { return Vec::new() };
-        self.containers.logs.log_tail(&container).await.unwrap_or_else(|error| {
-            tracing::debug!(container = self.id, %error, "the last lines of its output cannot be read");
-            Vec::new()
-        })
+        self.containers.logs.note_failure(&container, &self.assignment.spec.task).await
     }
 }

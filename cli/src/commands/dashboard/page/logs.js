@@ -38,7 +38,7 @@ export default function logs(path, life, mayEnd) {
   const onscroll = changing(({ target }) => (paused = target.scrollTop < -8 ? (paused ?? [...lines]) : null));
   start('');
   return () => {
-    const shown = (paused ?? lines).map((line) => row(line, nameOf(line.Task), search));
+    const shown = (paused ?? lines).map((line) => row(line, line.Name && !tasks.has(line.Task) ? line.Name : nameOf(line.Task), search));
     const nothing = !state.error && empty(!state.begun ? 'Loading…' : search ? 'No line has this text so far.' : 'Nothing has been written so far.');
     const field = h('input', { type: 'search', placeholder: 'Search the log', 'aria-label': 'Search the log', oninput });
     return card('Logs', h('div.tools', field, h('button', { onclick: toggle }, paused ? 'Follow' : 'Pause')),
@@ -47,7 +47,7 @@ export default function logs(path, life, mayEnd) {
   };
 }
 
-// The overview has no tasks that have ended. The daemon is asked for their names, one after the other.
+// The overview has no tasks that have ended. If their lines have no name, the daemon is asked, for one after the other.
 function taskNames(life) {
   const names = new Map();
   let asking = Promise.resolve();

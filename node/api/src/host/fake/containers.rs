@@ -5,8 +5,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{StreamExt, stream};
+use skep_logstore::{ContainerLog, LogStore};
 use skep_macros::boxed_async;
-use skep_model::{CallPiece, ExecSpec, StandaloneSpec, TaskId, WaitCondition};
+use skep_model::{CallPiece, ExecSpec, ServiceId, StandaloneSpec, TaskId, WaitCondition};
 use skep_rest::{
     ContainerInspect, ContainerStats, ContainerSummary, CpuStats, FileChange, HostConfig, PathStat,
 };
@@ -45,6 +46,14 @@ impl ContainerHost for FakeHost {
 
     fn task_container(&self, task: TaskId) -> Option<String> {
         self.node().tasks.get(&task).cloned()
+    }
+
+    fn kept_logs(&self) -> Option<std::sync::Arc<LogStore>> {
+        self.node().kept_logs.clone()
+    }
+
+    fn service_logs(&self, _service: ServiceId) -> Result<Vec<ContainerLog>, HostError> {
+        Ok(Vec::new())
     }
 
     async fn container_logs(&self, reference: &str, options: LogOptions) -> Result<LogStream, HostError> {

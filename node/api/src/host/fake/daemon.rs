@@ -24,6 +24,10 @@ impl DaemonHost for FakeHost {
             .boxed()
     }
 
+    fn events_directory(&self) -> Option<std::path::PathBuf> {
+        None
+    }
+
     fn port_in_use(&self, _protocol: Protocol, port: u16) -> Option<String> {
         self.node().ports.get(&port).cloned()
     }

@@ -41,6 +41,8 @@ pub struct FakeNode {
     pub tasks: BTreeMap<TaskId, String>,
     /// Log lines by container id.
     pub logs: BTreeMap<String, Vec<LogLine>>,
+    /// Without it, the node is like one of an earlier version.
+    pub kept_logs: Option<Arc<skep_logstore::LogStore>>,
     /// The answers of other nodes. A node that is not listed does not answer.
     pub others: BTreeMap<NodeId, Vec<CallPiece>>,
     pub images: Vec<ImageSummary>,
@@ -76,6 +78,7 @@ impl Default for FakeHost {
             containers: Vec::new(),
             tasks: BTreeMap::new(),
             logs: BTreeMap::new(),
+            kept_logs: None,
             others: BTreeMap::new(),
             images: Vec::new(),
             volumes: Vec::new(),

@@ -1,6 +1,6 @@
 //! Sends the events of all nodes to one client. Nodes are asked only while it listens.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::time::Duration;
 
@@ -14,9 +14,13 @@ use tokio::sync::mpsc;
 
 use super::daemon_events::{INFO, describe};
 use super::live_usage::{NEW_MAX, RETRY};
+use super::past_events;
 use super::store_events::StoreEvents;
 use super::stream::pause_after;
 use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::events::history::EventHistory;
+use crate::events::visibility::Visibility;
 use crate::http::body::{json_line, streamed};
 use crate::http::refusal::Refusal;
 use crate::http::refusal::unavailable;
@@ -28,6 +32,7 @@ const EVENTS_MAX: usize = 1000;
 struct Watcher {
     api: Api,
     own: NodeId,
+    visibility: Visibility,
     store: StoreEvents,
     /// For each node, why it cannot be read, and the task that reads it.
     readers: BTreeMap<NodeId, (Latest<Option<String>>, Task<()>)>,
@@ -42,6 +47,7 @@ struct NodeReader {
     api: Api,
     node: NodeId,
     hostname: String,
+    visibility: Visibility,
     /// Every manager reports the swarm's own events, so they are taken from this one only.
     is_own: bool,
     /// Where to resume after a lost connection, in nanoseconds since 1970.
@@ -51,10 +57,11 @@ struct NodeReader {
 }
 
 /// `GET /overview/events`. It ends when this node is no longer a manager.
-pub(crate) async fn events(api: Api) -> Result<Response, Refusal> {
+pub(crate) async fn events(api: Api, history: Uses<EventHistory>) -> Result<Response, Refusal> {
     let (own, stop) = (api.managing()?.node, api.shutdown.clone().cancelled_owned());
     let (sender, received) = mpsc::channel(EVENTS_MAX);
     let mut watcher = Watcher {
+        visibility: Visibility::new(&api),
         api,
         own,
         store: StoreEvents::default(),
@@ -64,7 +71,16 @@ pub(crate) async fn events(api: Api) -> Result<Response, Refusal> {
         missing: Vec::new(),
         took: Duration::ZERO,
     };
-    let lines = stream::iter(watcher.batch()).chain(stream::unfold(watcher, Watcher::next));
+    // The record is opened first, so that it has nothing that later batches bring.
+    let past = past_events::read(&watcher.api, &history, &watcher.api.managing()?.view());
+    let first = watcher.batch();
+    let sent: BTreeSet<_> = first.iter().flat_map(|it| &it.events).map(|it| (it.id.clone(), it.at)).collect();
+    let past = stream::once(past).flat_map(move |mut events| {
+        events.retain(|event| !sent.contains(&(event.id.clone(), event.at)));
+        let batch = |events: &[EventOverview]| EventBatch { events: events.to_vec(), missing: Vec::new() };
+        stream::iter(events.chunks(EVENTS_MAX).map(batch).collect::<Vec<_>>())
+    });
+    let lines = stream::iter(first).chain(past).chain(stream::unfold(watcher, Watcher::next));
     Ok(streamed("application/json", lines.take_until(stop).map(|line| json_line(&line))))
 }
 
@@ -118,6 +134,7 @@ impl Watcher {
             api: self.api.clone(),
             node: node.id,
             hostname: node.description.hostname.clone(),
+            visibility: self.visibility.clone(),
             is_own: node.id == self.own,
             since: 1,
             sender: self.sender.clone(),
@@ -137,15 +154,15 @@ impl NodeReader {
 
     async fn read(&mut self) -> Result<Infallible, Refusal> {
         let since = self.since;
-        let path = format!("/events?since={}.{:09}", since / 1_000_000_000, since % 1_000_000_000);
+        let path = format!("/events?routine=0&since={}.{:09}", since / 1_000_000_000, since % 1_000_000_000);
         let mut lines = reports::follow::<Event>(&self.api, self.node, &path).await?;
         self.problem.set(None);
         while let Some(line) = lines.next().await {
             let event = line?;
             let is_new = event.time_nano >= since && (self.is_own || event.scope != "swarm");
             self.since = self.since.max(event.time_nano.saturating_add(1));
-            if let Some(event) = describe(&event, &self.hostname)
-                .filter(|_| is_new && crate::events::history::is_visible(&self.api, &event))
+            if let Some(event) =
+                describe(&event, &self.hostname).filter(|_| is_new && self.visibility.shows(&event))
             {
                 self.sender.send(event).await.map_err(unavailable)?;
             }

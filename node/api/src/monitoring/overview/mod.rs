@@ -9,14 +9,16 @@
 //! | `live_routes.rs`   | asks the leader for the requests of routes |
 //! | `resources.rs`     | secrets, configs, networks and volumes, with their users |
 //! | `releases.rs`      | the settings and releases of services |
-//! | `event_stream.rs`  | `GET /overview/events`, which merges the next two |
+//! | `event_stream.rs`  | `GET /overview/events`, which merges the next three |
 //! | `store_events.rs`  | events of tasks and rollouts, derived from the store |
+//! | `past_events.rs`   | the same on disk, for when the store has forgotten them |
 //! | `daemon_events.rs` | words and severities for the lines of each node's `GET /events` |
 
 mod daemon_events;
 mod event_stream;
 mod live_routes;
 mod live_usage;
+mod past_events;
 mod releases;
 mod resources;
 mod rows;
@@ -25,6 +27,7 @@ mod store_events;
 mod stream;
 
 pub(crate) use event_stream::events;
+pub(crate) use past_events::record_change;
 pub(crate) use releases::{details, releases, spec_change};
 pub(crate) use resources::resources;
 pub(crate) use stream::follow;

@@ -21,7 +21,7 @@ pub(super) struct StoreEvents {
 }
 
 /// What a task and the record of a deleted one have in common.
-struct TaskFacts<'a> {
+pub(super) struct TaskFacts<'a> {
     id: TaskId,
     service: &'a str,
     slot: u32,
@@ -58,7 +58,7 @@ impl StoreEvents {
 }
 
 impl<'a> TaskFacts<'a> {
-    fn of(view: &'a View, task: &'a Task) -> Self {
+    pub(super) fn of(view: &'a View, task: &'a Task) -> Self {
         Self {
             id: task.id,
             service: view.task_spec(task).map_or("", |spec| &spec.name),
@@ -83,12 +83,12 @@ impl<'a> TaskFacts<'a> {
     }
 
     /// Newest first, like the list that they go into: a short task has the same time for both.
-    fn end_and_start(&self) -> impl Iterator<Item = (TaskState, Timestamp)> + use<> {
+    pub(super) fn end_and_start(&self) -> impl Iterator<Item = (TaskState, Timestamp)> + use<> {
         let start = self.timeline.iter().find(|step| step.0 == TaskState::Running).copied();
         self.status.state.is_ended().then_some((self.status.state, self.status.at)).into_iter().chain(start)
     }
 
-    fn event(&self, state: TaskState, at: Timestamp) -> EventOverview {
+    pub(super) fn event(&self, state: TaskState, at: Timestamp) -> EventOverview {
         let (severity, message) = match (state, self.dismissed) {
             (TaskState::Running, _) => (INFO, "started".into()),
             (TaskState::Complete, _) => (INFO, "completed".into()),
@@ -116,7 +116,7 @@ impl<'a> TaskFacts<'a> {
 }
 
 /// None for a rollout that has only begun: the change of the service is an event already.
-fn rollout(service: &Service) -> Option<EventOverview> {
+pub(super) fn rollout(service: &Service) -> Option<EventOverview> {
     let update = service.update.as_deref()?;
     let severity = match update.state {
         UpdateState::Updating => return None,

@@ -1,7 +1,8 @@
 //! Explains the state of a task, service or stack: from the user's request to the container's last log line.
-//! It only reads the store, which also has records of removed tasks, and asks no other node.
+//! It reads the store, which also has records of removed tasks. Nodes are asked only for the first failure of a series.
 
 mod explain;
+mod first_failure;
 mod history;
 mod route;
 mod service;
@@ -11,5 +12,6 @@ mod task;
 mod volumes;
 
 pub(crate) use explain::explain;
+pub(crate) use first_failure::add_first_failure;
 pub(crate) use route::explain_url;
 pub(crate) use spec_change::{changes, differences};

@@ -2,7 +2,9 @@
 
 use axum::Json;
 use skep_model::Timestamp;
-use skep_rest::{BuildCacheEntry, ContainerSummary, DiskUsage, ImageSummary, Volume, VolumeUsage, rfc3339};
+use skep_rest::{
+    BuildCacheEntry, ContainerSummary, DiskUsage, ImageSummary, KeptLogsUsage, Volume, VolumeUsage, rfc3339,
+};
 
 use crate::context::uses::Uses;
 use crate::host::containers::ContainerHost;
@@ -38,7 +40,10 @@ pub(crate) async fn df(
         false => None,
     };
     let (cached, images): (Vec<_>, Vec<_>) = images.into_iter().partition(is_cached);
+    let store = container_host.kept_logs().filter(|_| params.get("type").is_none());
+    let kept = skep_runtime::spawn_blocking(move || store.map(|store| store.usage())).await.ok().flatten();
     Ok(Json(DiskUsage {
+        kept_logs: kept.filter(|kept| kept.1 > 0).map(|(services, size)| KeptLogsUsage { services, size }),
         layers_size: if wants("image") { used.layers_bytes } else { 0 },
         images: wants("image").then_some(images),
         containers,

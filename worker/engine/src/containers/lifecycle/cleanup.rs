@@ -6,6 +6,7 @@ use skep_runtime::Env;
 
 use crate::containers::cgroups::quota::QuotaGroups;
 use crate::containers::dependencies::Dependencies;
+use crate::containers::logs::read::ContainerLogs;
 use crate::containers::model::state::Phase;
 use crate::containers::secrets::Contents;
 use crate::containers::store::directory::{Directories, LeftFiles};
@@ -31,10 +32,15 @@ pub(crate) struct Cleanup {
     pub(super) restarts: Arc<RestartQueue>,
     pub(super) store: Arc<ContainerStore>,
     pub(super) quota_groups: Arc<QuotaGroups>,
+    logs: Arc<ContainerLogs>,
 }
 
 impl Cleanup {
-    pub(crate) fn new(shared: &Dependencies, quota_groups: &Arc<QuotaGroups>) -> Arc<Self> {
+    pub(crate) fn new(
+        shared: &Dependencies,
+        quota_groups: &Arc<QuotaGroups>,
+        logs: &Arc<ContainerLogs>,
+    ) -> Arc<Self> {
         Arc::new(Self {
             env: shared.env.clone(),
             volumes: shared.volumes.clone(),
@@ -47,6 +53,7 @@ impl Cleanup {
             restarts: shared.restarts.clone(),
             store: shared.store.clone(),
             quota_groups: quota_groups.clone(),
+            logs: logs.clone(),
         })
     }
 
@@ -58,7 +65,7 @@ impl Cleanup {
         self.links.detach(id).await?;
         let (this, name) = (Arc::clone(self), id.to_owned());
         let removed = skep_runtime::spawn_blocking(move || {
-            directory.remove()?;
+            this.logs.keep_beyond(&name, || directory.remove())?;
             this.contents.remove(&name)
         });
         removed.await??;

@@ -1,5 +1,6 @@
-//! Reads and follows containers' logs, and forwards them to log servers.
+//! Reads and follows containers' logs, forwards them to log servers, and keeps those of tasks.
 
 pub(crate) mod forwarding;
+mod kept;
 pub(crate) mod last_lines;
 pub(crate) mod read;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_keeper::log::{LogLine, LogOptions, LogReader};
+use skep_logstore::LogStore;
 use skep_runtime::Env;
 
 use crate::containers::dependencies::Dependencies;
@@ -122,12 +123,13 @@ impl LogLines {
     }
 }
 
-/// Reads the logs of containers, and forwards them to log servers.
+/// Reads the logs of containers, forwards them to log servers, and keeps those of tasks.
 #[derive(Debug)]
 pub struct ContainerLogs {
     pub(super) env: Env,
     pub(super) table: Arc<ContainerTable>,
     pub(super) directories: Arc<Directories>,
+    pub(super) kept: Arc<LogStore>,
 }
 
 impl ContainerLogs {
@@ -136,6 +138,7 @@ impl ContainerLogs {
             env: shared.env.clone(),
             table: shared.table.clone(),
             directories: shared.directories.clone(),
+            kept: shared.kept_logs.clone(),
         })
     }
 
