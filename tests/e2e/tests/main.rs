@@ -44,6 +44,7 @@ mod hooks;
 mod images;
 mod incidents;
 mod ipv6;
+mod kept_logs;
 mod leader_kills;
 mod leaving;
 mod local_networks;

@@ -63,6 +63,7 @@ mod tests {
         updates: "updates",
         releases: "releases",
         jobs: "jobs",
+        logs: "logs",
         routes: "routes",
         volumes: "volumes",
         database: "database",
