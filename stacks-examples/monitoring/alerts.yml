@@ -37,6 +37,12 @@ groups:
         annotations:
           summary: "Service {{ $labels.service }} lacks tasks. Run `skep why {{ $labels.service }}`."
 
+      - alert: SkepCrashLoop
+        expr: max by (service) (delta(skep_service_restarts[10m])) > 3
+        labels: {severity: critical}
+        annotations:
+          summary: "Tasks of {{ $labels.service }} keep ending. Run `skep why {{ $labels.service }}`."
+
       - alert: SkepUpdatePaused
         expr: max by (service) (skep_service_update_paused and on (instance) swarm_manager_leader == 1) == 1
         for: 1m

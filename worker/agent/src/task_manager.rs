@@ -297,6 +297,10 @@ impl TaskManager {
     async fn set(&mut self, status: TaskStatus) {
         let task = self.assignment.get().id;
         tracing::debug!(%task, state = %status.state, error = %status.error_text(), "task");
+        if let Some(error) = status.error.as_deref().filter(|_| status.state == TaskState::Failed) {
+            let service = self.assignment.read(|assignment| assignment.spec.name.clone());
+            tracing::warn!(%task, %service, error = %error.brief(), "a task has failed");
+        }
         if status.state.is_ended()
             && let Err(error) = self.shared.storage.put_ended(task, &status).await
         {

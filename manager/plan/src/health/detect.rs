@@ -16,6 +16,8 @@ use crate::runs::{current_run, ending};
 
 /// How long an ended task counts against its service.
 const FAILURE_COUNTS: Duration = Duration::from_secs(60);
+/// Three failures that lie further apart are no crash loop.
+const SLOW_LOOP: Duration = Duration::from_secs(30 * 60);
 /// How long it is a problem that a slot has left its data behind.
 const DATA_COUNTS: Duration = Duration::from_secs(24 * 3600);
 
@@ -68,17 +70,26 @@ fn failed_update(service: &Service) -> Option<Problem> {
 /// A service in a crash loop looks healthy each time that its tasks start again. An update judges its tasks by itself.
 fn failing_tasks(view: &View, service: &Service, now: Timestamp) -> Option<Problem> {
     let is_judged = service.update.as_ref().is_some_and(|it| it.state.is_running() || it.state.is_paused());
-    let failed = view.failed_tasks(service.id).filter(|task| is_recent(service, task, now));
-    let (count, last) = failed.fold((0, None), |(count, last): (usize, Option<&Arc<Task>>), task| {
-        (count + 1, last.filter(|last| last.status.at > task.status.at).or(Some(task)))
-    });
-    let last = last.filter(|_| !is_judged && !service.is_between_runs())?;
+    let is_own =
+        |task: &&Arc<Task>| task.spec_version == service.spec_version && !task.was_killed_with_host();
+    let mut failed = Vec::from_iter(view.failed_tasks(service.id).filter(is_own));
+    failed.sort_by_key(|task| task.status.at);
+    let last = failed.last().filter(|_| !is_judged && !service.is_between_runs())?;
+    let count = failed.iter().filter(|task| is_recent(service, task, now)).count();
+    let is_looping = (count > 1 || is_slow_loop(&failed, now)) && !service.spec.mode.is_job();
     let (running, desired) = task_counts(view, service);
     let is_short = running.max(view.task_counts(service.id).complete.into()) < desired;
-    (is_short || (count > 1 && !service.spec.mode.is_job())).then(|| match last.status.clone() {
+    ((is_short && count > 0) || is_looping).then(|| match last.status.clone() {
         last if last.state == TaskState::Rejected => Problem::Rejected { last },
         last => Problem::Crashing { last },
     })
+}
+
+/// Three failures in a short time are a loop until as much time has passed without one. `failed` is sorted by time.
+fn is_slow_loop(failed: &[&Arc<Task>], now: Timestamp) -> bool {
+    let [.., first, _, last] = failed else { return false };
+    let span = last.status.at.since(first.status.at);
+    span < SLOW_LOOP && now.since(last.status.at) < span
 }
 
 fn is_recent(service: &Service, task: &Task, now: Timestamp) -> bool {

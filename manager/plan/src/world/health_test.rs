@@ -43,6 +43,25 @@ fn a_crash_loop_stays_a_problem_while_its_task_runs_again() {
 }
 
 #[test]
+fn a_slow_crash_loop_is_a_problem_without_gaps() {
+    let mut world = World::new(1);
+    let mut spec = spec(1);
+    spec.task.restart.delay = Duration::ZERO;
+    world.deploy(spec);
+    world.finish();
+    for crashes in 1..=5 {
+        crash(&mut world);
+        for _ in 0..30 {
+            world.wait(Duration::from_secs(10));
+            world.work();
+            assert_eq!(health(&world).1 == ["crashing"], crashes >= 3, "after {crashes} crashes");
+        }
+    }
+    world.wait(Duration::from_secs(301));
+    assert_eq!(health(&world), (ServiceState::Ok, vec![]));
+}
+
+#[test]
 fn a_task_that_is_not_restarted_stays_a_problem() {
     let mut world = World::new(1);
     let mut spec = spec(1);

@@ -78,6 +78,10 @@ fn services(sheet: &mut Sheet, view: &View) {
     add("skep_service_unplaced_tasks", "Tasks that wait for a node.", &|service, _| {
         view.task_counts(service.id).unplaced.into()
     });
+    add("skep_service_restarts", "Restarts of its tasks since the last release.", &|service, _| {
+        let histories = view.wanted_tasks(service.id).filter_map(|task| task.restarts.as_deref());
+        histories.map(|history| u64::from(history.attempts)).sum()
+    });
     add("skep_service_update_running", "1 during an update or rollback.", &|service, _| {
         service.update.as_ref().is_some_and(|update| update.shown_state().is_running()).into()
     });
