@@ -9,6 +9,7 @@
 //! grpc/          that port, and a server for each kind of call
 //! core.rs        a manager without a port, for the simulator
 //! leader.rs      the leader's background work: the dispatcher and the planners (crate skep-plan)
+//! alerts/        sends the doctor's findings to receivers
 //! backups/       keys of backup targets; scheduled saves and verifications
 //! ca/            joining, and the certificates of nodes
 //! controlapi/    users' changes
@@ -22,6 +23,7 @@
 //! ```
 
 pub mod access;
+pub mod alerts;
 pub mod backups;
 pub mod ca;
 mod consensus;

@@ -14,6 +14,7 @@ use skep_runtime::{Env, Latest, Shutdown, Task};
 use thiserror::Error;
 
 use crate::access::autolock::Locking;
+use crate::alerts::{Courier, LeaderLookout, QuorumLookout, Rounds};
 use crate::backups::{Vault, keep_saving, keep_verifying};
 use crate::ca::Ca;
 use crate::consensus::quorum::Quorum;
@@ -99,6 +100,7 @@ pub struct Manager {
     routing: Option<Task<()>>,
     vault: Latest<Option<Arc<dyn Vault>>>,
     saving: Option<Task<()>>,
+    alerting: Vec<Task<()>>,
     clients: Latest<Option<ApiClients>>,
 }
 
@@ -156,7 +158,17 @@ impl Manager {
             }
         };
         let serving = env.spawn("members", serving);
-        Ok(Self { env, core, shutdown, serving, routing: None, vault, saving: None, clients })
+        Ok(Self {
+            env,
+            core,
+            shutdown,
+            serving,
+            routing: None,
+            vault,
+            saving: None,
+            alerting: Vec::new(),
+            clients,
+        })
     }
 
     /// Passes on the connections of the API's clients from now on.
@@ -201,6 +213,30 @@ impl Manager {
             }
         };
         self.saving = Some(self.env.spawn("backups", saving));
+    }
+
+    /// Sends alerts whenever this manager leads, or has no quorum. `file` is for what it has sent without one.
+    pub fn look_after_alerts(&mut self, courier: Arc<dyn Courier>, file: PathBuf) {
+        let (env, store, slot) = (self.env.clone(), Arc::clone(self.core.store()), self.core.slot().clone());
+        let (quorum, raft_id) = (self.core.quorum(), self.core.raft().id());
+        let lookout =
+            Arc::new(QuorumLookout { env: env.clone(), quorum, store: store.clone(), raft_id, file });
+        let own = Rounds { env, store, courier, lookout };
+        let watching = self.env.spawn("quorum alerts", own.clone().run());
+        let leading = async move {
+            loop {
+                slot.until_leading().await;
+                let Some(dispatcher) = slot.dispatcher() else { continue };
+                let term = dispatcher.proxies();
+                let rounds = Rounds { lookout: Arc::new(LeaderLookout(dispatcher)), ..own.clone() };
+                tokio::select! {
+                    biased;
+                    () = slot.until_without(&term) => {}
+                    () = rounds.run() => {}
+                }
+            }
+        };
+        self.alerting = vec![watching, self.env.spawn("alerts", leading)];
     }
 
     /// Makes this manager the first member of a new swarm, reachable at `address`, and writes these first
@@ -266,7 +302,7 @@ impl Manager {
     /// Stops everything. Acknowledged writes are on disk.
     pub async fn stop(self) {
         self.shutdown.cancel();
-        drop((self.routing, self.saving));
+        drop((self.routing, self.saving, self.alerting));
         self.core.stop().await;
         // The task should end by itself now. If it does not, it is aborted when its handle is dropped.
         if self.env.timeout(STOP_TIMEOUT, self.serving.join()).await.is_err() {

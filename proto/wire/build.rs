@@ -51,6 +51,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "backup_target",
         "credential",
         "audit_entry",
+        "alerting",
     ] {
         builder = builder.boxed(format!(".skep.v1.Object.object.{kind}"));
     }

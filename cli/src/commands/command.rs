@@ -4,8 +4,8 @@ use clap::Subcommand;
 use skep_client::{Client, Failure};
 
 use super::{
-    backup, builder, container, content, dashboard, doctor, down, image, inspect, job, local, network, node,
-    port_forward, route, service, shortcuts, stack, swarm, system, team, up, volume, why,
+    alert, backup, builder, container, content, dashboard, doctor, down, image, inspect, job, local, network,
+    node, port_forward, route, service, shortcuts, stack, swarm, system, team, up, volume, why,
 };
 
 #[derive(Debug, Subcommand)]
@@ -76,6 +76,9 @@ pub(crate) enum Command {
     PortForward(port_forward::PortForward),
     /// Check the swarm for problems, and show how to fix them.
     Doctor(doctor::Doctor),
+    /// Have the swarm's problems sent to a webhook, Slack, ntfy or mail.
+    #[command(subcommand)]
+    Alert(alert::Command),
     /// Explain the state of a task, service or stack.
     Why(why::Why),
     /// Show disk usage, prune data, and drain or restart this node.
@@ -146,6 +149,7 @@ impl Command {
             Self::Dashboard(dashboard) => dashboard.run(client).await,
             Self::PortForward(forward) => forward.run(client).await,
             Self::Doctor(doctor) => doctor.run(client).await,
+            Self::Alert(command) => command.run(client).await,
             Self::Why(why) => why.run(client).await,
             Self::System(command) => command.run(client).await,
             Self::About(about) => about.run(client).await,

@@ -1,5 +1,6 @@
 //! All commands of the command line, one file for each: `<noun>/<verb>.rs`.
 
+mod alert;
 mod backup;
 mod builder;
 #[cfg(not(feature = "daemon"))]

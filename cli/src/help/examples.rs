@@ -6,6 +6,15 @@ pub(super) const EXAMPLES: &[(&str, &[&str])] = &[
     ("down", &["down", "down shop"]),
     ("why", &["why shop_web", "why shop_web.2"]),
     ("doctor", &["doctor", "doctor --repair"]),
+    (
+        "alert add",
+        &[
+            "alert add https://ntfy.sh/TOPIC",
+            "alert add --name ops --format slack https://chat.example.com/hooks/TOKEN",
+            "alert add --format heartbeat https://monitor.example.com/ping/TOKEN",
+        ],
+    ),
+    ("alert silence", &["alert silence --for 2h node2", "alert silence --end node2"]),
     ("dashboard", &["dashboard --open", "-H ssh://ann@node1.example.com dashboard --read-only"]),
     ("top", &["top"]),
     ("logs", &["logs -f shop", "logs --since 10m shop_web", "logs --grep timeout --since 2d shop"]),

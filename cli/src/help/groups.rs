@@ -9,7 +9,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Monitor and troubleshoot",
-        &["why", "doctor", "dashboard", "top", "logs", "exec", "port-forward", "events", "inspect"],
+        &["why", "doctor", "alert", "dashboard", "top", "logs", "exec", "port-forward", "events", "inspect"],
     ),
     ("Manage the swarm", &["swarm", "node", "network", "volume", "backup", "context"]),
     ("Control access", &["token", "user", "audit"]),

@@ -22,6 +22,7 @@
 //! handover/        replaces running tasks; drains
 //! history/         revisions of stacks, and taking a whole stack back
 //! health/          the state and the problems of a service
+//! alerts/          which findings of the doctor become alerts, and when they end
 //! forecast.rs      tasks of a planned change that would fit nowhere
 //! restart.rs       restart policies: delay, attempts, window
 //! enforcer.rs      moves tasks off nodes that they do not fit any more
@@ -38,6 +39,7 @@
 //! root_rotation.rs certificates from a new root
 //! ```
 
+pub mod alerts;
 mod allocator;
 mod delays;
 mod driver;

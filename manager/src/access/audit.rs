@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    AuditClass, AuditEntry, AuditResult, Change, Cluster, Meta, Node, Object, Rights, Timestamp, UnlockKey,
-    limits,
+    Alerting, AuditClass, AuditEntry, AuditResult, Change, Cluster, Meta, Node, Object, Rights, Timestamp,
+    UnlockKey, limits,
 };
 use skep_store::View;
 
@@ -163,6 +163,7 @@ fn named(object: &Object) -> Option<(&'static str, &str)> {
         Object::Credential(own) => return Some((own.kind.word(), &own.name)),
         Object::StackAccess(own) => return Some(("grants of", &own.stack)),
         Object::Cluster(_) => return Some(("swarm", "settings")),
+        Object::Alerting(_) => return Some(("settings of", "alerts")),
         _ => return None,
     };
     Some((object.key().kind().word(), name))
@@ -213,9 +214,29 @@ fn difference(before: Option<&Object>, after: &Object) -> Option<String> {
             new.quotas.iter().find(|it| !old.quotas.contains(it)).map(|it| format!("set {it}")),
             old.quotas.iter().find(|it| !new.quotas.contains(it)).map(|it| format!("removed {it}")),
         ],
+        (Some(Object::Alerting(old)), Object::Alerting(new)) => of_alerting(old, new),
+        (None, Object::Alerting(new)) => of_alerting(&Alerting::new(new.id), new),
         _ => Vec::new(),
     };
     Some(parts.into_iter().flatten().collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty())
+}
+
+fn of_alerting(old: &Alerting, new: &Alerting) -> Vec<Option<String>> {
+    let set = new
+        .receivers
+        .iter()
+        .filter(|it| !old.receivers.contains(it))
+        .map(|it| format!("set receiver {}", it.name));
+    let removed = old.receivers.iter().filter(|it| new.receiver(&it.name).is_none());
+    let place =
+        |it: &skep_model::Silence| if it.place.is_empty() { "all".to_owned() } else { it.place.clone() };
+    let silenced = new.silences.iter().filter(|it| !old.silences.contains(it));
+    let ended = old.silences.iter().filter(|it| new.silences.iter().all(|own| own.place != it.place));
+    set.chain(removed.map(|it| format!("removed receiver {}", it.name)))
+        .chain(silenced.map(|it| format!("silenced {}", place(it))))
+        .chain(ended.map(|it| format!("no longer silenced {}", place(it))))
+        .map(Some)
+        .collect()
 }
 
 /// A caller chooses some of these texts. They must not forge lines in a log, or fill it.

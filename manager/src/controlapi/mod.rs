@@ -1,6 +1,7 @@
 //! Users' requests to read or change the cluster's state. Each change is validated and written in one
 //! transaction.
 
+mod alerts;
 mod api;
 mod backup_target;
 mod cluster;

@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use skep_identity::valid_until;
 use skep_model::{Checkup, Diagnosis, NodeId, NodeReport, PathReport, SessionId, Timestamp};
-use skep_store::View;
+use skep_plan::alerts::Survey;
+use skep_store::{StoreWriter, View};
 
 use super::{DispatchError, Dispatcher};
-use crate::doctor::{Answer, Evidence, judge, overlaps, recalled};
+use crate::doctor::{Answer, Evidence, judge, overlaps, recalled, surveyed};
 
 impl Dispatcher {
     /// Accepts a node's measurements: the answer to the checkup with this id, or its own background report
@@ -43,11 +44,32 @@ impl Dispatcher {
         let view = self.writer.view();
         self.checkups.retain(|node| view.node(node).is_some());
         let connected = self.sessions.nodes();
-        let checkup = Checkup { id: 0, repair, managers: view.manager_addresses() };
+        let checkup = Checkup { id: 0, repair, managers: view.manager_addresses(), routine: false };
         let answers = self.checkups.ask(&self.env, &connected, checkup).await;
         // Use the current state for the result, because a node may have been removed in the meantime.
         let view = self.writer.view();
         judge(&self.evidence(&view, connected, answers), self.env.uptime() - began)
+    }
+
+    /// Like [`Self::doctor`], with a routine checkup.
+    pub(crate) async fn survey(&self) -> Survey {
+        let (view, connected) = (self.writer.view(), self.sessions.nodes());
+        let (asked, older) =
+            connected.iter().partition(|id| view.node(**id).is_some_and(|it| it.knows_routine_checkups()));
+        drop(view);
+        let checkup = Checkup { routine: true, ..Checkup::default() };
+        let mut answers = self.checkups.ask(&self.env, &asked, checkup).await;
+        // An older node would make a full checkup each time, so its session has to do as an answer.
+        let unasked =
+            Arc::new(Answer { certificate_ends: Timestamp::from_nanos(u64::MAX), ..Answer::default() });
+        answers.extend(BTreeSet::into_iter(older).map(|id| (id, Arc::clone(&unasked))));
+        self.checkups.add_notable_paths(&mut answers);
+        surveyed(&self.evidence(&self.writer.view(), connected, answers))
+    }
+
+    /// Writes only while this manager leads.
+    pub(crate) fn writer(&self) -> &StoreWriter {
+        &self.writer
     }
 
     /// Problems on the paths between connected nodes, from the nodes' own background measurements.

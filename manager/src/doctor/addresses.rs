@@ -19,7 +19,13 @@ pub fn overlaps(view: &View, now: Timestamp) -> Vec<Finding> {
             ),
             None => ("the swarm's address pool includes addresses that the hosts' network uses", cure(view)),
         };
-        Some(Finding::fault(Check::Network, failed).cause(cause).fix(fix).at("swarm"))
+        Some(
+            Finding::fault(Check::Network, failed)
+                .cause(cause)
+                .fix(fix)
+                .at("swarm")
+                .about(&network.spec.name),
+        )
     };
     overlapping(view, now).into_iter().filter_map(finding).collect()
 }

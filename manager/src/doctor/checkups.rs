@@ -7,7 +7,10 @@ use parking_lot::Mutex;
 use skep_model::{Checkup, NodeId, NodeReport, PathReport, limits};
 use skep_runtime::{Env, Latest};
 
-use super::{Answer, reach};
+use super::{Answer, paths, reach};
+
+/// So many nodes are enough to tell whether a silent node's host is still there.
+const WITNESSES_MAX: usize = 10;
 
 /// The answers of nodes to one checkup.
 #[derive(Clone, Debug, Default)]
@@ -68,7 +71,10 @@ impl Checkups {
 
     /// Accepts a node's answer to a checkup. Answers to old checkups are dropped.
     pub(crate) fn answered(&self, node: NodeId, checkup: u64, answer: Answer) {
-        self.noted(node, answer.report.paths.clone());
+        // A routine checkup measures none.
+        if !answer.report.paths.is_empty() {
+            self.noted(node, answer.report.paths.clone());
+        }
         self.answers.update(|answers| {
             if answers.checkup == checkup {
                 answers.nodes.insert(node, Arc::new(answer));
@@ -98,6 +104,20 @@ impl Checkups {
             Arc::new(Answer { report, ..Answer::default() })
         };
         nodes.iter().filter_map(|node| Some((*node, answer(known.get(node)?)))).collect()
+    }
+
+    /// Adds to the answers what their nodes have measured in the background. Of the million paths between a thousand
+    /// nodes, these are only those with a problem, and a few to each node that did not answer.
+    pub(crate) fn add_notable_paths(&self, answers: &mut BTreeMap<NodeId, Arc<Answer>>) {
+        let (known, heard) = (self.paths.lock(), BTreeSet::from_iter(answers.keys().copied()));
+        for (number, (node, answer)) in answers.iter_mut().enumerate() {
+            let is_notable = |path: &&PathReport| match (paths::is_troubled(path), number < WITNESSES_MAX) {
+                (true, is_witness) => is_witness || heard.contains(&path.peer),
+                (false, is_witness) => is_witness && !heard.contains(&path.peer),
+            };
+            let notable = known.get(node).into_iter().flatten().filter(is_notable);
+            Arc::make_mut(answer).report.paths = notable.cloned().collect();
+        }
     }
 
     /// Those of the connected nodes that others cannot reach, according to the latest measurements.

@@ -22,4 +22,5 @@ fn finding(name: &str, ClonedHost { hostname, address, confirmed, .. }: &ClonedH
         .cause("its machine was cloned or its data directory copied, with the node's key")
         .fix(format!("{moved}run \"skep swarm leave --force\" on {address}, and join it as a new node"))
         .at(name)
+        .about(format!("copy-{address}"))
 }

@@ -3,25 +3,37 @@
 use std::time::Duration;
 
 use skep_model::{Check, Diagnosis, Finding, NodeReport};
+use skep_plan::alerts::Survey;
 
 use super::{Evidence, nodes, overlaps, paths, services};
 
 /// The problems found by a checkup, worst first.
 pub(crate) fn judge(evidence: &Evidence<'_>, took: Duration) -> Diagnosis {
-    let silent = evidence.view.nodes().filter(|node| !evidence.answers.contains_key(&node.id));
-    let mut findings: Vec<Finding> = silent.map(|node| nodes::silent(evidence, node)).collect();
-    findings.extend(nodes::root(evidence));
+    let pairs = evidence.answers.values().map(|answer| answer.report.paths.len()).sum::<usize>();
+    diagnosis(&Check::ALL, (evidence.answers.len(), pairs), took, all(evidence, paths::judge(evidence)))
+}
+
+/// The same for a routine checkup, whose answers have only the paths that are worth a look.
+pub(crate) fn surveyed(evidence: &Evidence<'_>) -> Survey {
+    let unheard = evidence.view.nodes().map(|node| node.id).filter(|id| !evidence.answers.contains_key(id));
+    Survey { findings: all(evidence, paths::measured(evidence)), unheard: unheard.collect() }
+}
+
+fn all(evidence: &Evidence<'_>, of_paths: Vec<Finding>) -> Vec<Finding> {
+    let mut findings = Vec::from_iter(nodes::root(evidence));
     findings.extend(super::clones::findings(evidence));
     for (id, answer) in &evidence.answers {
         findings.extend(nodes::answered(evidence, *id, answer));
     }
-    findings.extend(paths::judge(evidence));
+    findings.extend(of_paths);
     findings.extend(overlaps(evidence.view, evidence.now));
     findings.extend(services::findings(evidence.view, evidence.now));
     findings.extend(super::volumes::findings(evidence.view, evidence.now));
     findings.extend(crate::routes::findings(evidence.view, &evidence.proxies, evidence.now));
-    let pairs = evidence.answers.values().map(|answer| answer.report.paths.len()).sum::<usize>();
-    diagnosis(&Check::ALL, (evidence.answers.len(), pairs), took, findings)
+    findings.extend(super::receivers::findings(evidence.view));
+    let mut silent = super::absence::account(evidence, &mut findings);
+    silent.append(&mut findings);
+    silent
 }
 
 /// The problems between nodes according to their own background measurements. Paths without measurements are

@@ -15,9 +15,12 @@
 //! | `reach.rs`    | decides which nodes others cannot reach, without I/O                |
 //! | `addresses.rs`| finds networks that overlap addresses or routes of nodes            |
 //! | `services.rs` | lists the problems of services, and mixed stacks                    |
+//! | `absence.rs`  | links problems to the lost nodes that explain them                  |
+//! | `receivers.rs`| finds receivers of alerts that fail                                 |
 //! | `judge.rs`    | combines all problems, also without managers, without I/O           |
 //! | `client.rs`   | asks the leader, from any member                                    |
 
+mod absence;
 mod addresses;
 mod checkups;
 mod client;
@@ -27,9 +30,12 @@ mod judge;
 mod nodes;
 mod paths;
 mod reach;
+mod receivers;
 mod services;
 mod volumes;
 
+#[cfg(test)]
+mod absence_test;
 #[cfg(test)]
 mod judge_test;
 
@@ -38,4 +44,4 @@ pub(crate) use checkups::Checkups;
 pub use client::ask;
 pub(crate) use evidence::{Answer, Evidence};
 pub use judge::without_managers;
-pub(crate) use judge::{judge, recalled};
+pub(crate) use judge::{judge, recalled, surveyed};

@@ -80,7 +80,7 @@ pub(super) fn answered(evidence: &Evidence<'_>, id: NodeId, answer: &Answer) -> 
     found.extend(managers(evidence, id, answer));
     found.extend(unreachable(evidence, id));
     found.extend(services(evidence, id));
-    found.into_iter().map(|finding| finding.at(name.clone())).collect()
+    found.into_iter().map(|finding| finding.at(name.clone()).on([id])).collect()
 }
 
 fn clock(answer: &Answer) -> Option<Finding> {
@@ -90,7 +90,7 @@ fn clock(answer: &Answer) -> Option<Finding> {
     let failed = format!("its clock is {:.1} s {side} the leader's", apart.as_secs_f64());
     let finding = match apart {
         Duration::ZERO => return None,
-        apart if apart < CLOCK_FAULT => Finding::warning(Check::Clock, failed),
+        apart if apart < CLOCK_FAULT => Finding::warning(Check::Clock, failed).advice(),
         _ => Finding::fault(Check::Clock, failed),
     };
     let cause = "no time service runs on one of the two, or it reaches no server";
@@ -185,7 +185,7 @@ fn unreachable(evidence: &Evidence<'_>, id: NodeId) -> Option<Finding> {
     };
     let fix =
         format!("{fix}; if the address is wrong, let the node leave and join again with --data-path-addr");
-    Some(Finding::fault(Check::Services, failed).cause(cause).fix(fix))
+    Some(Finding::fault(Check::Services, failed).cause(cause).fix(fix).about("unreachable"))
 }
 
 /// The problem that other nodes cannot reach the node's tasks.
@@ -193,10 +193,11 @@ fn services(evidence: &Evidence<'_>, id: NodeId) -> Option<Finding> {
     let node = evidence.view.node(id)?;
     let running = evidence.view.node_tasks(id).filter(|task| task.status.state == TaskState::Running);
     let count = running.filter(|task| task.is_wanted()).count();
-    let alone = evidence.view.nodes().count() == 1;
+    let alone = evidence.view.nodes().nth(1).is_none();
     (count > 0 && !alone && node.as_peer().is_none()).then(|| {
         let failed = format!("other nodes cannot reach the tasks that run on it ({count})");
         Finding::fault(Check::Services, failed)
+            .about("address")
             .cause(format!(
                 "managers know this node only by an address that other nodes cannot use: {}",
                 node.status.address

@@ -37,7 +37,20 @@ pub(super) fn judge(evidence: &Evidence<'_>) -> Vec<Finding> {
 
 /// The same, but ignoring paths without measurements.
 pub(super) fn measured(evidence: &Evidence<'_>) -> Vec<Finding> {
-    wrong(evidence, directions(evidence).filter(|(_, _, path)| path.is_some()))
+    let takes_part = |id: NodeId| {
+        evidence.answers.contains_key(&id) && evidence.view.node(id).is_some_and(|node| node.number != 0)
+    };
+    let all = evidence
+        .answers
+        .iter()
+        .flat_map(|(from, answer)| answer.report.paths.iter().map(|path| (*from, path)));
+    let troubled = all.filter(|(from, path)| is_troubled(path) && takes_part(*from) && takes_part(path.peer));
+    wrong(evidence, troubled.map(|(from, path)| (from, path.peer, Some(path))))
+}
+
+/// Whether this measurement leads to a finding.
+pub(super) fn is_troubled(path: &PathReport) -> bool {
+    path.is_silent() || !problems_of(path).is_empty()
 }
 
 fn wrong<'a>(
@@ -150,7 +163,11 @@ fn finding(evidence: &Evidence<'_>, (from, to): Direction, both: bool, problem: 
             .cause(format!("{start} does not know of {end} yet, or cannot open its socket for probes"))
             .fix(format!("try again in a moment; if that does not help, look for \"cannot probe\" in the daemon's log on {start}")),
     };
-    found.at(format!("{start} {arrow} {end}"))
+    let found = found.at(format!("{start} {arrow} {end}")).on([from, to]);
+    match problem {
+        PathProblem::ProbesDropped | PathProblem::Small { .. } => found.advice(),
+        _ => found,
+    }
 }
 
 fn loss(percent: u32) -> Finding {

@@ -17,14 +17,17 @@ fn target(target: &BackupTarget) -> Option<Finding> {
         Finding::warning(Check::Managers, format!("nothing is saved to the backup target {name}"))
             .cause("it is paused: by hand, because this swarm was restored from a backup, or because another swarm has used it")
             .fix(format!("if no other swarm writes to it, run \"skep backup target resume {name}\""))
+            .advice()
     } else if target.swarm.failures > 0 {
         Finding::fault(Check::Managers, format!("the swarm's state could not be saved to {name}"))
             .cause(&target.swarm.error)
             .fix("remove the cause, then run \"skep backup now\"")
+            .about("backup")
     } else if target.verify_days > 0 && target.verified.failures > 0 {
         Finding::fault(Check::Managers, format!("the verification of the backup target {name} failed"))
             .cause(&target.verified.error)
             .fix("run \"skep backup now\", which stores damaged data again, then \"skep backup verify\"")
+            .about("verification")
     } else {
         return None;
     };
@@ -38,5 +41,5 @@ fn leases(view: &View) -> Option<Finding> {
     let finding = Finding::warning(Check::Managers, format!("service {name} stops if one manager is lost"))
         .cause(format!("with 'failover: auto' it runs only while its node reaches a leader, and the swarm has {count} of 3 managers"))
         .fix("promote nodes until there are three managers, or remove 'failover: auto'");
-    Some(finding.at(name))
+    Some(finding.at(name).about("lease").advice())
 }

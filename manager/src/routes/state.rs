@@ -65,13 +65,13 @@ pub fn route_state(
         (None, Some(certificate)) => state.of_certificate(view, certificate, now),
         (None, None) => {}
     }
-    for NodeProblem { node, problem } in
+    for NodeProblem { node: id, problem } in
         problems.iter().filter(|it| ["", &name, &route.host].contains(&it.problem.route.as_str()))
     {
-        let node =
-            view.node(*node).map_or_else(|| node.to_string(), |node| node.description.hostname.clone());
+        let node = view.node(*id).map_or_else(|| id.to_string(), |node| node.description.hostname.clone());
         let what = if problem.route.is_empty() { "routes" } else { &problem.route };
-        let finding = Finding::fault(Check::Services, format!("node {node} cannot serve {what}"));
+        let finding =
+            Finding::fault(Check::Services, format!("node {node} cannot serve {what}")).about(what).on([*id]);
         state.findings.push(
             finding.cause(&problem.reason).fix("remove the cause; the node tries again by itself").at(&node),
         );
@@ -96,8 +96,13 @@ impl RouteState {
             _ => return,
         };
         let fix = format!("store a new one: skep secret update --update-from FILE {secret}");
-        self.findings
-            .push(finding.cause("Skep does not renew a certificate from a secret").fix(fix).at(host));
+        self.findings.push(
+            finding
+                .cause("Skep does not renew a certificate from a secret")
+                .fix(fix)
+                .at(host)
+                .about("certificate"),
+        );
     }
 
     fn of_certificate(&mut self, view: &View, certificate: &Certificate, now: Timestamp) {
@@ -112,7 +117,7 @@ impl RouteState {
         self.is_dns_wrong = wrong.is_some();
         self.findings.extend(wrong.map(|cause| {
             let fix = format!("point the A and AAAA records of {name} to nodes of the swarm, or to a load balancer in front of them");
-            Finding::warning(Check::Services, format!("the DNS record of {name} looks wrong")).cause(cause).fix(fix).at(name)
+            Finding::warning(Check::Services, format!("the DNS record of {name} looks wrong")).cause(cause).fix(fix).at(name).about("dns")
         }));
         if request.failures > 0 {
             let finding = match expires_at.since(now).as_secs() {
@@ -129,7 +134,7 @@ impl RouteState {
             let fix = format!(
                 "the leader must reach the ACME server, and that must reach port 80 of {name}; the next attempt is in {minutes} min, or run \"skep route renew {name}\""
             );
-            self.findings.push(finding.cause(&request.error).fix(fix).at(name));
+            self.findings.push(finding.cause(&request.error).fix(fix).at(name).about("certificate"));
         }
     }
 }

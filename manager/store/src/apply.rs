@@ -113,6 +113,7 @@ fn user_version(index: u64, before: Option<&Object>, after: &Object) -> u64 {
             | Object::Credential(_)
             | Object::StackAccess(_)
             | Object::AuditEntry(_)
+            | Object::Alerting(_)
             | Object::Volume(_),
             _,
         ) => 0,

@@ -172,6 +172,7 @@ pub(crate) fn name_of(object: &Object) -> Option<&str> {
         | Object::BackupTarget(_)
         | Object::StackAccess(_)
         | Object::AuditEntry(_)
+        | Object::Alerting(_)
         | Object::Volume(_) => None,
     }
 }

@@ -26,6 +26,7 @@ pub(crate) fn mark(object: &Object) -> u64 {
         Object::Credential(own) => whole(own.id.value(), &own.meta),
         Object::StackAccess(own) => whole(own.id.value(), &own.meta),
         Object::AuditEntry(own) => whole(own.id.value(), &own.meta),
+        Object::Alerting(own) => whole(own.id.value(), &own.meta),
         Object::Certificate(own) => whole(own.id.value(), &own.meta),
         Object::StackRevision(own) => whole(own.stack.value() ^ u128::from(own.revision), &own.meta),
         Object::Node(node) => of_node(node),

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use skep_model::{
-    Attachment, AttachmentId, AuditClass, AuditEntry, AuditId, BackupTarget, BackupTargetId, Certificate,
-    CertificateId, Cluster, ClusterId, Config, ConfigId, Credential, CredentialId, Kind, Network, NetworkId,
-    Node, NodeId, Object, ObjectKey, Secret, SecretId, Service, ServiceId, ServiceRelease, Stack,
-    StackAccess, StackId, StackRevision, Task, TaskId, TaskRecord, Volume, VolumeGroup, VolumeGroupId,
-    VolumeId,
+    Alerting, Attachment, AttachmentId, AuditClass, AuditEntry, AuditId, BackupTarget, BackupTargetId,
+    Certificate, CertificateId, Cluster, ClusterId, Config, ConfigId, Credential, CredentialId, Kind,
+    Network, NetworkId, Node, NodeId, Object, ObjectKey, Secret, SecretId, Service, ServiceId,
+    ServiceRelease, Stack, StackAccess, StackId, StackRevision, Task, TaskId, TaskRecord, Volume,
+    VolumeGroup, VolumeGroupId, VolumeId,
 };
 
 use crate::index::Indexes;
@@ -86,6 +86,7 @@ tables! {
     credentials: Credential by CredentialId,
     stack_access: StackAccess by StackId,
     audit: AuditEntry by AuditId,
+    alerting: Alerting by ClusterId,
 }
 
 impl Tables {

@@ -11,6 +11,11 @@ use crate::reads::View;
 use crate::tables::Tables;
 
 impl View {
+    /// The receivers of alerts and what they were sent; none if the swarm never had one.
+    pub fn alerting(&self) -> Option<&Arc<skep_model::Alerting>> {
+        self.reading(&[Kind::Alerting]).alerting.values().next()
+    }
+
     pub fn credential(&self, id: CredentialId) -> Option<&Arc<Credential>> {
         self.reading_one(ObjectKey::Credential(id)).credentials.get(&id)
     }

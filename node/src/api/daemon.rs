@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use skep_api::{DaemonFacts, DaemonHost, HostCheck, HostError};
 use skep_engine::{DiskSpace, DiskUser, EngineEvent};
 use skep_macros::boxed_async;
-use skep_model::{Diagnosis, Finding, Inquiry, Protocol};
+use skep_model::{Diagnosis, Finding, Inquiry, Notice, Protocol, Receiver};
 use skep_rest::Event;
 use tokio::sync::broadcast::Receiver;
 
@@ -75,6 +75,10 @@ impl DaemonHost for NodeDaemon {
 
     async fn doctor(&self, inquiry: Inquiry) -> Result<Diagnosis, HostError> {
         doctor::check(&self.node, inquiry).await
+    }
+
+    async fn notify(&self, receiver: Receiver, notice: Notice) -> Result<(), String> {
+        skep_alerts::send(&self.node.env, &receiver, &notice).await
     }
 
     async fn daemon_restart(&self) -> Result<String, HostError> {

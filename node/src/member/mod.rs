@@ -2,6 +2,7 @@
 
 pub(crate) mod address;
 pub(crate) mod attachments;
+mod courier;
 pub(crate) mod record;
 pub(crate) mod running;
 pub(crate) mod tasks;

@@ -17,6 +17,7 @@ use thiserror::Error;
 
 use super::address;
 use super::attachments::MemberAttachments;
+use super::courier::AlertCourier;
 use super::record::Membership;
 use crate::acme::AcmeClient;
 use crate::keys::{self, KeyError, KeyStore};
@@ -361,5 +362,6 @@ pub(crate) async fn start_manager(
     let mut manager = started.await?;
     manager.pass_on_clients(setup.clients.clone());
     manager.look_after_routes(Arc::new(AcmeClient(env.clone())));
+    manager.look_after_alerts(Arc::new(AlertCourier(env.clone())), setup.raft.join("quorum-alerts"));
     Ok(manager)
 }

@@ -63,7 +63,7 @@ pub use data::{
 };
 pub use detach_keys::DetachKeys;
 pub use doctor::{
-    Check, Checkup, Diagnosis, Finding, Inquiry, ManagerReport, NodeReport, PathReport, Severity,
+    Bearing, Check, Checkup, Diagnosis, Finding, Inquiry, ManagerReport, NodeReport, PathReport, Severity,
 };
 pub use encoding::{NotText, decode};
 pub use endpoint::{
@@ -94,6 +94,7 @@ pub use object::{
     ServiceRelease, Stack, StackAccess, StackRevision, Task, TaskNetwork, TaskRecord, TaskStatus, UnlockKey,
     UpdateFailure, UpdateState, UpdateStatus, Volume, VolumeCopy, VolumeGroup, VolumeOperation,
 };
+pub use object::{Alert, AlertHistory, Alerting, Channel, Delivery, Notice, Receiver, Silence};
 pub use pattern::{Pattern, PatternError, clean_path};
 pub use proxy::{
     LeavingTask, NodeProblem, ProxyReport, ProxyStatus, ProxyUpdate, RouteBackend, RouteProblem,

@@ -222,6 +222,16 @@ pub const DOCTOR_DEADLINE: Duration = Duration::from_secs(8);
 pub const CERTIFICATE_LEFT_FAULT: Duration = Duration::from_secs(24 * 3600);
 /// Packet loss between two nodes from which it is reported, in percent.
 pub const LOSS_SHOWN_PERCENT: u32 = 20;
+/// Receivers of alerts in a swarm.
+pub const RECEIVERS_MAX: usize = 20;
+/// Length of a receiver's URL, in bytes.
+pub const RECEIVER_URL_BYTES_MAX: usize = 2048;
+/// Silences at one time.
+pub const SILENCES_MAX: usize = 100;
+/// Length of a silence. One that is forgotten must end by itself.
+pub const SILENCE_MAX: Duration = Duration::from_secs(30 * 24 * 3600);
+/// Open alerts. All further problems are one more alert.
+pub const ALERTS_MAX: usize = 100;
 /// Free space in the data directory below which the doctor reports a fault, in bytes.
 pub const DISK_FREE_BYTES_MIN: u64 = 1 << 30;
 /// Free share of the data directory's file system below which the doctor reports a fault, in percent.

@@ -17,7 +17,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 961,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 999,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );
@@ -83,6 +83,7 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         Object::Credential(_) => (Cluster::FORMAT_ACCESS, "a user or token"),
         Object::StackAccess(_) => (Cluster::FORMAT_ACCESS, "a grant for a stack"),
         Object::AuditEntry(_) => (Cluster::FORMAT_ACCESS, "the audit log"),
+        Object::Alerting(_) => (Cluster::FORMAT_ALERTS, "sending alerts"),
         Object::StackRevision(record) if !record.user.is_empty() => {
             (Cluster::FORMAT_ACCESS, "the user of a revision")
         }

@@ -17,6 +17,7 @@ const TABLE: &[(&str, &[&str])] = &[
     (
         "skep-api",
         &[
+            "skep-alerts",
             "skep-backup",
             "skep-compose",
             "skep-logstore",
@@ -48,9 +49,11 @@ const TABLE: &[(&str, &[&str])] = &[
         ],
     ),
     ("skep-backup", &["skep-files"]),
+    ("skep-alerts", &["skep-model", "skep-rest", "skep-runtime"]),
     (
         "skep-node",
         &[
+            "skep-alerts",
             "skep-api",
             "skep-build",
             "skep-data",

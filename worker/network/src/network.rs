@@ -294,6 +294,14 @@ impl Network {
         found
     }
 
+    /// The part of [`Self::check`] that runs no program and connects to no service.
+    pub async fn check_routinely(&self) -> Vec<Finding> {
+        let mut found = check::check_routinely(&self.upstreams.0).await;
+        found.extend(self.host.call(|host| Ok(host.check_services())).await.unwrap_or_default());
+        found.extend(self.watcher().as_ref().and_then(Watcher::failure).map(check::judge_firewall_failure));
+        found
+    }
+
     /// Looks for reasons why this host does not receive packets of other nodes.
     pub async fn check_unheard(&self) -> Vec<Finding> {
         check::check_unheard(self.tunnel_port().await).await

@@ -79,7 +79,8 @@ impl Problem {
         let name = &service.spec.name;
         let is_fault = matches!(self, Self::RunFailed { .. }) && service.spec.schedule.is_some();
         let finding = if is_fault { Finding::fault } else { Finding::warning };
-        finding(Check::Services, self.headline(name)).cause(self.to_string()).fix(self.fix(name)).at(name)
+        let finding = finding(Check::Services, self.headline(name)).about(self.code());
+        finding.cause(self.to_string()).fix(self.fix(name)).at(name)
     }
 
     fn headline(&self, name: &str) -> String {
@@ -157,6 +158,9 @@ impl fmt::Display for Problem {
 /// A failed task's error, with the last line that it wrote.
 pub fn failure_summary(status: &TaskStatus) -> String {
     let error = status.error.as_deref().map(TaskError::brief).unwrap_or_default();
+    if status.container.as_ref().is_some_and(|container| container.killed_with_host) {
+        return format!("{error}: it ended with its host or its keeper");
+    }
     match status.container.as_ref().and_then(|container| container.log_tail.last()) {
         Some(line) => format!("{error}; its last line: {line}"),
         None => error,

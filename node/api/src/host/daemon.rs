@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use futures::stream::BoxStream;
 use skep_macros::boxed_async;
-use skep_model::{Diagnosis, Finding, HostFacts, Inquiry, Protocol, Timestamp};
+use skep_model::{Diagnosis, Finding, HostFacts, Inquiry, Notice, Protocol, Receiver, Timestamp};
 use skep_rest::Event;
 
 use super::error::HostError;
@@ -76,6 +76,12 @@ pub trait DaemonHost: Debug + Send + Sync {
     /// # Errors
     /// If the daemon is shutting down.
     async fn doctor(&self, inquiry: Inquiry) -> Result<Diagnosis, HostError>;
+
+    /// Sends one message to a receiver of alerts.
+    ///
+    /// # Errors
+    /// Why the receiver has not accepted it.
+    async fn notify(&self, receiver: Receiver, notice: Notice) -> Result<(), String>;
 
     /// Replaces the daemon by the program that is installed now. Containers keep running. Returns that program's
     /// version; the restart begins after that.

@@ -1,5 +1,6 @@
 //! The API calls, by the kind of object that they concern.
 
+pub(crate) mod alerts;
 pub(crate) mod containers;
 pub(crate) mod images;
 pub(crate) mod networks;

@@ -19,7 +19,8 @@ use crate::http::refusal::Refusal;
 use crate::http::version::negotiate;
 use crate::monitoring::overview;
 use crate::resources::{
-    containers, images, networks, secrets, services, stacks, swarm, system, tasks, unsupported, volumes,
+    alerts, containers, images, networks, secrets, services, stacks, swarm, system, tasks, unsupported,
+    volumes,
 };
 use crate::{buildkit, events, logs};
 
@@ -234,6 +235,11 @@ const DATA: &[Route] = routes! {
     POST "/backups/targets/{name}/backup" => volumes::backup_targets::back_up, Admin All Change "backup now";
     POST "/backups/targets/{name}/pause" => volumes::backup_targets::pause::<true>, Admin All Change "backup target pause";
     POST "/backups/targets/{name}/resume" => volumes::backup_targets::pause::<false>, Admin All Change "backup target resume";
+    GET "/alerts" => alerts::list, Admin All Read "alert ls";
+    POST "/alerts/receivers" => alerts::add, Admin All Change "alert add";
+    DELETE "/alerts/receivers/{name}" => alerts::remove, Admin All Change "alert rm";
+    POST "/alerts/receivers/{name}/test" => alerts::test, Admin All Access "alert test";
+    POST "/alerts/silences" => alerts::silence, Admin All Change "alert silence";
 };
 
 /// Calls about users, tokens, grants and the audit log, which Docker does not have.

@@ -10,4 +10,7 @@ pub struct Checkup {
     pub repair: bool,
     /// Addresses of the managers, `host:port`.
     pub managers: Vec<String>,
+    /// Whether it is one of those that alerts repeat all day. The node then leaves out what is costly or would be
+    /// noticed: it probes no paths, connects to no ports, runs no programs and times no writes.
+    pub routine: bool,
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{Check, Severity};
+use crate::{Check, NodeId, Severity};
 
 /// One problem, described for users.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,6 +20,24 @@ pub struct Finding {
     pub cause: String,
     /// What to do.
     pub fix: String,
+    /// Tells it from other findings of the same check and place. Unlike the texts, it stays the same while it lasts.
+    pub topic: String,
+    pub bearing: Bearing,
+    /// The nodes that report it, or whose loss would explain it.
+    pub nodes: Vec<NodeId>,
+}
+
+/// What a finding means for alerts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub enum Bearing {
+    /// Somebody should be told.
+    #[default]
+    Incident,
+    /// It follows from another finding, or from what an operator did. It neither opens an alert nor ends one.
+    Explained,
+    /// It is about how the swarm is set up.
+    Advice,
 }
 
 impl Finding {
@@ -34,8 +52,8 @@ impl Finding {
     }
 
     fn new(severity: Severity, check: Check, failed: String) -> Self {
-        let (place, cause, fix) = Default::default();
-        Self { severity, check, place, failed, cause, fix }
+        let (place, cause, fix, topic, bearing, nodes) = Default::default();
+        Self { severity, check, place, failed, cause, fix, topic, bearing, nodes }
     }
 
     /// Adds the cause.
@@ -54,6 +72,35 @@ impl Finding {
     #[must_use]
     pub fn at(self, place: impl Into<String>) -> Self {
         Self { place: place.into(), ..self }
+    }
+
+    /// Adds its topic.
+    #[must_use]
+    pub fn about(self, topic: impl Into<String>) -> Self {
+        Self { topic: topic.into(), ..self }
+    }
+
+    /// Adds nodes that it depends on.
+    #[must_use]
+    pub fn on(mut self, nodes: impl IntoIterator<Item = NodeId>) -> Self {
+        self.nodes.extend(nodes);
+        self
+    }
+
+    /// Marks it as advice, which is never sent as an alert.
+    #[must_use]
+    pub fn advice(self) -> Self {
+        Self { bearing: Bearing::Advice, ..self }
+    }
+
+    /// Identifies the problem from one checkup to the next.
+    pub fn key(&self) -> String {
+        let place = match (self.check, self.nodes.as_slice()) {
+            // The two ends notice a broken path one after the other, which changes the arrow in its place.
+            (Check::Paths, [one, other]) => format!("{}-{}", one.min(other), one.max(other)),
+            _ => self.place.clone(),
+        };
+        format!("{}/{place}/{}", self.check, self.topic).trim_end_matches('/').to_owned()
     }
 }
 

@@ -13,7 +13,7 @@ mod severity;
 pub use check::Check;
 pub use checkup::Checkup;
 pub use diagnosis::Diagnosis;
-pub use finding::Finding;
+pub use finding::{Bearing, Finding};
 pub use inquiry::Inquiry;
 pub use manager_report::ManagerReport;
 pub use node_report::NodeReport;

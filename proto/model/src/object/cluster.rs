@@ -65,6 +65,9 @@ impl Cluster {
     /// The first format with proven releases, rotations, services that wait to be pruned, and hosts that shut down.
     pub const FORMAT_PROVEN: u32 = 9;
 
+    /// The first format with [`crate::Alerting`].
+    pub const FORMAT_ALERTS: u32 = 9;
+
     /// Whether all managers know [`crate::DataId`].
     #[must_use]
     pub fn has_identities(&self) -> bool {

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use crate::{
-    Attachment, AttachmentId, AuditEntry, AuditId, BackupTarget, BackupTargetId, Certificate, CertificateId,
-    Cluster, ClusterId, Config, ConfigId, Credential, CredentialId, Meta, Network, NetworkId, Node, NodeId,
-    Secret, SecretId, Service, ServiceId, ServiceRelease, Stack, StackAccess, StackId, StackRevision, Task,
-    TaskId, TaskRecord, Volume, VolumeGroup, VolumeGroupId, VolumeId,
+    Alerting, Attachment, AttachmentId, AuditEntry, AuditId, BackupTarget, BackupTargetId, Certificate,
+    CertificateId, Cluster, ClusterId, Config, ConfigId, Credential, CredentialId, Meta, Network, NetworkId,
+    Node, NodeId, Secret, SecretId, Service, ServiceId, ServiceRelease, Stack, StackAccess, StackId,
+    StackRevision, Task, TaskId, TaskRecord, Volume, VolumeGroup, VolumeGroupId, VolumeId,
 };
 
 macro_rules! objects {
@@ -106,4 +106,5 @@ objects! {
     Credential(Credential, CredentialId, |object: &Credential| object.id, "user or token"),
     StackAccess(StackAccess, StackId, |object: &StackAccess| object.id, "stack's grants"),
     AuditEntry(AuditEntry, AuditId, |object: &AuditEntry| object.id, "audit entry"),
+    Alerting(Alerting, ClusterId, |object: &Alerting| object.id, "setting for alerts"),
 }

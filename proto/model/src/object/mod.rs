@@ -1,6 +1,8 @@
 //! The objects in the store. Most have a spec from the user, the state that the cluster made of it, and a
 //! version.
 
+mod alert_history;
+mod alerting;
 mod attachment;
 mod audit_entry;
 mod backup_target;
@@ -28,6 +30,8 @@ mod update_status;
 mod volume;
 mod volume_group;
 
+pub use alert_history::{Alert, AlertHistory, Delivery, Notice};
+pub use alerting::{Alerting, Channel, Receiver, Silence};
 pub use attachment::{AttachedNetwork, Attachment};
 pub use audit_entry::{AuditClass, AuditEntry, AuditResult};
 pub use backup_target::{BackupState, BackupTarget};

@@ -105,6 +105,12 @@ impl Node {
         !["0.1.", "0.2.", "0.3."].iter().any(|old| self.description.engine_version.starts_with(old))
     }
 
+    /// Whether its version of Skep knows [`crate::Checkup::routine`].
+    #[must_use]
+    pub fn knows_routine_checkups(&self) -> bool {
+        self.protects_volumes() && !self.description.engine_version.starts_with("0.4.")
+    }
+
     /// Whether it has reported a volume of this name.
     pub fn has_volume(&self, name: &str) -> bool {
         self.description.volumes.binary_search_by(|own| own.as_str().cmp(name)).is_ok()

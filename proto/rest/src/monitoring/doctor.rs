@@ -35,6 +35,10 @@ pub struct Finding {
     pub fix: String,
     /// The whole problem in one line.
     pub line: String,
+    /// Identifies the problem for as long as it lasts. Its alert has the same key.
+    pub key: String,
+    /// Whether it is advice about the setup, which is never sent as an alert.
+    pub advice: bool,
 }
 
 impl Finding {
@@ -47,10 +51,20 @@ impl Finding {
 
 impl From<skep_model::Finding> for Finding {
     fn from(finding: skep_model::Finding) -> Self {
-        let line = finding.to_string();
-        let skep_model::Finding { severity, check, place, failed, cause, fix } = finding;
+        let (line, key) = (finding.to_string(), finding.key());
+        let skep_model::Finding { severity, check, place, failed, cause, fix, bearing, .. } = finding;
         let (severity, check) = (severity.to_string(), check.to_string());
-        Self { severity, check, place, failed, cause, fix, line }
+        Self {
+            severity,
+            check,
+            place,
+            failed,
+            cause,
+            fix,
+            line,
+            key,
+            advice: bearing == skep_model::Bearing::Advice,
+        }
     }
 }
 

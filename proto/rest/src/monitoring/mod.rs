@@ -1,5 +1,6 @@
 //! What `skep dashboard`, `top`, `doctor` and `why` show. Docker's API does not have this.
 
+mod alerts;
 mod doctor;
 mod events;
 mod overview;
@@ -8,6 +9,10 @@ mod service_details;
 mod usage;
 mod why;
 
+pub use alerts::{
+    Alert, AlertMessage, AlertMessageData, Alerts, Receiver, ReceiverAdded, ReceiverCreate, Silence,
+    SilenceCreate,
+};
 pub use doctor::{Diagnosis, Finding};
 pub use events::{EventBatch, EventOverview};
 pub use overview::{JobOverview, NodeOverview, Overview, ServiceOverview, TaskOverview};

@@ -1,8 +1,9 @@
 //! Conversions of the messages for `skep doctor`.
 
-use super::{message, words};
+use super::{defaulted_words, message, words};
 
 words!(Severity { Fault, Warning });
+defaulted_words!(Bearing { Incident, Explained, Advice });
 words!(Check {
     Managers,
     Paths,
@@ -18,8 +19,8 @@ words!(Check {
     Connections,
     Network,
 });
-message!(Checkup { id, repair, managers });
-message!(Finding { severity, check, place, failed, cause, fix });
+message!(Checkup { id, repair, managers, routine });
+message!(Finding { severity, check, place, failed, cause, fix, topic, bearing, nodes });
 message!(PathReport {
     peer,
     link_mtu,

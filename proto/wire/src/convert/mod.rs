@@ -2,6 +2,7 @@
 //! field is a compile error.
 
 mod access;
+mod alerts;
 mod ca;
 mod choice;
 mod common;

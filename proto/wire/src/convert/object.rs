@@ -134,6 +134,7 @@ impl Wire for Object {
             Self::Credential(object) => Form::Credential(object.to_wire().into()),
             Self::StackAccess(object) => Form::StackAccess(object.to_wire()),
             Self::AuditEntry(object) => Form::AuditEntry(object.to_wire().into()),
+            Self::Alerting(object) => Form::Alerting(object.to_wire().into()),
         };
         v1::Object { object: Some(object) }
     }
@@ -159,6 +160,7 @@ impl Wire for Object {
             Form::Credential(object) => Self::Credential(Wire::from_wire(*object)?),
             Form::StackAccess(object) => Self::StackAccess(Wire::from_wire(object)?),
             Form::AuditEntry(object) => Self::AuditEntry(Wire::from_wire(*object)?),
+            Form::Alerting(object) => Self::Alerting(Wire::from_wire(*object)?),
         })
     }
 }
@@ -187,6 +189,7 @@ impl Wire for ObjectKey {
             Self::Credential(id) => Key::Credential(id.to_wire()),
             Self::StackAccess(id) => Key::StackAccess(id.to_wire()),
             Self::AuditEntry(id) => Key::AuditEntry(id.to_wire()),
+            Self::Alerting(id) => Key::Alerting(id.to_wire()),
             Self::TaskRecord(id) => Key::TaskRecord(id.to_wire()),
             Self::Volume(id) => Key::Volume(id.to_wire()),
             Self::StackRevision((stack, revision)) => {
@@ -218,6 +221,7 @@ impl Wire for ObjectKey {
             Key::Credential(id) => Self::Credential(Wire::from_wire(id)?),
             Key::StackAccess(id) => Self::StackAccess(Wire::from_wire(id)?),
             Key::AuditEntry(id) => Self::AuditEntry(Wire::from_wire(id)?),
+            Key::Alerting(id) => Self::Alerting(Wire::from_wire(id)?),
             Key::StackRevision(key) => Self::StackRevision((Wire::from_wire(key.stack)?, key.revision)),
         })
     }

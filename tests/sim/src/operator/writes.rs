@@ -87,6 +87,15 @@ mod tests {
                 "POST /swarm/jointokens",
             ],
         ),
+        (
+            "concerns alerts, which only a manager with a port sends, and no planner reads",
+            &[
+                "POST /alerts/receivers",
+                "DELETE /alerts/receivers/{name}",
+                "POST /alerts/receivers/{name}/test",
+                "POST /alerts/silences",
+            ],
+        ),
         ("needs certificates", &["POST /routes/renew"]),
         (
             "works on real repositories",

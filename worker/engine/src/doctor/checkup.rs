@@ -47,6 +47,9 @@ impl Engine {
     /// Checks the host and the paths to all other nodes, and with `repair` fixes what it can. Takes a few
     /// seconds at most. The clock is not checked.
     pub async fn check(&self, checkup: &Checkup) -> NodeReport {
+        if checkup.routine {
+            return NodeReport { findings: self.check_routinely().await, ..NodeReport::default() };
+        }
         let mut findings = self.check_network(checkup.repair).await;
         let (paths, network, disk, managers) = tokio::join!(
             self.host_network().measure_paths(),
@@ -62,6 +65,15 @@ impl Engine {
             findings.extend(self.host_network().check_unheard().await);
         }
         NodeReport { paths, managers, findings, ..NodeReport::default() }
+    }
+
+    /// The checks that cost next to nothing.
+    async fn check_routinely(&self) -> Vec<Finding> {
+        let room = check_room(&self.env, &self.data_root, Some(self));
+        let (mut found, room) = tokio::join!(self.host_network().check_routinely(), room);
+        found.extend(room);
+        found.extend(self.unreadable_containers().chain(unreadable_images(&self.images.store)));
+        found
     }
 
     /// The UDP port on which other nodes send the containers' traffic.
@@ -101,6 +113,7 @@ impl Engine {
 
 fn judge_damage(container: &str, reason: &str) -> Finding {
     Finding::fault(Check::DiskSpace, format!("the record of container {container} cannot be read"))
+        .about(container)
         .cause(format!("it is damaged, or was written by another version of skep: {reason}"))
         .fix(format!(
             "go back to the version that wrote it, or copy what you need and remove the container: skep rm -f {container}"
@@ -111,6 +124,7 @@ fn judge_damage(container: &str, reason: &str) -> Finding {
 pub fn unreadable_images(images: &ImageStore) -> impl Iterator<Item = Finding> + use<> {
     images.unreadable().into_iter().map(|Unreadable { path, reason, .. }| {
         Finding::fault(Check::DiskSpace, format!("an image's record cannot be read: {}", path.display()))
+            .about("image")
             .cause(format!("it is damaged, or was written by another version of skep: {reason}"))
             .fix("pull or load the image again, or remove this file and restart the daemon")
     })

@@ -17,6 +17,13 @@ pub async fn check_host(upstreams: &[SocketAddr], mode: FirewallMode) -> Vec<Fin
     found
 }
 
+/// The part of [`check_host`] that runs no program.
+pub(crate) async fn check_routinely(upstreams: &[SocketAddr]) -> Vec<Finding> {
+    let mut found = dns::check(upstreams).await;
+    found.extend(conntrack_usage::room().and_then(conntrack_usage::judge));
+    found
+}
+
 /// The part of [`check_host`] that waits for no other host.
 pub async fn check_basics(mode: FirewallMode) -> Vec<Finding> {
     // One after the other: both may load modules, and busybox's modprobe does not wait for a second one.

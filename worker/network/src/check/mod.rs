@@ -9,6 +9,6 @@ mod kernel;
 mod ports;
 
 pub use checks::{check_basics, check_host, check_node_ports, check_published_ports};
-pub(crate) use checks::{check_member, check_unheard};
+pub(crate) use checks::{check_member, check_routinely, check_unheard};
 pub(crate) use firewall::judge_firewall_failure;
 pub use ports::check_port;

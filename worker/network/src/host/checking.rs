@@ -79,7 +79,9 @@ impl Host {
                     let failed =
                         format!("port {}/{} of service {name} is not published on this node", key.1, key.0);
                     let fix = "stop the other program, or publish another port";
-                    found.push(Finding::fault(Check::Ports, failed).cause(taken.to_string()).fix(fix));
+                    found.push(
+                        Finding::fault(Check::Ports, failed).cause(taken.to_string()).fix(fix).about(name),
+                    );
                 }
             }
             let ready = service.backends.iter().filter(|backend| backend.ready).count();

@@ -34,9 +34,16 @@ pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &Gro
     let own = GroupPlan::new(view, now, group.clone());
     let (policy, backup) = (own.members.policy(), own.members.backup(&volume.name));
     let backup_due_at = backup.and_then(|backup| own.scheduled(volume, backup)).unwrap_or_default();
-    let problems =
-        [own.stuck(&volume.name), own.backup_problem(volume, backup_due_at), own.copy_problem(&volume.name)];
-    let problems = problems.into_iter().flatten().chain(own.leftover_problems(&volume.name));
+    let about =
+        |topic: &str, finding: Finding| finding.about(format!("{topic}-{}", volume.slot)).on([group.node]);
+    let copies = group.copies.iter().map(|copy| copy.node);
+    let problems = [
+        own.stuck(&volume.name).map(|it| about("placement", it)),
+        own.backup_problem(volume, backup_due_at).map(|it| about("backup", it)),
+        own.copy_problem(&volume.name).map(|it| about("copies", it).on(copies)),
+    ];
+    let leftovers = own.leftover_problems(&volume.name).map(|it| about("outdated", it));
+    let problems = problems.into_iter().flatten().chain(leftovers);
     Protection {
         schedule: backup.map(|backup| backup.schedule().to_string()).unwrap_or_default(),
         backup_due_at,
@@ -191,7 +198,8 @@ impl GroupPlan<'_> {
             return Some(
                 finding
                     .cause(format!("it is the directory {}", own.directory))
-                    .fix("use a named volume in its place"),
+                    .fix("use a named volume in its place")
+                    .advice(),
             );
         }
         let (wanted, limit) = (policy.copies as usize, policy.copy_period().saturating_mul(2) + COPY_GRACE);

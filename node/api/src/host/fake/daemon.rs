@@ -3,7 +3,7 @@
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use skep_macros::boxed_async;
-use skep_model::{Check, Diagnosis, Finding, Inquiry, Protocol};
+use skep_model::{Check, Diagnosis, Finding, Inquiry, Notice, Protocol, Receiver};
 use skep_rest::Event;
 use tokio_stream::wrappers::BroadcastStream;
 
@@ -50,6 +50,10 @@ impl DaemonHost for FakeHost {
 
     async fn doctor(&self, _inquiry: Inquiry) -> Result<Diagnosis, HostError> {
         Ok(self.node().diagnosis.clone())
+    }
+
+    async fn notify(&self, _receiver: Receiver, _notice: Notice) -> Result<(), String> {
+        Err("a fake node has no network".into())
     }
 
     async fn daemon_restart(&self) -> Result<String, HostError> {

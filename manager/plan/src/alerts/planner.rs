@@ -1,0 +1,198 @@
+//! Opens an alert when a problem has lasted, and ends it when the problem has stayed away.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use skep_model::{
+    Alert, AlertHistory, Alerting, Bearing, Check, Finding, NodeId, Severity, Timestamp, limits,
+};
+
+/// How long a problem must last, and stay away. It is a little less than three of the leader's pauses.
+const WAIT: Duration = Duration::from_secs(25);
+/// How many surveys must have shown it.
+const SIGHTINGS_MIN: u32 = 3;
+/// A problem that returns within this time has relapsed. Its alert then takes four times as long to end.
+const RELAPSE: Duration = Duration::from_secs(3600);
+/// That makes 27 minutes at most.
+const RELAPSES_MAX: u32 = 3;
+/// The history is one object in the store, so its texts are cut to this length.
+const TEXT_BYTES_MAX: usize = 600;
+
+/// What is wrong at one moment.
+#[derive(Clone, Debug, Default)]
+pub struct Survey {
+    pub findings: Vec<Finding>,
+    /// The nodes that did not answer, so that nothing is known of their problems.
+    pub unheard: BTreeSet<NodeId>,
+}
+
+/// Remembers only since when it has seen and missed each problem. A new leader starts these waits again, so it is later
+/// than the old one would have been, but neither repeats nor forgets anything.
+#[derive(Clone, Debug, Default)]
+pub struct AlertPlanner {
+    /// For problems without an open alert: the first sighting, and their number.
+    seen: BTreeMap<String, (Timestamp, u32)>,
+    missed_since: BTreeMap<String, Timestamp>,
+}
+
+impl AlertPlanner {
+    /// Brings the history up to date with a survey. Of `settings`, the receivers and silences are read.
+    pub fn plan(&mut self, history: &mut AlertHistory, settings: &Alerting, survey: &Survey, now: Timestamp) {
+        let is_silenced = |place: &str| {
+            settings.silences.iter().any(|silence| silence.until > now && silence.covers(place))
+        };
+        let mut incidents = incidents(survey);
+        let mut due = self.lasting(history, &incidents, now);
+        due.retain(|(finding, _)| !is_silenced(&finding.place));
+        let is_open = |alert: &&Alert| alert.ended_at.is_none();
+        let mut room = limits::ALERTS_MAX.saturating_sub(history.alerts.iter().filter(is_open).count());
+        let mut left_out = 0;
+        for (finding, since) in due {
+            if open_alert(history, &finding.key()).is_none() {
+                let Some(left) = room.checked_sub(1) else {
+                    left_out += 1;
+                    continue;
+                };
+                room = left;
+            }
+            open(history, finding, since, now);
+        }
+        let rest = too_many(left_out);
+        if left_out > 0 {
+            if open_alert(history, &rest.key()).is_none() {
+                open(history, &rest, now, now);
+            }
+            incidents.insert(rest.key(), &rest);
+        }
+        self.end_missing(history, &incidents, survey, now);
+        prune(history, settings, now);
+    }
+
+    /// The problems that are due for an alert, or have got worse since theirs: faults first, each with its beginning.
+    fn lasting<'a>(
+        &mut self,
+        history: &AlertHistory,
+        incidents: &BTreeMap<String, &'a Finding>,
+        now: Timestamp,
+    ) -> Vec<(&'a Finding, Timestamp)> {
+        let mut due = Vec::new();
+        for (key, finding) in incidents {
+            if let Some(alert) = open_alert(history, key) {
+                let is_worse = finding.severity == Severity::Fault && !alert.is_fault;
+                due.extend(is_worse.then_some((*finding, alert.began_at)));
+                self.seen.remove(key);
+                continue;
+            }
+            let (first, count) = self.seen.entry(key.clone()).or_insert((now, 0));
+            (*first, *count) = (now.min(*first), count.saturating_add(1));
+            due.extend((*count >= SIGHTINGS_MIN && now.since(*first) >= WAIT).then_some((*finding, *first)));
+        }
+        due.sort_by_key(|(finding, _)| (finding.severity, finding.check));
+        due
+    }
+
+    /// Ends the alerts whose problems have stayed away, and forgets such problems that had none yet.
+    fn end_missing(
+        &mut self,
+        history: &mut AlertHistory,
+        incidents: &BTreeMap<String, &Finding>,
+        survey: &Survey,
+        now: Timestamp,
+    ) {
+        let before = std::mem::take(&mut self.missed_since);
+        let mut has_been_away = |key: &String, wait: Duration| {
+            let since = before.get(key).map_or(now, |since| now.min(*since));
+            if now.since(since) < wait {
+                self.missed_since.insert(key.clone(), since);
+            }
+            (now.since(since) >= wait).then_some(since)
+        };
+        self.seen.retain(|key, _| incidents.contains_key(key) || has_been_away(key, WAIT).is_none());
+        let explained = survey.findings.iter().filter(|finding| finding.bearing == Bearing::Explained);
+        let explained: BTreeSet<String> = explained.map(Finding::key).collect();
+        let changed_at = next_change(history, now);
+        for alert in history.alerts.iter_mut().filter(|alert| alert.ended_at.is_none()) {
+            let may_last = incidents.contains_key(&alert.key)
+                || explained.contains(&alert.key)
+                || alert.nodes.iter().any(|node| survey.unheard.contains(node));
+            let wait = WAIT * 4_u32.pow(alert.relapses.min(RELAPSES_MAX));
+            if !may_last && let Some(since) = has_been_away(&alert.key, wait) {
+                (alert.ended_at, alert.changed_at) = (Some(since), changed_at);
+            }
+        }
+    }
+}
+
+/// The worst finding for each key.
+fn incidents(survey: &Survey) -> BTreeMap<String, &Finding> {
+    let mut all = BTreeMap::new();
+    for finding in survey.findings.iter().filter(|finding| finding.bearing == Bearing::Incident) {
+        let known = all.entry(finding.key()).or_insert(finding);
+        if finding.severity < known.severity {
+            *known = finding;
+        }
+    }
+    all
+}
+
+fn open_alert<'a>(history: &'a AlertHistory, key: &str) -> Option<&'a Alert> {
+    history.alerts.iter().find(|alert| alert.key == key && alert.ended_at.is_none())
+}
+
+fn open(history: &mut AlertHistory, finding: &Finding, began_at: Timestamp, now: Timestamp) {
+    let (key, changed_at) = (finding.key(), next_change(history, now));
+    let relapses = match history.alerts.extract_if(.., |alert| alert.key == key).next() {
+        Some(Alert { ended_at: None, relapses, .. }) => relapses,
+        Some(old) if now.since(old.changed_at) < RELAPSE => old.relapses.saturating_add(1),
+        _ => 0,
+    };
+    let [place, failed, cause, fix] =
+        [&finding.place, &finding.failed, &finding.cause, &finding.fix].map(|it| cut(it));
+    let (is_fault, nodes) = (finding.severity == Severity::Fault, finding.nodes.clone());
+    let alert = Alert {
+        key,
+        is_fault,
+        place,
+        failed,
+        cause,
+        fix,
+        nodes,
+        began_at,
+        ended_at: None,
+        changed_at,
+        relapses,
+    };
+    history.alerts.push(alert);
+}
+
+/// A time after all that receivers may have got.
+fn next_change(history: &AlertHistory, now: Timestamp) -> Timestamp {
+    let changes = history.alerts.iter().map(|alert| alert.changed_at);
+    let sent = history.deliveries.iter().map(|delivery| delivery.sent_until);
+    changes.chain(sent).map(|at| at.plus(Duration::from_nanos(1))).fold(now, Ord::max)
+}
+
+fn too_many(count: usize) -> Finding {
+    Finding::fault(Check::Managers, format!("there are {count} more problems"))
+        .cause(format!("at most {} alerts are open at a time", limits::ALERTS_MAX))
+        .fix("run \"skep doctor\" to see all")
+        .at("swarm")
+        .about("too-many")
+}
+
+/// Keeps an alert that has ended while it can relapse or a receiver lacks it, but only the latest of them.
+fn prune(history: &mut AlertHistory, settings: &Alerting, now: Timestamp) {
+    let unsent = settings.receivers.iter().flat_map(|receiver| history.unsent(receiver));
+    let unsent: BTreeSet<String> = unsent.map(|alert| alert.key.clone()).collect();
+    history.deliveries.retain(|delivery| settings.receivers.iter().any(|it| it.id == delivery.receiver));
+    history.alerts.retain(|alert| {
+        alert.ended_at.is_none() || now.since(alert.changed_at) < RELAPSE || unsent.contains(&alert.key)
+    });
+    history.alerts.sort_by_key(|alert| (alert.ended_at.is_some(), std::cmp::Reverse(alert.changed_at)));
+    history.alerts.truncate(2 * limits::ALERTS_MAX + 1);
+}
+
+fn cut(text: &str) -> String {
+    let kept = text.get(..text.floor_char_boundary(TEXT_BYTES_MAX)).unwrap_or_default();
+    format!("{kept}{}", if kept.len() < text.len() { "..." } else { "" })
+}

@@ -1,0 +1,39 @@
+//! The leader's lookout: it sees what the doctor sees.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use skep_model::{AlertHistory, Alerting, Change, Transaction};
+use skep_plan::alerts::Survey;
+use skep_store::{View, WriteError};
+
+use super::rounds::Lookout;
+use crate::dispatcher::Dispatcher;
+
+pub(crate) struct LeaderLookout(pub(crate) Arc<Dispatcher>);
+
+#[async_trait]
+impl Lookout for LeaderLookout {
+    async fn survey(&self) -> Survey {
+        self.0.survey().await
+    }
+
+    async fn load(&self, settings: &Alerting) -> AlertHistory {
+        settings.history.clone()
+    }
+
+    async fn save(&self, _: &Alerting, history: AlertHistory) -> Result<(), String> {
+        let noted = |view: &View| {
+            let current = view.alerting().filter(|settings| !settings.receivers.is_empty());
+            let next =
+                current.map(|current| Alerting { history: history.clone(), ..Alerting::clone(current) });
+            let changes = next.into_iter().map(|next| Change::Update(next.into())).collect();
+            Ok::<_, WriteError>((Transaction { changes }, ()))
+        };
+        self.0.writer().change(noted).await.map_err(|error| error.to_string())
+    }
+
+    fn sends_heartbeats(&self) -> bool {
+        true
+    }
+}

@@ -1,0 +1,57 @@
+//! Each manager's lookout for the one problem that no leader can report.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use skep_model::{AlertHistory, Alerting, Check, Finding};
+use skep_plan::alerts::Survey;
+use skep_runtime::Env;
+use skep_store::Store;
+
+use super::rounds::Lookout;
+use crate::consensus::quorum::Quorum;
+
+pub(crate) struct QuorumLookout {
+    pub(crate) env: Env,
+    pub(crate) quorum: Quorum,
+    pub(crate) store: Arc<Store>,
+    pub(crate) raft_id: u64,
+    /// Holds the history, since the store cannot be written then. The cure often restarts this manager, and the end must
+    /// still be reported.
+    pub(crate) file: PathBuf,
+}
+
+#[async_trait]
+impl Lookout for QuorumLookout {
+    async fn survey(&self) -> Survey {
+        let Err(error) = self.quorum.catch_up().await else { return Survey::default() };
+        let view = self.store.view();
+        let name = view.member(self.raft_id).map_or("a manager", |node| &node.description.hostname);
+        let finding = Finding::fault(Check::Managers, "this manager has no quorum, so the swarm cannot be changed")
+            .cause(error.to_string())
+            .fix("start the other managers, or repair the network between them; until then no other alerts come from here")
+            .at(name)
+            .about("quorum");
+        Survey { findings: vec![finding], ..Survey::default() }
+    }
+
+    async fn load(&self, settings: &Alerting) -> AlertHistory {
+        let file = self.file.clone();
+        let bytes = self.env.spawn_blocking("alerts", move || std::fs::read(file).ok()).await.ok().flatten();
+        let saved = bytes.and_then(|bytes| skep_wire::decode::<Alerting>(&bytes).ok());
+        saved.filter(|saved| saved.id == settings.id).map(|saved| saved.history).unwrap_or_default()
+    }
+
+    async fn save(&self, settings: &Alerting, history: AlertHistory) -> Result<(), String> {
+        let (file, bytes) =
+            (self.file.clone(), skep_wire::encode(&Alerting { history, ..Alerting::new(settings.id) }));
+        let written =
+            self.env.spawn_blocking("alerts", move || skep_files::replace_private(&file, &bytes)).await;
+        written.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+    }
+
+    fn sends_heartbeats(&self) -> bool {
+        false
+    }
+}

@@ -1,0 +1,107 @@
+//! Sends a message by SMTP.
+
+use lettre::message::Mailbox;
+use lettre::message::header::ContentType;
+use lettre::transport::smtp::authentication::Credentials;
+use lettre::transport::smtp::client::{Tls, TlsParameters};
+use lettre::transport::smtp::{self, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT};
+use lettre::{AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
+use percent_encoding::percent_decode_str;
+use reqwest::Url;
+use skep_model::Notice;
+use skep_runtime::Env;
+
+use crate::send::unreachable;
+use crate::text::{text, title};
+
+const TEXT_BYTES_MAX: usize = 100_000;
+
+/// What `smtp://USER:PASSWORD@HOST:PORT?from=ADDRESS&to=ADDRESS` says.
+pub(crate) struct Mailing {
+    host: String,
+    port: u16,
+    /// None for a connection without TLS.
+    tls: Option<fn(TlsParameters) -> Tls>,
+    login: Option<Credentials>,
+    from: Mailbox,
+    to: Vec<Mailbox>,
+}
+
+impl Mailing {
+    pub(crate) fn of(url: &Url) -> Result<Self, String> {
+        let (mut from, mut to, mut is_plain) = (None, Vec::new(), false);
+        let mailbox = |key: &str, text: &str| {
+            decoded(text).parse::<Mailbox>().map_err(|_| format!("{key}= in the URL is not a mail address"))
+        };
+        // Not as a form is read: a plus sign is common in addresses.
+        for pair in url.query().into_iter().flat_map(|query| query.split('&')) {
+            match pair.split_once('=') {
+                Some(("from", address)) => from = Some(mailbox("from", address)?),
+                Some(("to", list)) => {
+                    list.split(',').try_for_each(|it| mailbox("to", it).map(|it| to.push(it)))?
+                }
+                Some(("tls", "off")) if url.scheme() == "smtp" => is_plain = true,
+                _ => return Err("the URL for mail takes only from=, to= and, with smtp://, tls=off".into()),
+            }
+        }
+        let from = from
+            .filter(|_| !to.is_empty())
+            .ok_or("the URL for mail must end with ?from=ADDRESS&to=ADDRESS")?;
+        let login = match (url.username(), url.password()) {
+            ("", None) => None,
+            _ if is_plain => return Err("a password is not sent without TLS: remove it, or tls=off".into()),
+            (user, Some(password)) => Some(Credentials::new(decoded(user), decoded(password))),
+            (_, None) => return Err("the URL has a user, but no password".into()),
+        };
+        let (port, tls): (_, Option<fn(_) -> _>) = match url.scheme() {
+            "smtps" => (SUBMISSIONS_PORT, Some(Tls::Wrapper)),
+            _ if is_plain => (SMTP_PORT, None),
+            _ => (SUBMISSION_PORT, Some(Tls::Required)),
+        };
+        let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']).to_owned();
+        Ok(Self { host, port: url.port().unwrap_or(port), tls, login, from, to })
+    }
+
+    pub(crate) async fn send(self, env: &Env, notice: &Notice) -> Result<(), String> {
+        let (message, host) = (self.message(notice)?, self.host.clone());
+        let mut server = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&host).port(self.port);
+        if let Some(tls) = self.tls {
+            let trusted = env.spawn_blocking("certificates", move || TlsParameters::new(host)).await;
+            let trusted = trusted.map_err(|error| error.to_string())?;
+            server = server.tls(tls(trusted.map_err(|error| unreachable(&error, &self.host))?));
+        }
+        if let Some(login) = self.login {
+            server = server.credentials(login);
+        }
+        let sent = server.build::<Tokio1Executor>().send(message).await;
+        sent.map(drop).map_err(|error| refusal(&error, &self.host))
+    }
+
+    fn message(&self, notice: &Notice) -> Result<Message, String> {
+        let id = format!("<{}@{}>", notice.id, self.from.email.domain());
+        let head = Message::builder().from(self.from.clone()).message_id(Some(id)).subject(title(notice));
+        let head = self.to.iter().cloned().fold(head, |head, to| head.to(to));
+        head.header(ContentType::TEXT_PLAIN)
+            .body(text(notice, TEXT_BYTES_MAX))
+            .map_err(|error| error.to_string())
+    }
+}
+
+fn decoded(text: &str) -> String {
+    percent_decode_str(text).decode_utf8_lossy().into_owned()
+}
+
+/// The server's own words may quote the user and the addresses. The codes are those of RFC 5321 and RFC 4954.
+fn refusal(error: &smtp::Error, host: &str) -> String {
+    match error.status().map(u16::from) {
+        Some(code @ (530 | 534 | 535)) => {
+            format!("the mail server answered {code}: check the user and the password")
+        }
+        Some(code @ (550 | 551 | 553)) => format!("the mail server answered {code}: check from= and to="),
+        Some(code) => format!("the mail server answered {code}"),
+        None if error.is_response() => {
+            "its answer is not SMTP: check the port, and smtp:// or smtps://".into()
+        }
+        None => unreachable(error, host),
+    }
+}

@@ -1,0 +1,90 @@
+//! The problems that were reported, and how far each receiver has got.
+
+use crate::{Channel, ClusterId, NodeId, Receiver, Timestamp};
+
+/// The open alerts, those that ended lately, and their delivery.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct AlertHistory {
+    pub alerts: Vec<Alert>,
+    pub deliveries: Vec<Delivery>,
+}
+
+/// A finding that has lasted long enough to be sent. Its texts are those of that moment.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct Alert {
+    /// The [`crate::Finding::key`].
+    pub key: String,
+    pub is_fault: bool,
+    pub place: String,
+    pub failed: String,
+    pub cause: String,
+    pub fix: String,
+    /// It does not end while one of these nodes is not heard.
+    pub nodes: Vec<NodeId>,
+    /// When the problem was first seen.
+    pub began_at: Timestamp,
+    /// Since when it has not been seen; none while the alert is open.
+    pub ended_at: Option<Timestamp>,
+    /// When it was opened, got worse or was closed. It orders the changes, even if the clock goes back.
+    pub changed_at: Timestamp,
+    /// How often in a row it came back soon after its end.
+    pub relapses: u32,
+}
+
+/// What one receiver has got.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct Delivery {
+    /// The [`Receiver::id`].
+    pub receiver: u64,
+    /// It has all changes up to this [`Alert::changed_at`].
+    pub sent_until: Timestamp,
+    /// Why the last attempt failed; empty if it did not. It holds no part of the URL.
+    pub error: String,
+    /// The first of the failed attempts in a row.
+    pub failing_since: Timestamp,
+}
+
+/// One message to a receiver.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Notice {
+    /// The same if the same message is sent again.
+    pub id: String,
+    pub swarm: ClusterId,
+    /// Those that have changed. A test and a heartbeat have none.
+    pub alerts: Vec<Alert>,
+}
+
+impl AlertHistory {
+    pub fn delivery(&self, receiver: &Receiver) -> Option<&Delivery> {
+        self.deliveries.iter().find(|delivery| delivery.receiver == receiver.id)
+    }
+
+    /// The alerts whose last change the receiver has not got. What was over before it was added is not for it.
+    pub fn unsent<'a>(&'a self, receiver: &'a Receiver) -> impl Iterator<Item = &'a Alert> {
+        let sent_until = self.delivery(receiver).map(|delivery| delivery.sent_until);
+        let is_unsent = move |alert: &&Alert| {
+            sent_until.is_none_or(|until| alert.changed_at > until)
+                && (alert.ended_at.is_none() || alert.changed_at > receiver.added_at)
+        };
+        self.alerts.iter().filter(is_unsent).filter(|_| receiver.channel != Channel::Heartbeat)
+    }
+
+    /// Notes the outcome of an attempt to send this.
+    pub fn attempted(&mut self, receiver: &Receiver, sent: &Notice, error: Option<String>, now: Timestamp) {
+        let old = self.deliveries.extract_if(.., |delivery| delivery.receiver == receiver.id).next();
+        let old = Delivery { receiver: receiver.id, ..old.unwrap_or_default() };
+        self.deliveries.push(match error {
+            Some(error) if old.error.is_empty() => Delivery { error, failing_since: now, ..old },
+            Some(error) => Delivery { error, ..old },
+            None => Delivery {
+                receiver: receiver.id,
+                sent_until: sent.alerts.iter().map(|alert| alert.changed_at).fold(old.sent_until, Ord::max),
+                ..Delivery::default()
+            },
+        });
+        self.deliveries.sort_by_key(|delivery| delivery.receiver);
+    }
+}
