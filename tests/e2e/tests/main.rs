@@ -2,6 +2,7 @@
 //! each topic. All files are one program, so that the tests run in parallel.
 
 mod addresses;
+mod alerts;
 mod any_order;
 mod autolock;
 mod bad_input;

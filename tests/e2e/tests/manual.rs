@@ -73,6 +73,7 @@ mod tests {
         docker_tools: "docker-tools",
         dashboard: "dashboard",
         metrics: "metrics",
+        alerts: "alerts",
         security: "security",
         roles: "roles",
         ci: "ci",
