@@ -41,6 +41,7 @@ impl TableWriter {
 
     /// Writes queued tables, forever.
     pub(crate) async fn write(self, env: Env, storage: Arc<dyn TaskStorage>) {
+        let mut has_failed = false;
         loop {
             self.waiting.until(|waiting| waiting.table.is_some()).await;
             let mut taken = None;
@@ -61,8 +62,11 @@ impl TableWriter {
                     }
                 }
             });
+            let is_repeated = std::mem::replace(&mut has_failed, failed);
             if let Err(error) = written {
-                tracing::error!(%error, "the endpoint table could not be written to disk; trying again");
+                if !is_repeated {
+                    tracing::error!(%error, "the endpoint table could not be written to disk; trying again");
+                }
                 env.sleep(RETRY).await;
             }
         }

@@ -9,8 +9,8 @@ use skep_store::{Commit, View, Watch};
 
 use super::{
     committed_is_on_a_majority, data_stays, forward_only, good_version_stays, log_matching, no_conflicts,
-    no_needless_restart, nobody_stops_by_itself, one_leader_a_term, one_writer, releases_hold,
-    replicas_agree, votes_survive, writes_survive_moves,
+    no_needless_restart, no_start_after_end, nobody_stops_by_itself, one_leader_a_term, one_writer,
+    releases_hold, replicas_agree, votes_survive, writes_survive_moves,
 };
 use crate::managers::Running;
 use crate::programs::Programs;
@@ -54,6 +54,7 @@ impl Always {
         if world.members_settled() {
             committed_is_on_a_majority::check(&running, world.managers.count())?;
         }
+        self.newest.iter().try_for_each(|view| no_start_after_end::check(programs, view))?;
         one_writer::check(programs, world.scenario.has_operator())?;
         if world.scenario.has_operator() {
             let views = running.iter().map(|manager| manager.core.control().view());

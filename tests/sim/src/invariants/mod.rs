@@ -14,6 +14,7 @@ mod log_matching;
 mod managers_are_the_voters;
 mod no_conflicts;
 mod no_needless_restart;
+mod no_start_after_end;
 mod no_task_has_a_nodes_address;
 mod nobody_stops_by_itself;
 mod one_leader_a_term;
