@@ -79,6 +79,7 @@ pub(super) fn answered(evidence: &Evidence<'_>, id: NodeId, answer: &Answer) -> 
     let mut found: Vec<Finding> = own.chain(judged).collect();
     found.extend(managers(evidence, id, answer));
     found.extend(unreachable(evidence, id));
+    found.extend(not_replicating(evidence, id));
     found.extend(services(evidence, id));
     found.into_iter().map(|finding| finding.at(name.clone()).on([id])).collect()
 }
@@ -156,6 +157,19 @@ fn managers(evidence: &Evidence<'_>, id: NodeId, answer: &Answer) -> Vec<Finding
         .fix(format!("allow incoming TCP port {port} on {whose}"))
     };
     failed.map(finding).collect()
+}
+
+/// The problem of a manager whose agent works, but to which the leader cannot replicate.
+fn not_replicating(evidence: &Evidence<'_>, id: NodeId) -> Option<Finding> {
+    let node = evidence.view.node(id).filter(|node| node.status.raft_unreachable)?;
+    let address = &node.manager.as_ref()?.address;
+    let finding = Finding::fault(
+        Check::Managers,
+        "the leader cannot replicate to it, so it does not count for the quorum",
+    )
+    .cause(format!("it does not answer at {address}, or cannot write its log"))
+    .fix("check its address, firewall and disk; if its address has changed, let it leave and join again");
+    Some(finding.about("replication"))
 }
 
 /// Whether other nodes reach it at an address that its host does not have.
