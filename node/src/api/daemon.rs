@@ -11,7 +11,7 @@ use skep_engine::{DiskSpace, DiskUser, EngineEvent};
 use skep_macros::boxed_async;
 use skep_model::{Diagnosis, Finding, Inquiry, Notice, Protocol, Receiver};
 use skep_rest::Event;
-use tokio::sync::broadcast::Receiver;
+use tokio::sync::broadcast;
 
 use super::engine::EngineAccess;
 use super::{doctor, events};
@@ -23,7 +23,7 @@ pub(crate) struct NodeDaemon {
     node: Arc<Node>,
     engine: EngineAccess,
     /// The events from before the API starts, such as the ends of containers that the previous daemon has missed.
-    early_events: Mutex<Option<Receiver<EngineEvent>>>,
+    early_events: Mutex<Option<broadcast::Receiver<EngineEvent>>>,
 }
 
 impl NodeDaemon {
