@@ -99,7 +99,6 @@ impl Authorizer {
         let peer = self.certified(request)?;
         let now = self.env.now();
         if self.member(request).is_ok_and(|member| member.role == NodeRole::Manager) {
-            self.last_contact.store(now.as_nanos(), Ordering::Relaxed);
             return Ok(peer);
         }
         if now.since(Timestamp::from_nanos(self.last_contact.load(Ordering::Relaxed))) < INFORMED_FOR {
@@ -109,6 +108,13 @@ impl Authorizer {
             )));
         }
         Ok(peer)
+    }
+
+    /// Notes a message of Raft. Other calls bring no news: a manager that lags behind may even be pinging itself.
+    pub(crate) fn note_raft_message<T>(&self, request: &Request<T>) {
+        if self.member(request).is_ok_and(|member| member.role == NodeRole::Manager) {
+            self.last_contact.store(self.env.now().as_nanos(), Ordering::Relaxed);
+        }
     }
 }
 
@@ -186,6 +192,8 @@ mod tests {
             assert!(authorizer.manager(&from(stranger, cluster)).is_ok(), "nobody else was heard");
         }
         assert!(authorizer.manager(&from(1, cluster)).is_ok());
+        assert!(authorizer.manager(&from(2, cluster)).is_ok(), "a ping does not count");
+        authorizer.note_raft_message(&from(1, cluster));
         for stranger in [2, 3] {
             assert!(authorizer.manager(&from(stranger, cluster)).is_err(), "{stranger}");
         }

@@ -66,6 +66,7 @@ impl Raft for RaftServer {
             return Ok(Response::new(RaftReply { message }));
         }
         self.only_managers(&request)?;
+        self.authorizer.note_raft_message(&request);
         let message = message.ok_or_else(|| Status::invalid_argument("not a message of Raft"))?;
         Ok(Response::new(RaftReply { message: self.raft.receive(&message).await }))
     }
