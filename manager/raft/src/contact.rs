@@ -32,6 +32,12 @@ impl RaftNode {
         followers.map(|(id, at)| (*id, at.map(|at| at.into_inner().elapsed()))).collect()
     }
 
+    /// Whether its log waits for room on the disk.
+    #[must_use]
+    pub fn is_out_of_room(&self) -> bool {
+        self.inner.disk.trouble().is_some()
+    }
+
     /// The leader that this member follows. None if it leads, knows no leader, or has stopped.
     #[must_use]
     pub fn followed(&self) -> Option<Leader> {

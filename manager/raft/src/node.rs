@@ -65,7 +65,7 @@ pub(crate) struct Inner {
     changes: Changes,
     addresses: Addresses,
     max_command_bytes: usize,
-    disk: Arc<dyn Disk>,
+    pub(crate) disk: Arc<dyn Disk>,
     rekeying: Rekeying,
     log: LogStore,
     witness: Witness,

@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_model::{Change, Node, NodeId, NodeRole, Transaction};
+use skep_model::{Change, Node, NodeId, NodeRole, NodeState, Transaction};
 use skep_raft::{ChangeError, Metrics, RaftNode};
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
@@ -34,7 +34,7 @@ enum MembershipChange {
     Promote { id: u64 },
     /// Removes a member that is no longer a manager.
     Remove { id: u64 },
-    /// Hands leadership to another member, because this one is no longer a manager.
+    /// Hands leadership to another member, because this one is no longer a manager or its disk is full.
     HandOver { to: u64 },
     /// Marks a demoted manager as a worker, after it has left Raft.
     Demoted { node: NodeId },
@@ -119,7 +119,24 @@ fn next_step(view: &View, metrics: &Metrics) -> Option<MembershipChange> {
     if let Some((id, address)) = moved().map(of) {
         return Some(MembershipChange::Readdress { id, address });
     }
-    promoted(metrics, &wanted).or_else(|| removed(metrics, &wanted)).or_else(|| left(view, metrics))
+    promoted(metrics, &wanted)
+        .or_else(|| removed(metrics, &wanted))
+        .or_else(|| left(view, metrics))
+        .or_else(|| relieved(view, metrics))
+}
+
+/// A leader whose disk is full would stop the swarm once its reserve is used up.
+fn relieved(view: &View, metrics: &Metrics) -> Option<MembershipChange> {
+    view.member(metrics.id).filter(|own| own.description.disk_full)?;
+    let is_fit = |id: u64| {
+        view.member(id).is_some_and(|node| {
+            node.status.state == NodeState::Ready
+                && !node.status.raft_unreachable
+                && !node.description.disk_full
+        })
+    };
+    let heirs = metrics.members.iter().filter(|(id, member)| member.voter && is_fit(**id));
+    heirs.max_by_key(|(_, member)| member.matched).map(|(id, _)| MembershipChange::HandOver { to: *id })
 }
 
 fn promoted(metrics: &Metrics, wanted: &BTreeMap<u64, &str>) -> Option<MembershipChange> {
@@ -200,6 +217,23 @@ mod tests {
             members: members.iter().map(state).collect(),
             failure: None,
         }
+    }
+
+    #[test]
+    fn a_leader_with_a_full_disk_hands_over_to_one_with_room() {
+        let step = |full: [bool; 2]| {
+            let (store, mut changes) = (Store::default(), Vec::new());
+            for (id, disk_full) in (1..).zip(full) {
+                let Object::Node(node) = manager(id, NodeRole::Manager) else { panic!() };
+                let mut node = Node::clone(&node);
+                (node.status.state, node.description.disk_full) = (NodeState::Ready, disk_full);
+                changes.push(Change::Create(node.into()));
+            }
+            store.apply(1, Timestamp::from_nanos(1), Transaction { changes }).unwrap();
+            next_step(&store.view(), &metrics(&[(1, true, Some(1000)), (2, true, Some(1000))]))
+        };
+        assert_eq!(step([true, false]), Some(MembershipChange::HandOver { to: 2 }));
+        assert_eq!([[true, true], [false, true]].map(step), [None, None]);
     }
 
     #[test]

@@ -71,6 +71,10 @@ impl Proposer for RaftProposer {
     fn is_strained(&self) -> bool {
         self.raft.unconfirmed_for() > self.lease / 2
     }
+
+    fn is_blocked(&self) -> bool {
+        self.raft.is_out_of_room()
+    }
 }
 
 /// Replicates the requests of users and joining nodes on any manager. If this manager is not the leader, it

@@ -227,6 +227,10 @@ impl Dispatcher {
         reports: Vec<TaskReport>,
     ) -> Result<(), DispatchError> {
         self.touch(node, session, endpoints_version)?;
+        if reports.is_empty() {
+            // An agent asks like this whether it should leave a restart to this leader.
+            self.writer.until_unblocked().await;
+        }
         self.status.write(node, reports).await
     }
 

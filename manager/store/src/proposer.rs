@@ -32,6 +32,11 @@ pub trait Proposer: Send + Sync {
     fn is_strained(&self) -> bool {
         false
     }
+
+    /// Whether writes wait for room on the disk.
+    fn is_blocked(&self) -> bool {
+        false
+    }
 }
 
 /// A command was not applied, or it is not known whether it was.

@@ -18,6 +18,7 @@ const ATTEMPTS_MAX: u32 = 100;
 const CALM_LOOK: Duration = Duration::from_millis(50);
 /// Maximum number of these checks, so that work goes on slowly if the strain lasts.
 const CALM_LOOKS_MAX: u32 = 20;
+const BLOCKED_LOOK: Duration = Duration::from_secs(1);
 
 /// Turns a view into a transaction, and the result that the caller gets once that is written.
 pub type Decide<'a, T, E> = dyn FnMut(&View) -> Result<(Transaction, T), E> + Send + 'a;
@@ -97,6 +98,13 @@ impl StoreWriter {
     pub async fn until_calm(&self) {
         for _ in (0..CALM_LOOKS_MAX).take_while(|_| self.proposer.is_strained()) {
             self.env.sleep(CALM_LOOK).await;
+        }
+    }
+
+    /// Waits while writes wait for room on the disk.
+    pub async fn until_unblocked(&self) {
+        while self.proposer.is_blocked() {
+            self.env.sleep(BLOCKED_LOOK).await;
         }
     }
 

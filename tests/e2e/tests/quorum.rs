@@ -2,7 +2,7 @@
 
 #[cfg(test)]
 mod tests {
-    use skep_harness::{Cluster, Host, Ran, eventually};
+    use skep_harness::{Cluster, DiskTrap, Host, Ran, eventually, until};
 
     fn skep(host: &Host, line: &str) -> Ran {
         host.skep(&line.split(' ').collect::<Vec<_>>())

@@ -8,8 +8,8 @@ use skep_runtime::Latest;
 use crate::manager::{Manager, SessionError};
 use crate::reporter::Outbox;
 
-/// Tasks' questions whether a manager answers. Each is answered by a heartbeat that was sent after it, because a session
-/// looks open for some seconds after its leader has died.
+/// Tasks' questions whether a manager answers. Each is answered by a report that was sent after it, because a session
+/// looks open for some seconds after its leader has died, and stays open while the leader cannot write.
 #[derive(Clone, Debug)]
 pub(crate) struct Contact(Latest<Questions>);
 
@@ -36,7 +36,7 @@ impl Contact {
         (silent_since, async move { questions.until(|questions| questions.answered >= own).await })
     }
 
-    /// Sends a heartbeat whenever there are open questions, until the session fails.
+    /// Sends an empty report whenever there are open questions, until the session fails.
     pub(crate) async fn keep(
         &self,
         manager: &dyn Manager,
@@ -45,7 +45,7 @@ impl Contact {
     ) -> SessionError {
         loop {
             let asked = self.0.wait_for(|questions| questions.asked > questions.answered).await.asked;
-            if let Err(error) = manager.heartbeat(session, outbox.endpoints_version()).await {
+            if let Err(error) = manager.report(session, outbox.endpoints_version(), &[]).await {
                 return error;
             }
             self.0.update(|questions| (questions.answered, questions.silent_since) = (asked, None));
