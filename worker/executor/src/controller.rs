@@ -25,8 +25,8 @@ pub trait Controller: Send + Sync {
     /// and that is an error.
     async fn wait(&self) -> Result<ContainerStatus, ControllerError>;
 
-    /// Prepares a container that has ended to be started again, with the same files, volumes and addresses. It asks no
-    /// manager or registry. After an error, the container is as it was.
+    /// Prepares a container that has ended to be started again, with the same volumes and addresses. It asks no
+    /// manager or registry. After an error, the container is still ended.
     async fn prepare_again(&self) -> Result<(), ControllerError>;
 
     /// Stops the container: stop signal, grace period, then SIGKILL. Returns when it has ended.

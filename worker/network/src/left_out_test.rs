@@ -33,6 +33,7 @@ fn tasks_of_a_silent_node_and_ended_ones_are_left_out_while_others_remain() {
         one.network.applied_version().await.unwrap();
         assert_eq!(answering(&lab, &one), ["near"]);
         one.network.set_ended(near_task, true).await.unwrap();
+        assert_eq!(answering(&lab, &one), ["near"], "it may be about to serve again");
         assert_eq!(one.network.audit(false).await.unwrap(), []);
         one.network.set_ended(near_task, false).await.unwrap();
         eventually(async || unreachable.borrow().lost == [far.address()].into()).await;

@@ -158,7 +158,9 @@ impl fmt::Display for Problem {
 /// A failed task's error, with the last line that it wrote.
 pub fn failure_summary(status: &TaskStatus) -> String {
     let error = status.error.as_deref().map(TaskError::brief).unwrap_or_default();
-    if status.container.as_ref().is_some_and(|container| container.killed_with_host) {
+    // Older nodes report exit code 137.
+    let is_explained = status.error.as_deref() == Some(&TaskError::KilledWithHost);
+    if !is_explained && status.container.as_ref().is_some_and(|container| container.killed_with_host) {
         return format!("{error}: it ended with its host or its keeper");
     }
     match status.container.as_ref().and_then(|container| container.log_tail.last()) {

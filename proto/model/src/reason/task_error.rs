@@ -106,7 +106,7 @@ reasons! {
     // Its process has ended.
     NonZeroExit { code: i32 } = "non-zero-exit" => ("{TASK}non-zero exit ({code})");
     OutOfMemory { code: i32 } = "out-of-memory" => ("{TASK}non-zero exit ({code}): out of memory");
-    KilledWithHost = "killed-with-host" => ("{TASK}killed by a reboot or power failure of its node, or with its keeper");
+    KilledWithHost = "killed-with-host" => ("{TASK}ended by a shutdown or power failure of its node, or with its keeper");
     Unhealthy { code: i32, output: Redactable } = "unhealthy" => ("{}dockerexec: unhealthy container: {output}", stopped(*code));
     HookFailed { code: i32, output: Redactable } = "hook-failed" => ("{}post-start hook failed: {output}", stopped(*code));
     NeverReady { code: i32, awaited: String } = "never-ready"

@@ -21,7 +21,7 @@ const FILE: &str = "services:
     image: local
     pull_policy: never
     init: true
-    command: [sh, -c, 'echo start >> /rows/starts; echo start >> /cache/starts; cat /rows/starts /cache/starts | wc -l; exec sleep 600']
+    command: [sh, -c, 'echo start >> /rows/starts; echo start >> /cache/starts; test ! -e /lock || exit 1; echo > /lock; cat /rows/starts /cache/starts | wc -l; exec sleep 600']
     volumes: ['rows:/rows', /cache]
     deploy: {placement: {constraints: [node.role==worker]}}
   once:
@@ -90,10 +90,14 @@ fn the_surviving_worker_serves_restarts_its_tasks_and_outlasts_a_reboot() {
     eventually(|| worker.get(8080, "/").map(drop).map_err(|error| error.to_string()));
     assert_eq!(container(worker, "web"), Some(web));
 
+    worker.skep(&["system", "drain"]).ok();
+    cluster.host_mut(1).kill_everything();
+    cluster.host_mut(1).start();
+    until_logged(cluster.host(1), &db, "2\n4\n6\n");
     cluster.host_mut(1).kill_everything();
     cluster.host_mut(1).start();
     let worker = cluster.host(1);
-    until_logged(worker, &db, "2\n4\n6\n");
+    until_logged(worker, &db, "2\n4\n6\n8\n");
     visitor.sees(worker, "https://shop.internal/", "Task: shop_web");
     until("the task is healthy", || worker.skep(&["ps"]).ok().contains("(healthy)").then_some(()));
     assert_serves(&visitor, worker);
@@ -110,7 +114,10 @@ fn the_surviving_worker_serves_restarts_its_tasks_and_outlasts_a_reboot() {
         manager.skep(&["inspect", db_task.trim()]).out.contains("restarted by its node").then_some(())
     });
     assert_eq!(manager.skep(&["service", "ps", "-q", "shop_db"]).ok(), db_task);
-    assert_eq!(worker.skep(&["logs", &db]).ok(), "2\n4\n6\n");
+    assert_eq!(worker.skep(&["logs", &db]).ok(), "2\n4\n6\n8\n");
+    assert!(
+        manager.skep(&["service", "ps", "--no-trunc", "shop_locked"]).ok().contains("ended by a shutdown")
+    );
 
     cluster.host_mut(1).kill_daemon();
     until("its proxy is warned of", || {

@@ -436,7 +436,7 @@ impl Controller for ContainerController {
             biased;
             state = container.state.wait_for(|state| state.phase == Phase::Exited) => match state.error == LEASE_EXPIRED {
                 true => Err(ControllerError::Failed { exit_code: state.exit_code, reason: TaskError::LeaseExpired }),
-                false => Ok(container.status()),
+                false => Ok(self.engine.task_status(&container)),
             },
             _ = unhealthy, if self.assignment.spec.stops_unhealthy_tasks() => Err(self.stop_unhealthy(&container).await?),
             never = late_ports => never,
@@ -476,7 +476,11 @@ impl Controller for ContainerController {
     async fn status(&self) -> Option<ContainerStatus> {
         let OpenPorts { all, http } = self.open_ports.get();
         let open_ports = all.into_iter().collect();
-        Some(ContainerStatus { http_port: http.unwrap_or(0), open_ports, ..self.made()?.status() })
+        Some(ContainerStatus {
+            http_port: http.unwrap_or(0),
+            open_ports,
+            ..self.engine.task_status(&*self.made()?)
+        })
     }
 
     async fn log_tail(&self) -> Vec<String> {

@@ -1,15 +1,17 @@
-//! Makes a new process for a task's container that has ended. The container keeps its files, log, addresses and ports.
+//! Makes a new process for a task's container that has ended. The container keeps its volumes, log, addresses and ports.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use skep_keeper::config::Mount as KeeperMount;
+use skep_model::ContainerStatus;
 
 use crate::containers::Containers;
 use crate::containers::model::container::Container;
 use crate::containers::model::host_settings::Launch;
 use crate::containers::model::state::{ContainerState, Phase};
 use crate::containers::secrets::ContentFile;
+use crate::containers::store::directory::STOPPED_WITH_HOST;
 use crate::engine::Engine;
 use crate::error::EngineError;
 
@@ -27,7 +29,15 @@ impl Engine {
         Err(EngineError::State(refusal.into()))
     }
 
-    /// Leaves the process waiting to be started. After an error, the container is as it was.
+    /// The status of a task's container.
+    pub(super) fn task_status(&self, container: &Container) -> ContainerStatus {
+        let mut status = container.status();
+        status.killed_with_host |= status.exit_code.is_some()
+            && self.containers.directories.of(&container.info.id).is_marked(STOPPED_WITH_HOST);
+        status
+    }
+
+    /// Leaves the process waiting to be started. After an error, the container is still ended.
     pub(super) async fn relaunch(
         &self,
         container: &Arc<Container>,
@@ -45,6 +55,9 @@ impl Engine {
         container.state.set(ContainerState::default());
         let launched = async {
             store.record_run(container.info.clone(), None).await?;
+            // Like any new task, it starts from its image: a stale lock file must not keep it down.
+            let directory = self.containers.directories.of(id);
+            self.env.spawn_blocking("writable layer", move || directory.remove_writable_layer()).await??;
             let early = self.containers.launcher.begin_network(&container.info, &launch);
             let launch = self.with_contents(id, launch, files).await?;
             self.containers.launcher.launch(container, launch, early).await
@@ -58,7 +71,7 @@ impl Engine {
         // It may have been killed already.
         container.state.update(|state| state.phase = state.phase.max(Phase::Created));
         store.announce("restart", container);
-        Ok(())
+        self.containers.directories.of(id).unmark(STOPPED_WITH_HOST)
     }
 
     /// Writes a container's secrets and configs, and mounts them.

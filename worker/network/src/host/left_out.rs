@@ -39,9 +39,13 @@ pub(crate) struct LeftOut {
 }
 
 impl LeftOut {
-    pub(super) fn contains(&self, backend: &Backend) -> bool {
-        self.ended.contains(&backend.task)
-            || self.nodes.get(&backend.node).is_some_and(|(silence, _)| *silence >= Silence::Unreachable)
+    /// Connections go to the tasks with the lowest rank. One that is starting again answers or refuses at once, which is
+    /// better than silence.
+    pub(super) fn rank(&self, backend: &Backend) -> u8 {
+        match self.nodes.get(&backend.node) {
+            Some((silence, _)) if *silence >= Silence::Unreachable => 2,
+            _ => self.ended.contains(&backend.task).into(),
+        }
     }
 
     /// Publishes the addresses according to this table. Returns whether other ones are avoided now.
@@ -51,7 +55,7 @@ impl LeftOut {
         let (mut next, mut ended) = (UnreachableTasks::default(), BTreeSet::new());
         for backend in services.flat_map(|service| &service.backends) {
             let addresses = || backend.addresses.iter().map(|(_, address)| *address);
-            next.avoided.extend(addresses().filter(|_| self.contains(backend)));
+            next.avoided.extend(addresses().filter(|_| self.rank(backend) > 0));
             ended.extend(self.ended.get(&backend.task));
             for (node, (_, known)) in &mut self.nodes {
                 match *node == backend.node {

@@ -37,9 +37,7 @@ impl Compiler {
             let addresses = pool.backends.iter().map(|backend| backend.address);
             routing.tasks.extend(addresses.filter(|address| !table.lost.contains(address)));
             let task = |address| Arc::clone(self.tasks.entry(address).or_insert_with(|| Task::new(address)));
-            routing
-                .pools
-                .insert(pool.name.clone(), Balancer::new(pool, &table.unreachable, holds_until, task));
+            routing.pools.insert(pool.name.clone(), Balancer::new(pool, table, holds_until, task));
         }
         for route in &table.routes {
             let mut report = |reason| problems.push(Problem::Route { id: route.id.clone(), reason });

@@ -1,6 +1,5 @@
 //! Chooses the task for a request.
 
-use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
@@ -9,7 +8,7 @@ use std::time::Instant;
 
 use tokio::sync::Notify;
 
-use crate::{Backend, Canary, Pool, limits};
+use crate::{Backend, Canary, Pool, Table, limits};
 
 /// The whole that a canary's share is a part of.
 pub(crate) const MILLION: u64 = 1_000_000;
@@ -67,14 +66,16 @@ pub(crate) struct TaskPreference<'a> {
 impl Balancer {
     pub(super) fn new(
         pool: &Pool,
-        unreachable: &BTreeSet<IpAddr>,
+        table: &Table,
         holds_until: Option<Instant>,
         mut task: impl FnMut(IpAddr) -> Arc<Task>,
     ) -> Self {
         let mut sides = [MemberGroup::default(), MemberGroup::default()];
-        let is_reachable = |backend: &&Backend| !unreachable.contains(&backend.address);
-        let has_others = pool.backends.iter().any(|backend| is_reachable(&backend));
-        for backend in pool.backends.iter().filter(|backend| !has_others || is_reachable(backend)) {
+        let rank = |backend: &Backend| {
+            (table.lost.contains(&backend.address), table.unreachable.contains(&backend.address))
+        };
+        let best = pool.backends.iter().map(rank).min();
+        for backend in pool.backends.iter().filter(|backend| Some(rank(backend)) == best) {
             let side = usize::from(pool.canary.is_some_and(|canary| canary.version == backend.version));
             let token = stable_hash(&format!("{} {}", pool.name, backend.address));
             sides[side].members.push(Member {

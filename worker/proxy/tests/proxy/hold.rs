@@ -62,5 +62,5 @@ fn requests_leave_a_task_that_cannot_be_reached_and_end_when_it_is_lost() {
     assert!(socket.is_closed());
     door.table.unreachable.insert(address(2));
     door.apply();
-    assert_eq!(door.get("a.test/", "").status(), 200, "a guess is better than a refusal");
+    assert!((0..4).all(|_| door.get("a.test/", "").body == "2"), "only one of them is known to be gone");
 }

@@ -9,6 +9,7 @@ use skep_runtime::Latest;
 use super::process::ProcessControl;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
+use crate::containers::store::directory::STOPPED_WITH_HOST;
 
 /// How long managers may take to begin to stop this node's tasks. They first wait until other nodes send no more
 /// connections here.
@@ -29,6 +30,12 @@ impl ProcessControl {
             self.until_tasks_have_moved(&swarm).await;
         }
         let stop = async |container: Arc<Container>| {
+            // Its exit code will say nothing about its work.
+            if container.info.task.is_some()
+                && let Err(error) = self.directories.of(&container.info.id).mark(STOPPED_WITH_HOST)
+            {
+                tracing::warn!(container = container.info.id, %error, "cannot note that a task ends with its host");
+            }
             let grace = Duration::from_millis(container.info.stop_grace_ms);
             if let Err(error) = self.stop(&container, grace).await {
                 tracing::warn!(container = container.info.id, %error, "a container was not stopped");

@@ -17,6 +17,7 @@ use crate::containers::health_check::HealthChecks;
 use crate::containers::logs::read::ContainerLogs;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
+use crate::containers::store::directory::Directories;
 use crate::containers::store::records::ContainerStore;
 use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
@@ -38,6 +39,7 @@ pub struct ProcessControl {
     pub(super) env: Env,
     pub(super) volumes: Arc<Volumes>,
     pub(super) table: Arc<ContainerTable>,
+    pub(super) directories: Arc<Directories>,
     pub(super) keeper: Arc<Keeper>,
     pub(super) store: Arc<ContainerStore>,
     pub(super) logs: Arc<ContainerLogs>,
@@ -61,6 +63,7 @@ impl ProcessControl {
             env: shared.env.clone(),
             volumes: shared.volumes.clone(),
             table: shared.table.clone(),
+            directories: shared.directories.clone(),
             keeper: shared.keeper.clone(),
             store: shared.store.clone(),
             logs: logs.clone(),

@@ -18,6 +18,8 @@ use crate::error::EngineError;
 const REMOVE_TRIES: u32 = 5;
 /// Prefix of directories that are being removed; no container id starts with it.
 const GOING: &str = ".going-";
+/// Marks a task's container that was stopped because its host shut down.
+pub(crate) const STOPPED_WITH_HOST: &str = "stopped-with-host";
 /// Marks the directory of a container that need not outlive a power failure.
 const PASSING: &str = "passing";
 /// Marks a container that a user has stopped while the disk had no room for its record.
@@ -130,6 +132,13 @@ impl Directory {
             fs::write(&path, content).map_err(EngineError::file(format!("write {}", path.display())))?;
         }
         Ok(())
+    }
+
+    /// Removes what the container has written outside its mounts. [`Self::create`] makes an empty layer.
+    pub(crate) fn remove_writable_layer(&self) -> Result<(), EngineError> {
+        ["upper", "work"].map(|part| self.path(part)).iter().try_for_each(|path| {
+            skep_files::remove(path).map_err(EngineError::file(format!("remove {}", path.display())))
+        })
     }
 
     /// Leaves a marker for the next daemon.

@@ -73,9 +73,8 @@ impl ServicePlan {
         wanted: impl Fn(&Key) -> bool,
     ) {
         let listed = || service.backends.iter().filter(|backend| backend.ready);
-        // If none is left, a guess is better than a refusal.
-        let has_others = listed().any(|backend| !left_out.contains(backend));
-        let ready = || listed().filter(|backend| !has_others || !left_out.contains(backend));
+        let best = listed().map(|backend| left_out.rank(backend)).min();
+        let ready = || listed().filter(|backend| Some(left_out.rank(backend)) == best);
         let local = || ready().filter(|backend| tunnel_plan.is_here(backend));
         let here_only = service.prefer_local && local().next().is_some();
         let backends: Vec<_> = if here_only { local().collect() } else { ready().collect() };
