@@ -13,6 +13,7 @@ mod retry;
 mod revision;
 mod root;
 mod run;
+mod skipped;
 mod stability;
 mod task_output;
 mod tasks;

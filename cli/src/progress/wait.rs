@@ -262,6 +262,11 @@ async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
                     "WARNING: the newest release of {name} has not taken over. More: skep why {name}"
                 ));
             }
+            let updated = super::skipped::updated(&services, &goal.baseline);
+            if !updated.is_empty() {
+                Box::pin(super::skipped::warn(client, &updated, &goal.tasks(client).await?, &goal.baseline))
+                    .await?;
+            }
             return goal.baseline.data.compare(client, &services).await;
         }
         if goal.baseline.allows_unhealthy && goal.revision.is_none() && warn_if_only_unhealthy(&services) {

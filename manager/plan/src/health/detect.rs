@@ -13,6 +13,7 @@ use super::Problem;
 use super::tasks::task_counts;
 use crate::restart::failed_for_good;
 use crate::runs::{current_run, ending};
+use crate::update::Staleness;
 
 /// How long an ended task counts against its service.
 const FAILURE_COUNTS: Duration = Duration::from_secs(60);
@@ -41,6 +42,7 @@ pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> 
         stuck,
         has_restart_loop(view, service, now).then_some(Problem::RestartLoop),
         left.map(|(_, warning)| Problem::DataLeftBehind { warning }),
+        skipped_node(view, service),
     ];
     all.into_iter().flatten().collect()
 }
@@ -110,6 +112,19 @@ fn stuck_task(view: &View, service: &Service) -> Option<Problem> {
         None => (task.status.message.kind() == TaskMessageKind::NeverHealthy)
             .then(|| Problem::NeverHealthy { task: task.status.clone() }),
     })
+}
+
+/// A global service's update does not wait for a node that can start no task.
+fn skipped_node(view: &View, service: &Service) -> Option<Problem> {
+    if !service.spec.mode.is_global() || service.has_open_update() {
+        return None;
+    }
+    let staleness = Staleness::new(view, service);
+    let stale = view
+        .wanted_tasks(service.id)
+        .filter(|task| task.status.state == TaskState::Running && staleness.is_stale(task));
+    let node = stale.filter_map(|task| view.node(task.node?)).find(|node| node.description.disk_full)?;
+    Some(Problem::Outdated { host: node.description.hostname.clone() })
 }
 
 fn has_restart_loop(view: &View, service: &Service, now: Timestamp) -> bool {

@@ -53,6 +53,10 @@ pub enum Problem {
     DataLeftBehind {
         warning: String,
     },
+    /// The update of a global service has skipped this node, whose disk is full.
+    Outdated {
+        host: String,
+    },
 }
 
 impl Problem {
@@ -71,6 +75,7 @@ impl Problem {
             Self::Blocked { .. } | Self::Rejected { .. } => "blocked",
             Self::RestartLoop => "restart-loop",
             Self::DataLeftBehind { .. } => "data-left-behind",
+            Self::Outdated { .. } => "outdated",
         }
     }
 
@@ -99,6 +104,7 @@ impl Problem {
             Self::Blocked { .. } | Self::Rejected { .. } => format!("a task of service {name} cannot start"),
             Self::RestartLoop => format!("service {name} is restarted again and again"),
             Self::DataLeftBehind { .. } => format!("service {name} has left data behind"),
+            Self::Outdated { .. } => format!("a task of service {name} has missed an update"),
         }
     }
 
@@ -127,6 +133,7 @@ impl Problem {
                     "read the check's output with \"skep why {name}\", and correct the program or its healthcheck"
                 )
             }
+            Self::Outdated { host } => format!("make room on {host}; the task is then updated"),
             Self::NoEndpoint { .. }
             | Self::Blocked { .. }
             | Self::Rejected { .. }
@@ -148,6 +155,7 @@ impl fmt::Display for Problem {
             Self::RunFailed { run: record } | Self::RunsMissed { runs: record } => record.message.fmt(out),
             Self::Crashing { last } | Self::Rejected { last } | Self::NotRestarted { last } => out.write_str(&failure_summary(last)),
             Self::NeverHealthy { task } => write!(out, "it is {}", task.message),
+            Self::Outdated { host } => write!(out, "{host} still runs the old version, with the old secrets, because its disk is full"),
             Self::RestartLoop => out.write_str(
                 "its program exits with code 0 and is started again: to run it once, set restart: \"no\" (--restart-condition none)",
             ),

@@ -70,7 +70,9 @@ impl ServiceHealth {
 
     /// The problems that neither the state nor its cause tells of.
     pub fn other_problems(&self) -> impl Iterator<Item = &Problem> {
-        self.problems.iter().filter(|it| matches!(it, Problem::DataLeftBehind { .. } | Problem::RestartLoop))
+        self.problems.iter().filter(|it| {
+            matches!(it, Problem::DataLeftBehind { .. } | Problem::RestartLoop | Problem::Outdated { .. })
+        })
     }
 
     /// The problem of tasks that have failed, unless an update has judged them.

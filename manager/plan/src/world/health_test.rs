@@ -106,3 +106,20 @@ fn a_task_that_fits_no_node_is_blocked() {
     world.settle();
     assert_eq!(health(&world), (ServiceState::Waiting, vec!["blocked"]));
 }
+
+#[test]
+fn a_full_node_that_an_update_has_skipped_is_a_problem_until_it_follows() {
+    let (mut world, mut spec) = (World::new(2), spec(1));
+    spec.mode = ServiceMode::Global;
+    world.deploy(spec.clone());
+    world.finish();
+    world.change_node(2, |node| node.description.disk_full = true);
+    assert_eq!(health(&world), (ServiceState::Ok, vec![]));
+    spec.task.container.image = "web:2".into();
+    world.deploy(spec);
+    world.finish();
+    assert_eq!(health(&world), (ServiceState::Ok, vec!["outdated"]));
+    world.change_node(2, |node| node.description.disk_full = false);
+    world.finish();
+    assert_eq!(health(&world), (ServiceState::Ok, vec![]));
+}

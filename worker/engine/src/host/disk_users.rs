@@ -130,7 +130,11 @@ fn describe(root: &Path, place: &Path, containers: &[&ContainerInfo]) -> (String
         };
     }
     if place.parent() == Some(&root.join("volumes")) && !name.starts_with('.') {
-        let fix = format!("delete files in {}/_data, or all with \"skep volume rm {name}\"", place.display());
+        let fix = format!(
+            "enlarge the disk, or move the volume to another node. Only if its data is not needed, delete files in {}/_data, \
+             or all with \"skep volume rm {name}\"",
+            place.display()
+        );
         return (format!("volume {name}"), fix);
     }
     match place == root.join("images") {
