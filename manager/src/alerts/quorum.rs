@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use skep_model::{AlertHistory, Alerting, Check, Finding};
 use skep_plan::alerts::Survey;
 use skep_runtime::Env;
-use skep_store::Store;
+use skep_store::{ProposeError, Store};
 
 use super::rounds::Lookout;
 use crate::consensus::quorum::Quorum;
@@ -26,11 +26,18 @@ pub(crate) struct QuorumLookout {
 impl Lookout for QuorumLookout {
     async fn survey(&self) -> Survey {
         let Err(error) = self.quorum.catch_up().await else { return Survey::default() };
+        let cause = match error {
+            // Its own text advises a forced recovery, which would split a swarm whose other managers are well.
+            ProposeError::NoQuorum { .. } => {
+                "it reaches no leader: the other managers are down, or it is cut off itself".into()
+            }
+            other => other.to_string(),
+        };
         let view = self.store.view();
         let name = view.member(self.raft_id).map_or("a manager", |node| &node.description.hostname);
-        let finding = Finding::fault(Check::Managers, "this manager has no quorum, so the swarm cannot be changed")
-            .cause(error.to_string())
-            .fix("start the other managers, or repair the network between them; until then no other alerts come from here")
+        let finding = Finding::fault(Check::Managers, "this manager has no quorum, so it can change nothing")
+            .cause(cause)
+            .fix("run \"skep node ls\" on each manager; start those that are down, or repair the network between them")
             .at(name)
             .about("quorum");
         Survey { findings: vec![finding], ..Survey::default() }

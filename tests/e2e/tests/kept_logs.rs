@@ -82,6 +82,22 @@ mod tests {
     }
 
     #[test]
+    fn a_service_without_logs_does_not_hide_those_of_its_stack() {
+        let host = skep_harness::Host::started();
+        host.skep(&["swarm", "init"]).ok();
+        host.import_busybox("bb");
+        let program = "image: bb, init: true, command: [sh, -c, 'echo hello; exec sleep 600']";
+        let file =
+            format!("services: {{loud: {{{program}}}, mute: {{{program}, logging: {{driver: none}}}}}}");
+        host.skep_with_input(&["stack", "deploy", "-c", "-", "shop"], &file).ok();
+        let logs = host.skep(&["logs", "shop"]);
+        assert!(
+            logs.code == 0 && logs.out.contains("hello") && logs.err.contains("shop_mute keeps no logs"),
+            "{logs:?}"
+        );
+    }
+
+    #[test]
     fn numbered_lines_survive_releases_a_crash_loop_a_stop_and_killed_daemons() {
         let mut cluster = pair();
         let flags = "--name count -e R=0 --mount source=data,target=/data --restart-delay 100ms \

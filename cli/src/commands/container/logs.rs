@@ -2,12 +2,13 @@
 
 use clap::Args;
 use skep_client::{Client, Failure, Query};
-use skep_rest::ContainerInspect;
+use skep_rest::{ContainerInspect, Service};
 
 use crate::commands::log_flags::LogFlags;
 use crate::commands::names::{self, NamedObject};
 use crate::commands::project_names::full_names;
 use crate::commands::service_lines::ServiceLines;
+use crate::output;
 
 /// Fetch the logs of a container. "skep logs" also takes a task, a service or a stack.
 #[derive(Debug, Args)]
@@ -57,8 +58,23 @@ impl Logs {
                 self.flags.show(client, &format!("/services/{}/logs", service.id), lines).await
             }
             NamedObject::Stack(services) => {
+                let has_logs = |service: &&Service| {
+                    let is_none = service
+                        .spec
+                        .task_template
+                        .log_driver
+                        .as_ref()
+                        .is_some_and(|driver| driver.name == "none");
+                    if is_none {
+                        output::warning(&format!(
+                            "skep: service {} keeps no logs: its log driver is none",
+                            service.spec.name
+                        ));
+                    }
+                    !is_none
+                };
                 // All at once: with --follow, none of them ends.
-                let shown = services.iter().map(async |service| {
+                let shown = services.iter().filter(has_logs).map(async |service| {
                     let lines = ServiceLines::read(client, false, false, self.flags.details()).await?;
                     self.flags.show(client, &format!("/services/{}/logs", service.id), lines).await
                 });

@@ -32,8 +32,13 @@ impl Logs {
         let Some(tasks) = found.map(|run| &run.tasks).filter(|tasks| !tasks.is_empty()) else {
             return Err(Failure::Invalid(match self.run.or(found.map(|run| run.run)) {
                 None => format!("job {name} has not run yet"),
-                Some(run) if kept.is_empty() => format!("job {name} has no output of run {run}"),
-                Some(run) => format!("job {name} has no output of run {run}; there is that of: {kept}"),
+                Some(run) => {
+                    let others =
+                        if kept.is_empty() { String::new() } else { format!("; there is that of: {kept}") };
+                    format!(
+                        "job {name} has no output of run {run}{others}. \"skep logs --since TIME {name}\" also reads older runs"
+                    )
+                }
             }));
         };
         for task in tasks {

@@ -109,11 +109,12 @@ impl AlertPlanner {
         };
         self.seen.retain(|key, _| incidents.contains_key(key) || has_been_away(key, WAIT).is_none());
         let explained = survey.findings.iter().filter(|finding| finding.bearing == Bearing::Explained);
-        let explained: BTreeSet<String> = explained.map(Finding::key).collect();
+        // By place: a service that kept crashing has not recovered when its node is lost, although its problem is another.
+        let explained: BTreeSet<&str> = explained.map(|finding| finding.place.as_str()).collect();
         let changed_at = next_change(history, now);
         for alert in history.alerts.iter_mut().filter(|alert| alert.ended_at.is_none()) {
             let may_last = incidents.contains_key(&alert.key)
-                || explained.contains(&alert.key)
+                || explained.contains(alert.place.as_str())
                 || alert.nodes.iter().any(|node| survey.unheard.contains(node));
             let wait = WAIT * 4_u32.pow(alert.relapses.min(RELAPSES_MAX));
             if !may_last && let Some(since) = has_been_away(&alert.key, wait) {

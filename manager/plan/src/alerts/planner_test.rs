@@ -149,3 +149,12 @@ fn a_flood_is_bounded_and_faults_come_first() {
     assert!(night.history.alerts.iter().all(|alert| alert.cause.len() < 700));
     assert_eq!(night.lasts(80, &[]).concat().matches('-').count(), limits::ALERTS_MAX + 1);
 }
+
+#[test]
+fn an_alert_stays_open_while_its_service_waits_for_a_lost_node() {
+    let mut night = Night::new();
+    assert_eq!(night.lasts(40, &[problem("web").about("crashing")]), ["+web"]);
+    let waiting = Finding { bearing: Bearing::Explained, ..problem("web").about("blocked") };
+    assert_eq!(night.lasts(600, &[waiting]), NOTHING);
+    assert_eq!(night.lasts(40, &[]), ["-web"]);
+}

@@ -127,6 +127,7 @@ fn skipped_node(view: &View, service: &Service) -> Option<Problem> {
     Some(Problem::Outdated { host: node.description.hostname.clone() })
 }
 
+/// One clean exit is none: many workers end themselves now and then.
 fn has_restart_loop(view: &View, service: &Service, now: Timestamp) -> bool {
     let was_restarted = |task: &Arc<Task>| {
         task.status.state == TaskState::Complete
@@ -135,7 +136,7 @@ fn has_restart_loop(view: &View, service: &Service, now: Timestamp) -> bool {
     };
     !service.spec.mode.is_job()
         && service.spec.task.restart.condition == RestartCondition::Any
-        && view.service_tasks(service.id).any(was_restarted)
+        && view.service_tasks(service.id).filter(|task| was_restarted(task)).nth(1).is_some()
 }
 
 /// When slots of the service left their data behind, oldest first, and what users are told about it.

@@ -171,7 +171,11 @@ pub fn failure_summary(status: &TaskStatus) -> String {
     if !is_explained && status.container.as_ref().is_some_and(|container| container.killed_with_host) {
         return format!("{error}: it ended with its host or its keeper");
     }
-    match status.container.as_ref().and_then(|container| container.log_tail.last()) {
+    match status
+        .container
+        .as_ref()
+        .and_then(|container| container.log_tail.iter().rfind(|line| !line.trim().is_empty()))
+    {
         Some(line) => format!("{error}; its last line: {line}"),
         None => error,
     }

@@ -78,11 +78,18 @@ impl JobHistory {
 
     /// The last failure, or the last ticks without a run, unless a run that began later has succeeded.
     pub fn trouble(&self) -> Option<&RunRecord> {
-        let last = self
+        // A skipped tick must not hide the failure of the run that was in its way.
+        let ended = self
             .records
             .iter()
-            .rfind(|record| !matches!(record.result, RunResult::Running | RunResult::Replaced));
-        last.filter(|record| record.result != RunResult::Succeeded)
+            .rfind(|record| matches!(record.result, RunResult::Succeeded | RunResult::Failed));
+        let failed = ended.filter(|record| record.result == RunResult::Failed);
+        let last = || {
+            self.records
+                .iter()
+                .rfind(|record| !matches!(record.result, RunResult::Running | RunResult::Replaced))
+        };
+        failed.or_else(last).filter(|record| record.result != RunResult::Succeeded)
     }
 
     /// Ends the run that has not ended, if there is one.
@@ -123,5 +130,23 @@ impl fmt::Display for RunResult {
             Self::Skipped => "skipped",
             Self::Missed => "missed",
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_is_the_trouble_until_a_run_succeeds() {
+        use RunResult::{Failed, Running, Skipped, Succeeded};
+        let trouble = |results: &[RunResult]| {
+            let records =
+                results.iter().map(|result| RunRecord { result: *result, ..RunRecord::default() }).collect();
+            JobHistory { records, ..JobHistory::default() }.trouble().map(|record| record.result)
+        };
+        assert_eq!(trouble(&[Failed, Skipped, Running, Skipped]), Some(Failed));
+        assert_eq!(trouble(&[Failed, Succeeded, Skipped]), Some(Skipped));
+        assert_eq!(trouble(&[Failed, Skipped, Succeeded]), None);
     }
 }
