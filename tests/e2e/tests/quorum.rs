@@ -74,6 +74,36 @@ mod tests {
     }
 
     #[test]
+    fn a_full_leader_hands_over_and_an_update_that_skips_it_says_so() {
+        let cluster = Cluster::with_own_disks(2, 0, 96);
+        let (first, host) = (cluster.leader(), cluster.host(0));
+        host.skep_with_input(&["secret", "create", "key", "-"], "old").ok();
+        let global = "--mode global --constraint node.role==manager --secret key --update-monitor 1ms";
+        skep(host, &format!("service create --name all {global} skep/whoami")).ok();
+        let _full = DiskTrap::set(cluster.host(first), 0, false);
+        until("the other manager leads", || (cluster.leader() != first).then_some(()));
+        let leader = cluster.host(1 - first);
+        let rotated = leader.skep_with_input(&["secret", "update", "--update-from", "-", "key"], "new");
+        assert!(rotated.err.contains(&format!("host{first} still runs the old task of all")), "{rotated:?}");
+    }
+
+    #[test]
+    fn a_node_restarts_its_task_while_the_leader_cannot_write() {
+        let cluster = Cluster::with_own_disks(1, 1, 96);
+        let (leader, worker) = (cluster.host(0), cluster.host(1));
+        skep(leader, "service create --name web --constraint node.role==worker skep/whoami").ok();
+        let _full = DiskTrap::set(leader, 0, false);
+        let large = |number| format!("node update --label-add large={number}{} host1", "x".repeat(60_000));
+        assert!((0..200).any(|number| skep(leader, &large(number)).code == 7), "the reserve has no end");
+        let container = skep(worker, "ps -q").ok();
+        skep(worker, &format!("kill {}", container.trim())).ok();
+        until("the node restarts it", || {
+            worker.daemon_log().contains("this node restarts the task").then_some(())
+        });
+        until_shown(worker, "ps -q", &container);
+    }
+
+    #[test]
     fn a_manager_is_followed_to_its_new_address_and_reachable_only_while_it_replicates() {
         let mut cluster = Cluster::new(3, 0);
         let leader = cluster.leader();
