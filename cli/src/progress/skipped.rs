@@ -14,15 +14,14 @@ pub(super) fn updated<'a>(services: &'a [Service], before: &Baseline) -> Vec<&'a
     services.iter().filter(|it| is_global(it)).filter(is_updated).collect()
 }
 
-pub(super) async fn warn(
-    client: &Client,
-    services: &[&Service],
-    tasks: &[Task],
-    before: &Baseline,
-) -> Result<(), Failure> {
-    let is_left = |task: &&Task| task.desired_state == "running" && before.tasks.contains(&task.id);
-    for task in tasks.iter().filter(is_left) {
-        let Some(service) = services.iter().find(|it| it.id == task.service_id) else { continue };
+pub(super) async fn warn(client: &Client, services: &[&Service], tasks: &[Task]) -> Result<(), Failure> {
+    for task in tasks.iter().filter(|task| task.desired_state == "running") {
+        let is_older = |it: &Service| {
+            it.update_status.as_ref().is_some_and(|update| task.created_at < update.started_at)
+        };
+        let Some(service) = services.iter().find(|it| it.id == task.service_id && is_older(it)) else {
+            continue;
+        };
         let node: Node = retry::get(client, &format!("/nodes/{}", task.node_id)).await?;
         let reason = match () {
             () if node.description.disk_full => "its disk is full",

@@ -264,8 +264,7 @@ async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
             }
             let updated = super::skipped::updated(&services, &goal.baseline);
             if !updated.is_empty() {
-                Box::pin(super::skipped::warn(client, &updated, &goal.tasks(client).await?, &goal.baseline))
-                    .await?;
+                Box::pin(super::skipped::warn(client, &updated, &goal.tasks(client).await?)).await?;
             }
             return goal.baseline.data.compare(client, &services).await;
         }

@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn a_full_leader_hands_over_and_an_update_that_skips_it_says_so() {
-        let cluster = Cluster::with_own_disks(2, 0, 96);
+        let cluster = Cluster::with_own_disks(2, 0, 512);
         let (first, host) = (cluster.leader(), cluster.host(0));
         host.skep_with_input(&["secret", "create", "key", "-"], "old").ok();
         let global = "--mode global --constraint node.role==manager --secret key --update-monitor 1ms";
@@ -89,7 +89,7 @@ mod tests {
 
     #[test]
     fn a_node_restarts_its_task_while_the_leader_cannot_write() {
-        let cluster = Cluster::with_own_disks(1, 1, 96);
+        let cluster = Cluster::with_own_disks(1, 1, 512);
         let (leader, worker) = (cluster.host(0), cluster.host(1));
         skep(leader, "service create --name web --constraint node.role==worker skep/whoami").ok();
         let _full = DiskTrap::set(leader, 0, false);
