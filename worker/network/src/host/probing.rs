@@ -11,7 +11,15 @@ impl Host {
     pub(crate) fn probe_targets(&self) -> Option<ProbeTargets> {
         let (device, link) = (self.tunnel_plan.device(Kind::Unencrypted)?, self.tunnels.unencrypted_index()?);
         let (peers, has_services) = (self.tunnel_plan.others(), !self.table.services.is_empty());
-        Some(ProbeTargets { device, address: device.outer?.address, link, peers, has_services })
+        let is_all_encrypted = self.tunnel_plan.is_all_encrypted();
+        Some(ProbeTargets {
+            device,
+            address: device.outer?.address,
+            link,
+            peers,
+            has_services,
+            is_all_encrypted,
+        })
     }
 
     /// Opens the sockets for probes in the host's namespace: one inside the tunnel and one outside.

@@ -164,10 +164,11 @@ async fn run(shared: Arc<SharedProber>) {
 async fn watch_liveness(shared: Arc<SharedProber>) {
     let (mut liveness, mut applied) = (Liveness::default(), BTreeMap::new());
     loop {
-        let (sockets, peers) = {
+        let (sockets, peers, is_all_encrypted) = {
             let state = shared.state();
             let targets = state.targets.as_ref().filter(|targets| targets.has_services);
-            (state.probe_sockets.clone(), targets.map(|targets| targets.peers.clone()).unwrap_or_default())
+            let peers = targets.map(|targets| targets.peers.clone()).unwrap_or_default();
+            (state.probe_sockets.clone(), peers, targets.is_some_and(|targets| targets.is_all_encrypted))
         };
         if peers.is_empty() && applied.is_empty() {
             shared.liveness_changed.notified().await;
@@ -175,7 +176,7 @@ async fn watch_liveness(shared: Arc<SharedProber>) {
             tokio::time::sleep(FIRST).await;
             continue;
         }
-        liveness.round(sockets.as_deref(), &peers).await;
+        liveness.round(sockets.as_deref(), &peers, is_all_encrypted).await;
         drop(sockets);
         let silent = liveness.silent();
         if silent != applied

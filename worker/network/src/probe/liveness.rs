@@ -38,11 +38,16 @@ impl Liveness {
         &mut self,
         sockets: Option<&ProbeSockets>,
         peers: &BTreeMap<NodeId, (Number, Ipv4Addr)>,
+        is_all_encrypted: bool,
     ) {
         let mut due = self.due(peers);
         due.retain(|node| sockets.is_some() || self.misses.contains_key(node));
         let asked = due.into_iter().map(async |node| match (sockets, peers.get(&node)) {
-            (Some(sockets), Some((number, _))) => (node, answers(sockets, *number).await),
+            (Some(sockets), Some((number, address))) => {
+                // Where no container uses the unencrypted link, it is only tried if the host ignores pings.
+                let is_up = is_all_encrypted && sockets.echoes(*address, 1, HEAD_START).await;
+                (node, is_up || answers(sockets, *number).await)
+            }
             _ => {
                 tokio::time::sleep(HEAD_START + PATIENCE).await;
                 (node, false)
@@ -122,7 +127,7 @@ mod tests {
         liveness.note(node, false);
         let mut seen = Vec::new();
         for _ in 0..FORGOTTEN_AFTER {
-            liveness.round(None, &BTreeMap::new()).await;
+            liveness.round(None, &BTreeMap::new(), false).await;
             seen.push(liveness.silent().remove(&node));
         }
         seen.dedup();

@@ -20,6 +20,8 @@ pub(crate) struct ProbeTargets {
     pub(crate) peers: BTreeMap<NodeId, (Number, Ipv4Addr)>,
     /// Whether this node balances connections, and so must know soon which nodes are gone.
     pub(crate) has_services: bool,
+    /// Whether its containers send nothing through this link.
+    pub(crate) is_all_encrypted: bool,
 }
 
 impl ProbeTargets {

@@ -120,6 +120,11 @@ impl TunnelPlan {
         }
     }
 
+    /// Whether no network that this node knows uses the unencrypted link.
+    pub(crate) fn is_all_encrypted(&self) -> bool {
+        self.networks.values().all(|kind| *kind == Kind::Encrypted)
+    }
+
     /// This node's end of the tunnel.
     pub(crate) fn end(&self) -> Option<TunnelEnd> {
         self.own.map(|own| TunnelEnd { number: own.number, outer: own.outer })
