@@ -211,7 +211,7 @@ impl NodeLog {
 
     /// Ends the attempt, and names the node once.
     fn give_up(&mut self, text: String) -> Option<SourceLine> {
-        let follows = self.log.query.follow;
+        let follows = self.log.is_following();
         self.connection = if follows { Connection::Closed } else { Connection::Ended };
         self.failures = self.failures.saturating_add(1);
         if std::mem::replace(&mut self.is_reported, true) {

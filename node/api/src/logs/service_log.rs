@@ -4,8 +4,9 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
-use futures::stream::{self, StreamExt};
+use futures::stream::{self, BoxStream, StreamExt};
 use skep_logstore::LogQuery;
 use skep_model::{Kind, Node, NodeId, ServiceId, Task, TaskId, TaskState, Timestamp};
 use skep_rest::{LOG_SERVICE_DETAIL, LOG_SLOT_DETAIL};
@@ -66,7 +67,7 @@ impl ServiceLog {
         let control = self.api.managing()?.control;
         let (view, mut asked) = (control.view(), BTreeSet::new());
         let sources = self.new_sources(&view, &mut asked);
-        if !self.query.follow {
+        if !self.is_following() {
             return Ok(LogMerge::ending(sources));
         }
         let start = (self.later(), Arc::clone(control.store()), view.version(), asked);
@@ -74,7 +75,22 @@ impl ServiceLog {
             let view = log.next_change(&store, &mut seen).await?;
             Some((stream::iter(log.new_sources(&view, &mut asked)), (log, store, seen, asked)))
         });
-        Ok(LogMerge::live(sources, later.flatten().boxed()))
+        Ok(self.live(sources, later.flatten().boxed()))
+    }
+
+    /// Merges followed logs. Later ones are awaited only while new lines are wanted.
+    pub(super) fn live(&self, sources: Vec<LogSource>, later: BoxStream<'static, LogSource>) -> LogMerge {
+        let (env, left) = (self.api.env.clone(), self.time_left());
+        LogMerge::live(sources, later.take_until(async move { env.sleep(left).await }).boxed())
+    }
+
+    /// Whether new lines are still wanted.
+    pub(super) fn is_following(&self) -> bool {
+        self.query.follow && !self.time_left().is_zero()
+    }
+
+    fn time_left(&self) -> Duration {
+        Duration::from_nanos(self.query.until_ns.saturating_sub(self.api.env.now().as_nanos()))
     }
 
     /// The same log for a node that is reached only later. A tail would leave out lines that were written meanwhile.

@@ -29,7 +29,11 @@ pub(super) async fn on_node(log: ServiceLog, node: NodeId) -> LogMerge {
     let watch = control.store().watch(control.view().version());
     let mut logs = TaskLogs { log, control, service, node, options, watch, known: BTreeSet::new() };
     let sources = logs.look().await;
-    if follow && task.is_none() { LogMerge::live(sources, logs.later()) } else { LogMerge::ending(sources) }
+    if follow && task.is_none() {
+        logs.log.clone().live(sources, logs.later())
+    } else {
+        LogMerge::ending(sources)
+    }
 }
 
 struct TaskLogs {

@@ -62,3 +62,14 @@ async fn a_followed_log_goes_on_behind_the_last_line_and_names_a_silent_node() {
     answers(&bench, &["one", "two", "three"], NodeFrame::Alive);
     assert_eq!([next().await, next().await], ["2:skep: node two answers again", "1:three"]);
 }
+
+#[tokio::test]
+async fn a_followed_log_ends_at_its_until_also_with_a_silent_node() {
+    let bench = swarm().await;
+    for ahead in [0, 2] {
+        let until = bench.api.env.now().as_nanos() / 1_000_000_000 + ahead;
+        let path = format!("/services/web/logs?stdout=1&stderr=1&follow=1&kept=1&until={until}");
+        let [line] = &frames(&bench.get(&path).await.body)[..] else { panic!("one line") };
+        assert!(line.starts_with("2:skep: lines of node two are missing"), "{line}");
+    }
+}
