@@ -63,6 +63,7 @@ mod tests {
         for (line, reason) in [
             ("alert test wrong", "not found"),
             ("alert rm wrong", "not found"),
+            ("alert rm http://127.0.0.1/hook", "not its URL"),
             ("alert add --format slack http://10.98.0.1/other", "there is a receiver slack already"),
             ("alert add --name slack http://10.98.0.1/other", "has the format slack"),
             ("alert silence typo", "named typo"),

@@ -40,7 +40,7 @@ impl Command {
             Self::Ls(listing) => ls::run(client, &listing).await,
             Self::Rm { receivers } => {
                 let remove = async |name: &String| {
-                    let _: Nothing = client.delete(&path(name)).await?;
+                    let _: Nothing = client.delete(&path(name)?).await?;
                     output::line(name)
                 };
                 each(&receivers, remove).await
@@ -61,12 +61,19 @@ async fn test(client: &Client, mut names: Vec<String>) -> Result<(), Failure> {
         return Err(Failure::operation("nothing was sent", "add a receiver with \"skep alert add URL\""));
     }
     let send = async |name: &String| {
-        let _: Nothing = client.post(&format!("{}/test", path(name)), &()).await?;
+        let _: Nothing = client.post(&format!("{}/test", path(name)?), &()).await?;
         output::line(format!("{name}: delivered"))
     };
     each(&names, send).await
 }
 
-fn path(name: &str) -> String {
-    format!("/alerts/receivers/{}", Query::segment(name))
+/// A URL is a secret, so it must not reach the audit log as part of a path.
+fn path(name: &str) -> Result<String, Failure> {
+    if name.contains("://") {
+        return Err(Failure::operation(
+            "expected the name of a receiver, not its URL",
+            "see \"skep alert ls\"",
+        ));
+    }
+    Ok(format!("/alerts/receivers/{}", Query::segment(name)))
 }
