@@ -4,7 +4,7 @@ use futures::{Stream, StreamExt, TryStreamExt, stream};
 use http_body_util::BodyExt;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use skep_model::TASK_ID_LABEL;
+use skep_model::{TASK_ID_LABEL, without_colours};
 use skep_rest::{LOG_SERVICE_DETAIL, LOG_SLOT_DETAIL};
 use tokio_util::codec::{FramedRead, LinesCodec};
 use tokio_util::io::StreamReader;
@@ -104,15 +104,6 @@ impl TaskLine {
             text: without_colours(text),
         }
     }
-}
-
-/// Removes the control sequences of ECMA-48: each ends with its first letter or sign from `@` to `~`.
-fn without_colours(text: &str) -> String {
-    let mut parts = text.split("\x1b[");
-    let first = parts.next();
-    let later =
-        parts.map(|part| part.split_once(|sign| ('@'..='~').contains(&sign)).map_or("", |(_, rest)| rest));
-    first.into_iter().chain(later).collect()
 }
 
 #[cfg(test)]

@@ -81,6 +81,11 @@ fn open_problems_come_before_those_that_are_over() {
 }
 
 #[test]
+fn colours_are_left_out() {
+    assert!(text(&notice(1, "\x1b[1;31mno\x1b[0m db"), 1000).contains("cause: no db\n"));
+}
+
+#[test]
 fn the_text_of_users_stays_text() {
     let notice = notice(1, "<!channel> <https://a|b> [a](b) @here &lt;\r\nBcc: a\u{202e} web@sha256:1");
     assert!(!title(&notice).contains(['\r', '\n', '\u{202e}']));

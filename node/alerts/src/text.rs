@@ -1,7 +1,7 @@
 //! Words a message for people.
 
 use skep_model::units::human_duration;
-use skep_model::{Alert, Notice};
+use skep_model::{Alert, Notice, without_colours};
 
 const TITLE_BYTES_MAX: usize = 160;
 /// Room for the last lines of a text.
@@ -65,7 +65,7 @@ fn details(alert: &Alert) -> String {
 
 /// A container's output must not forge a line or a header, or turn the text around it backwards.
 fn one_line(text: &str) -> String {
-    text.replace(
+    without_colours(text).replace(
         |it: char| it.is_control() || matches!(it, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}'),
         " ",
     )

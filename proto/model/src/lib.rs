@@ -11,6 +11,7 @@ mod backend_changes;
 mod budget;
 pub mod capability;
 mod change;
+mod colours;
 mod data;
 pub mod deadlines;
 mod detach_keys;
@@ -58,6 +59,7 @@ pub use attachment_request::AttachmentRequest;
 pub use backend_changes::{BackendChanges, KnownServices};
 pub use budget::{Budget, OverBudget};
 pub use change::{Change, Transaction};
+pub use colours::without_colours;
 pub use data::{
     AdoptedTask, BoundVolume, DataId, NodeData, NodeVolume, SlotPath, TaskData, directory_volume,
 };
