@@ -40,7 +40,8 @@ pub(crate) async fn feed(
     let sending = async {
         let (mut known, (mut seen, mut table)) = (Table::default(), proxies.table.get_versioned());
         // A node that was removed must not get new keys.
-        while writer.view().node(node).is_some() && updates.send(table.update_of(&known)).await.is_ok() {
+        while writer.view().node(node).is_some() && updates.send(table.update_of(node, &known)).await.is_ok()
+        {
             known = table;
             env.sleep(PAUSE).await;
             (seen, table) = proxies.table.changed(seen).await;

@@ -83,14 +83,14 @@ fn the_updates_of_a_proxy_add_up_to_the_table_of_a_new_leader() {
     for step in 0..600 {
         (0..=random.id() % 3).for_each(|_| change_something(&store, &random));
         proxies.refresh(&store.view());
-        let update = proxies.table.get().update_of(&sent);
+        let update = proxies.table.get().update_of(NodeId::new(1), &sent);
         sent = proxies.table.get();
         update.routes_gone.iter().for_each(|name| drop(served.remove(name)));
         served.extend(update.routes.into_iter().map(|served| (served.route.name(), served)));
 
         let fresh = Table::default().after(&store.view(), 0).unwrap_or_default();
         assert_eq!(served, fresh.routes.clone().into_iter().collect(), "step {step}");
-        assert_eq!(update.leaving, fresh.update_of(&Table::default()).leaving, "step {step}");
+        assert_eq!(update.leaving, fresh.update_of(NodeId::new(1), &Table::default()).leaving, "step {step}");
         backends += served.values().map(|route| route.backends.len()).sum::<usize>();
     }
     assert!(backends > 600, "{backends}");

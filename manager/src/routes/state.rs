@@ -150,10 +150,8 @@ fn wrong_record(view: &View, certificate: &Certificate) -> Option<String> {
     }
     let nodes = || view.nodes().map(|node| &node.status.address);
     let is_public = |address: &String| matches!(address.parse(), Ok(IpAddr::V4(it)) if !it.is_private() && !it.is_loopback() && it.octets()[0] != 100);
-    let is_direct = || {
-        nodes().all(is_public)
-            && view.cluster().is_some_and(|cluster| cluster.spec.trusted_proxies.is_empty())
-    };
+    let is_direct =
+        || nodes().all(is_public) && view.cluster().is_some_and(|cluster| !cluster.spec.has_load_balancer());
     let has_failed = certificate.request.failures > 0;
     // Managers do not know the nodes' IPv6 addresses.
     let foreign = addresses

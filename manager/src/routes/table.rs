@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
+use imbl::{OrdMap, OrdSet};
 use skep_model::{
-    Content, Kind, LeavingTask, ProxyUpdate, Route, RouteBackend, SecretReference, ServedCertificate,
-    ServedRoute, Service, ServiceId, Task, TaskState,
+    Availability, Content, Kind, LeavingTask, NodeId, ProxyUpdate, Route, RouteBackend, SecretReference,
+    ServedCertificate, ServedRoute, Service, ServiceId, Task, TaskState,
 };
 use skep_plan::{Staleness, should_restart};
 use skep_store::View;
@@ -23,6 +23,9 @@ pub(super) struct Table {
     pub(super) routes: OrdMap<String, Arc<ServedRoute>>,
     certificates: OrdMap<String, Arc<ServedCertificate>>,
     trusted_proxies: Vec<String>,
+    proxy_protocol_from: Vec<String>,
+    /// The nodes whose availability is `drain`.
+    draining: OrdSet<NodeId>,
     pub(super) leaving: OrdMap<ServiceId, Vec<LeavingTask>>,
     /// The names of each service's routes.
     names: OrdMap<ServiceId, Vec<String>>,
@@ -59,27 +62,50 @@ impl Table {
         if has_changed(Kind::Certificate) || (has_changed(Kind::Service) && !changed.is_empty()) {
             next.certify(view);
         }
-        next.trusted_proxies =
-            view.cluster().map(|cluster| cluster.spec.trusted_proxies.clone()).unwrap_or_default();
-        let is_same = (&next.routes, &next.certificates, &next.trusted_proxies, &next.leaving)
-            == (&self.routes, &self.certificates, &self.trusted_proxies, &self.leaving);
+        if let Some(cluster) = view.cluster() {
+            next.trusted_proxies.clone_from(&cluster.spec.trusted_proxies);
+            next.proxy_protocol_from.clone_from(&cluster.spec.proxy_protocol_from);
+        }
+        if has_changed(Kind::Node) {
+            next.draining = view
+                .nodes()
+                .filter(|node| node.spec.availability == Availability::Drain)
+                .map(|node| node.id)
+                .collect();
+        }
+        let is_same = (&next.routes, &next.certificates, &next.leaving, &next.draining)
+            == (&self.routes, &self.certificates, &self.leaving, &self.draining)
+            && (&next.trusted_proxies, &next.proxy_protocol_from)
+                == (&self.trusted_proxies, &self.proxy_protocol_from);
         (!is_same).then_some(Self { version: view.version(), ..next })
     }
 
-    /// What a proxy that has `known` must be told.
-    pub(super) fn update_of(&self, known: &Self) -> ProxyUpdate {
-        let (routes, routes_gone) = differences(&known.routes, &self.routes);
+    /// What the proxy of a node must be told if it has `known`.
+    pub(super) fn update_of(&self, node: NodeId, known: &Self) -> ProxyUpdate {
+        let (mut routes, routes_gone) = differences(&known.routes, &self.routes);
         let (certificates, certificates_gone) = differences(&known.certificates, &self.certificates);
-        let (trusted_proxies, leaving) =
-            (self.trusted_proxies.clone(), self.leaving.values().flatten().copied().collect());
+        let newer = routes.iter_mut().filter(|served| is_newer(&served.route));
+        let newer_routes = newer
+            .map(|served| {
+                let paused = Arc::new(ServedRoute {
+                    paused: true,
+                    backends: Vec::new(),
+                    ..ServedRoute::clone(served)
+                });
+                std::mem::replace(served, paused)
+            })
+            .collect();
         ProxyUpdate {
             version: self.version,
             routes,
+            newer_routes,
             routes_gone,
             certificates,
             certificates_gone,
-            trusted_proxies,
-            leaving,
+            trusted_proxies: self.trusted_proxies.clone(),
+            proxy_protocol_from: self.proxy_protocol_from.clone(),
+            draining: self.draining.contains(&node),
+            leaving: self.leaving.values().flatten().copied().collect(),
         }
     }
 
@@ -179,6 +205,12 @@ pub(super) fn content(view: &View, secret: Option<&SecretReference>) -> Content 
     secret
         .and_then(|secret| Some(view.secret(secret.id?)?.versions.last()?.content.clone()))
         .unwrap_or_default()
+}
+
+/// See [`ProxyUpdate::newer_routes`].
+fn is_newer(route: &Route) -> bool {
+    let redirects_otherwise = route.redirect_status != 0 || !route.redirect_patterns.is_empty();
+    route.internal || route.forward_auth.is_some() || route.tls_to_tasks || redirects_otherwise
 }
 
 fn has_task_coming(view: &View, service: &Service) -> bool {

@@ -23,16 +23,20 @@ impl RouteTable {
         let ProxyUpdate {
             version,
             routes,
+            newer_routes,
             routes_gone,
             certificates,
             certificates_gone,
             trusted_proxies,
+            proxy_protocol_from: _,
+            draining: _,
             leaving,
         } = update;
         (self.version, self.leaving, self.trusted_proxies) = (version, leaving, trusted_proxies);
         routes_gone.iter().for_each(|name| drop(self.routes.remove(name)));
         certificates_gone.iter().for_each(|name| drop(self.certificates.remove(name)));
-        self.routes.extend(routes.into_iter().map(|served| (served.route.name(), served)));
+        self.routes
+            .extend(routes.into_iter().chain(newer_routes).map(|served| (served.route.name(), served)));
         self.certificates.extend(certificates.into_iter().map(|served| (served.name.clone(), served)));
     }
 

@@ -315,6 +315,10 @@ pub const ROUTES_MAX: usize = 1_000;
 pub const ROUTE_PATH_BYTES_MAX: usize = 1_024;
 /// Most headers that a route changes in requests, and in responses.
 pub const ROUTE_HEADERS_MAX: usize = 32;
+/// Most redirect patterns of one route.
+pub const REDIRECT_PATTERNS_MAX: usize = 16;
+/// Largest compiled redirect pattern. That is enough for about 500 characters.
+pub const REDIRECT_PATTERN_BYTES_MAX: usize = 16 * 1024;
 /// Largest maintenance page of a route.
 pub const MAINTENANCE_PAGE_BYTES_MAX: usize = 64 << 10;
 /// How long a task may take to listen, after its hooks and its health check have succeeded.

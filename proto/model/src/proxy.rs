@@ -12,12 +12,19 @@ use crate::{Content, NodeId, Route, ServiceId, TaskId, Traffic};
 pub struct ProxyUpdate {
     pub version: u64,
     pub routes: Vec<Arc<ServedRoute>>,
+    /// Routes that a node from before format 9 would serve wrongly, or without their protection. It does not know this
+    /// field, and finds a paused route of the same name in `routes`.
+    pub newer_routes: Vec<Arc<ServedRoute>>,
     /// By their names.
     pub routes_gone: Vec<String>,
     pub certificates: Vec<Arc<ServedCertificate>>,
     pub certificates_gone: Vec<String>,
     /// All of them, each time.
     pub trusted_proxies: Vec<String>,
+    /// All of them, each time.
+    pub proxy_protocol_from: Vec<String>,
+    /// True if the node's availability is `drain`, so that load balancers should leave it out.
+    pub draining: bool,
     /// All tasks that wait to be stopped, each time.
     pub leaving: Vec<LeavingTask>,
 }

@@ -17,7 +17,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 999,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1009,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );
@@ -101,6 +101,9 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         Object::Node(node) if node.description.disk_full => (2, "a node's full disk"),
         Object::Cluster(own) if !own.quotas.is_empty() => {
             (Cluster::FORMAT_IDENTITY.max(own.format), "a quota")
+        }
+        Object::Cluster(own) if !own.spec.proxy_protocol_from.is_empty() => {
+            (Cluster::FORMAT_IDENTITY.max(own.format), "the PROXY protocol")
         }
         Object::Cluster(cluster) if cluster.spec.has_http_settings() || cluster.http_keys.is_some() => {
             (Cluster::FORMAT_RELEASES.max(cluster.format), "a setting for routes")

@@ -3,7 +3,10 @@
 use std::time::Duration;
 
 use skep_model::units::{parse_bytes, parse_duration};
-use skep_model::{Canary, Labels, MountKind, Route, ServiceSpec, UpdateOrder, check_route};
+use skep_model::{
+    Canary, ForwardAuth, Labels, MountKind, RateLimit, RedirectPattern, Route, ServiceSpec, UpdateOrder,
+    check_route,
+};
 
 use super::declared::DeclaredObjects;
 use crate::keys::EXTENSION;
@@ -67,7 +70,21 @@ fn route(item: &Field<'_>, declared: &DeclaredObjects, out: &mut Diagnostics) ->
             "port" => route.port = entry.parsed(out, port)?,
             "strip" => route.strip = entry.switch(out)?,
             "redirect" => route.redirect = entry.parsed(out, Route::at)?.url(),
-            "protocol" => route.h2c = entry.parsed(out, is_h2c)?,
+            "redirect_status" => route.redirect_status = entry.parsed(out, whole_number)?,
+            "redirect_patterns" => {
+                route.redirect_patterns = entry
+                    .one_or_more(out)
+                    .iter()
+                    .map(|item| redirect_pattern(item, out))
+                    .collect::<Option<_>>()?
+            }
+            "protocol" => route = entry.parsed(out, |word| route.clone().with_protocol(word))?,
+            "deny" => route.deny = entry.switch(out)?,
+            "internal" => route.internal = entry.switch(out)?,
+            "forward_auth" => route.forward_auth = Some(forward_auth(entry, out)?),
+            "rate_limit" => route.rate_limit = Some(rate_limit(entry, out)?),
+            "compress" => route.compress = entry.switch(out)?,
+            "buffer" => route.buffer = entry.switch(out)?,
             "allow" => route.allow = allowed(entry, out)?,
             "basic_auth" => route.basic_auth = Some(declared.secrets.named(entry, "secrets", out)?),
             "certificate" => route.certificate = Some(declared.secrets.named(entry, "secrets", out)?),
@@ -110,13 +127,66 @@ fn port(text: &str) -> Result<u16, String> {
         .ok_or_else(|| format!("'{text}' is not a port from 1 to 65535"))
 }
 
-fn is_h2c(word: &str) -> Result<bool, String> {
-    match word {
-        "http" | "h2c" => Ok(word == "h2c"),
-        _ => Err(format!(
-            "'{word}' is not known: use http or h2c; WebSockets work with both, and gRPC needs h2c"
-        )),
+fn forward_auth(field: &Field<'_>, out: &mut Diagnostics) -> Option<ForwardAuth> {
+    let mut auth = ForwardAuth::default();
+    if !field.is_mapping() {
+        return Some(ForwardAuth { url: field.word(out)?, ..auth });
     }
+    for entry in field.entries(out) {
+        match entry.key {
+            "url" => auth.url = entry.word(out)?,
+            "headers" => {
+                auth.headers =
+                    entry.one_or_more(out).iter().map(|name| name.word(out)).collect::<Option<_>>()?
+            }
+            "sign_in" => auth.sign_in = entry.word(out)?,
+            _ => {}
+        }
+    }
+    Some(auth)
+}
+
+fn rate_limit(field: &Field<'_>, out: &mut Diagnostics) -> Option<RateLimit> {
+    if !field.is_mapping() {
+        return field.parsed(out, rate);
+    }
+    let mut limit = RateLimit { period: Duration::from_secs(1), ..RateLimit::default() };
+    for entry in field.entries(out) {
+        match entry.key {
+            "requests" => limit.requests = entry.parsed(out, whole_number)?,
+            "per" => limit.period = entry.parsed(out, parse_duration)?,
+            "burst" => limit.burst = entry.parsed(out, whole_number)?,
+            _ => {}
+        }
+    }
+    Some(limit)
+}
+
+/// Reads `100/s` or `20/10m`.
+fn rate(text: &str) -> Result<RateLimit, String> {
+    let parsed = text.split_once('/').and_then(|(requests, period)| {
+        let period =
+            parse_duration(period.trim()).or_else(|_| parse_duration(&format!("1{}", period.trim())));
+        Some(RateLimit { requests: requests.trim().parse().ok()?, period: period.ok()?, burst: 0 })
+    });
+    parsed.ok_or_else(|| format!("'{text}' is not a rate: write it like 100/s, 20/m or 5/10s"))
+}
+
+fn redirect_pattern(item: &Field<'_>, out: &mut Diagnostics) -> Option<RedirectPattern> {
+    let mut pattern = RedirectPattern::default();
+    for entry in item.entries(out) {
+        match entry.key {
+            "from" => pattern.from = entry.word(out)?,
+            "to" => pattern.to = entry.word(out)?,
+            "status" => pattern.status = entry.parsed(out, whole_number)?,
+            _ => {}
+        }
+    }
+    Some(pattern)
+}
+
+fn whole_number<T: std::str::FromStr>(text: &str) -> Result<T, String> {
+    text.parse().map_err(|_| format!("'{text}' is not a whole number, or is too large"))
 }
 
 fn canary(field: &Field<'_>, out: &mut Diagnostics) -> Canary {

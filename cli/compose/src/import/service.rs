@@ -95,7 +95,9 @@ impl ServiceWriter<'_, '_> {
                 Vec::from_iter(json.words(name).iter().flat_map(|it| host_names(it))).into_yaml()
             }
             Compound::GenericResources => json.each(name, generic_resource).into_yaml(),
-            Compound::Hooks => json.each(name, |hook| self.item(parts, hook)).into_yaml(),
+            Compound::Hooks | Compound::RedirectPatterns => {
+                json.each(name, |item| self.item(parts, item)).into_yaml()
+            }
             Compound::Mounts => json.each(name, |found| mount(found, declared)).into_yaml(),
             Compound::Ports => json.each(name, port).into_yaml(),
             Compound::Preferences => json.each(name, preference).into_yaml(),

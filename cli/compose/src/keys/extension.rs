@@ -45,7 +45,17 @@ const ROUTE: &[Key] = &[
     honoured("port", "The port of the tasks; by default the one that they listen on").of(ValueType::Number),
     honoured("strip", "Removes the path prefix from requests").of(ValueType::Switch),
     honoured("redirect", "Redirects to this URL instead"),
-    honoured("protocol", "`h2c` for HTTP/2 to the tasks, as gRPC needs"),
+    honoured("redirect_status", "Its status: 301, 302, 303, 307 or 308").of(ValueType::Number),
+    honoured("redirect_patterns", "Redirects for the URLs that match regular expressions")
+        .of(ValueType::Keys(REDIRECT_PATTERN)),
+    honoured("protocol", "What the tasks speak: `http`, `https`, or for gRPC `h2c` or `h2`"),
+    honoured("deny", "Answers every request with 403").of(ValueType::Switch),
+    honoured("internal", "Only the `forward_auth` of other routes reaches it").of(ValueType::Switch),
+    honoured("forward_auth", "A service that decides about each request").of(ValueType::Keys(FORWARD_AUTH)),
+    honoured("rate_limit", "The requests that each client may send, like `100/s`")
+        .of(ValueType::Keys(RATE_LIMIT)),
+    honoured("compress", "Compresses text with gzip").of(ValueType::Switch),
+    honoured("buffer", "Reads a request's whole body before a task gets it").of(ValueType::Switch),
     honoured("allow", "The addresses and ranges of the clients that may use it"),
     honoured("basic_auth", "A secret with lines from `htpasswd -nB`"),
     honoured("certificate", "A secret with a certificate chain and its key"),
@@ -57,6 +67,24 @@ const ROUTE: &[Key] = &[
     honoured("sticky", "Keeps a client on its task, with a cookie").of(ValueType::Switch),
     honoured("access_log", "Logs each request").of(ValueType::Switch),
     honoured("maintenance_page", "The HTML that is served while the route is paused"),
+];
+
+const FORWARD_AUTH: &[Key] = &[
+    honoured("url", "The URL that is asked; it belongs to a route"),
+    honoured("headers", "The headers of an approval that the task gets"),
+    honoured("sign_in", "Where browsers are sent after a 401"),
+];
+
+const RATE_LIMIT: &[Key] = &[
+    honoured("requests", "How many").of(ValueType::Number),
+    honoured("per", "In which time; `1s` by default"),
+    honoured("burst", "How many at once; by default as many as `requests`").of(ValueType::Number),
+];
+
+const REDIRECT_PATTERN: &[Key] = &[
+    honoured("from", "A regular expression for the whole URL"),
+    honoured("to", "What replaces the match"),
+    honoured("status", "308 by default").of(ValueType::Number),
 ];
 
 const CANARY: &[Key] = &[

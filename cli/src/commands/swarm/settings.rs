@@ -43,6 +43,10 @@ pub(super) struct Settings {
     /// earlier list; "" empties it.
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
     trusted_proxy: Option<Vec<String>>,
+    /// Address or range of a TCP load balancer that names its clients with the PROXY protocol. Can be repeated, and
+    /// replaces the earlier list; "" empties it.
+    #[arg(long, value_name = "CIDR", value_delimiter = ',')]
+    proxy_protocol_from: Option<Vec<String>>,
     /// Only 0 is supported: managers keep one snapshot. Use "skep swarm backup" to save copies.
     #[arg(long, value_name = "COUNT")]
     max_snapshots: Option<u64>,
@@ -58,6 +62,7 @@ impl Settings {
         "acme_email",
         "acme_ca",
         "trusted_proxy",
+        "proxy_protocol_from",
         "task_history_limit",
         "rebalance",
         "dispatcher_heartbeat",
@@ -82,11 +87,13 @@ impl Settings {
             std::fs::read_to_string(&path)
                 .map_err(|error| Failure::operation(format!("cannot read {}", path.display()), error))
         };
-        let trusted_proxies =
-            self.trusted_proxy.map(|all| all.into_iter().filter(|range| !range.is_empty()).collect());
+        let ranges = |all: Vec<String>| all.into_iter().filter(|range| !range.is_empty()).collect();
+        let (trusted_proxies, proxy_protocol_from) =
+            (self.trusted_proxy.map(ranges), self.proxy_protocol_from.map(ranges));
         let (acme_directory, acme_email, acme_roots) =
             (self.acme_directory, self.acme_email, self.acme_ca.map(read).transpose()?);
-        let http = HttpSettings { acme_directory, acme_email, acme_roots, trusted_proxies };
+        let http =
+            HttpSettings { acme_directory, acme_email, acme_roots, trusted_proxies, proxy_protocol_from };
         spec.http = Some(http).filter(|http| *http != HttpSettings::default());
         Ok(())
     }

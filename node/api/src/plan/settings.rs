@@ -77,6 +77,14 @@ fn in_one_line(key: ComposeKey<'_>, value: ComposeValue<'_>) -> String {
             Vec::from_iter([name, "Zone"].into_iter().filter_map(|name| json.text(name))).join(" ")
         }
         ComposeValue::Custom(Compound::RouteSecret, json, name) => content(&json.remove(name), "Secret").1,
+        ComposeValue::Custom(Compound::RedirectPatterns, json, name) => {
+            let all = json.remove(name);
+            let each = all.as_array().into_iter().flatten().map(|it| {
+                let status = it["Status"].as_u64().filter(|status| *status != 0).unwrap_or(308);
+                format!("{} to {} ({status})", text(&it["From"]), text(&it["To"]))
+            });
+            Vec::from_iter(each).join(", ")
+        }
         ComposeValue::Custom(_, json, name) => shown(key.path, &json.remove(name)),
     }
 }
@@ -124,6 +132,7 @@ fn compound(key: ComposeKey<'_>, kind: Compound, value: &Value) -> Vec<Setting> 
         | Compound::GenericResources
         | Compound::Preferences
         | Compound::Privileges
+        | Compound::RedirectPatterns
         | Compound::RouteSecret
         | Compound::Swap
         | Compound::Ulimits => fields(field, value),

@@ -42,6 +42,8 @@ pub struct ClusterSpec {
     pub acme_roots: String,
     /// The addresses and ranges of proxies whose `X-Forwarded-*` headers are believed.
     pub trusted_proxies: Vec<String>,
+    /// The addresses and ranges of load balancers that may name their client with the PROXY protocol.
+    pub proxy_protocol_from: Vec<String>,
 }
 
 impl ClusterSpec {
@@ -63,7 +65,12 @@ impl ClusterSpec {
     /// Whether anything about routes is set.
     pub fn has_http_settings(&self) -> bool {
         let texts = [&self.acme_directory, &self.acme_email, &self.acme_roots];
-        texts.iter().any(|text| !text.is_empty()) || !self.trusted_proxies.is_empty()
+        texts.iter().any(|text| !text.is_empty()) || self.has_load_balancer()
+    }
+
+    /// Whether requests are said to come through another proxy.
+    pub fn has_load_balancer(&self) -> bool {
+        !self.trusted_proxies.is_empty() || !self.proxy_protocol_from.is_empty()
     }
 
     /// The UDP port of every node's tunnel.
@@ -91,6 +98,7 @@ impl Default for ClusterSpec {
             acme_email: String::new(),
             acme_roots: String::new(),
             trusted_proxies: Vec::new(),
+            proxy_protocol_from: Vec::new(),
         }
     }
 }

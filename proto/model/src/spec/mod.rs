@@ -71,7 +71,9 @@ pub use pull_policy::PullPolicy;
 pub use resources::{GenericCount, GenericResource, GenericValue, Limits, Reservations, Resources};
 pub use restart::{RestartCondition, RestartPolicy};
 pub use rights::{Rights, Role, name_matches};
-pub use route::{Canary, Route, address_range, host_matches, is_private_name};
+pub use route::{
+    Canary, ForwardAuth, RateLimit, RedirectPattern, Route, address_range, host_matches, is_private_name,
+};
 pub use schedule::{RunOverlap, Schedule};
 pub use service::{STOPPED_LABEL, SUSPENDED_LABEL, ServiceSpec, TaskSpec};
 pub use service_mode::ServiceMode;

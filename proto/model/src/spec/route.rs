@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use crate::{Labels, SecretReference};
+use crate::{Labels, SecretReference, limits};
 
 /// Requests for a host name and a path.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub struct Route {
     pub strip: bool,
     /// The URL to which clients are sent instead; empty for none.
     pub redirect: String,
-    /// Speaks HTTP/2 without TLS to tasks.
+    /// Speaks HTTP/2 to tasks.
     pub h2c: bool,
     /// The addresses and ranges of the clients that may use it; empty for all.
     pub allow: Vec<String>,
@@ -43,6 +43,55 @@ pub struct Route {
     pub access_log: bool,
     /// The HTML that is served while the route is paused.
     pub maintenance_page: String,
+    /// Speaks TLS to tasks, without checking their certificates. With `h2c`, that is HTTP/2 over TLS.
+    pub tls_to_tasks: bool,
+    /// Answers every request with 403.
+    pub deny: bool,
+    /// Clients do not see it. Only the `forward_auth` of other routes leads there.
+    pub internal: bool,
+    pub forward_auth: Option<ForwardAuth>,
+    pub rate_limit: Option<RateLimit>,
+    pub compress: bool,
+    /// Reads a request's whole body before a task gets it.
+    pub buffer: bool,
+    /// The status of `redirect`; 0 for 308.
+    pub redirect_status: u16,
+    /// The first one that matches a request answers it.
+    pub redirect_patterns: Vec<RedirectPattern>,
+}
+
+/// A service that decides about each request of a route.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct ForwardAuth {
+    /// What is asked, with a query if needed. It belongs to a route of the swarm, so it reaches nothing that no stack offers.
+    pub url: String,
+    /// The headers of an approval that the task gets. A client's own are removed.
+    pub headers: Vec<String>,
+    /// The URL to which a browser is sent if the service answers 401; empty to pass that on.
+    pub sign_in: String,
+}
+
+/// How many requests each client may send to a route through one node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct RateLimit {
+    pub requests: u32,
+    pub period: Duration,
+    /// How many may come at once; 0 for as many as `requests`.
+    pub burst: u32,
+}
+
+/// Redirects the requests whose URL matches a regular expression.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct RedirectPattern {
+    /// It is searched in the whole URL: scheme, host, path and query.
+    pub from: String,
+    /// Replaces the match. `$1` or `${1}` stands for the first group.
+    pub to: String,
+    /// 0 for 308.
+    pub status: u16,
 }
 
 /// How a new version is tried on some clients before it replaces the old one.
@@ -81,7 +130,33 @@ impl Route {
 
     /// Whether its requests go to tasks.
     pub fn forwards(&self) -> bool {
-        self.redirect.is_empty()
+        self.redirect.is_empty() && !self.deny
+    }
+
+    /// Whether some clients are refused, whatever their address.
+    pub fn asks_for_credentials(&self) -> bool {
+        self.basic_auth.is_some() || self.forward_auth.is_some()
+    }
+
+    /// What is spoken to tasks, as users write it.
+    pub fn protocol(&self) -> &'static str {
+        match (self.tls_to_tasks, self.h2c) {
+            (false, false) => "http",
+            (false, true) => "h2c",
+            (true, false) => "https",
+            (true, true) => "h2",
+        }
+    }
+
+    /// # Errors
+    /// If the word is not one that [`Self::protocol`] returns.
+    pub fn with_protocol(self, word: &str) -> Result<Self, String> {
+        if !matches!(word, "http" | "h2c" | "https" | "h2") {
+            return Err(format!(
+                "'{word}' is not known: use http, https, h2c or h2; WebSockets work with all, and gRPC needs h2c or h2"
+            ));
+        }
+        Ok(Self { tls_to_tasks: matches!(word, "https" | "h2"), h2c: word.starts_with("h2"), ..self })
     }
 
     /// Whether its path is this one, or whole segments at its beginning.
@@ -95,6 +170,29 @@ impl Route {
 
     pub fn secrets_mut(&mut self) -> impl Iterator<Item = &mut SecretReference> {
         self.basic_auth.iter_mut().chain(&mut self.certificate)
+    }
+}
+
+impl ForwardAuth {
+    /// The host of its URL, and the path with the query.
+    pub fn place(&self) -> (String, String) {
+        let rest =
+            self.url.split_once("://").filter(|it| !it.0.contains(['/', '?'])).map_or(&*self.url, |it| it.1);
+        let (host, target) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
+        let slash = if target.starts_with('/') { "" } else { "/" };
+        (host.trim_end_matches('.').to_ascii_lowercase(), format!("{slash}{target}"))
+    }
+}
+
+impl RedirectPattern {
+    /// Matching takes time in proportion to the URL's length.
+    ///
+    /// # Errors
+    /// If it is no regular expression, or too large.
+    pub fn compile(pattern: &str) -> Result<regex_lite::Regex, String> {
+        let built =
+            regex_lite::RegexBuilder::new(pattern).size_limit(limits::REDIRECT_PATTERN_BYTES_MAX).build();
+        built.map_err(|error| format!("'{pattern}' cannot be used as a regular expression: {error}"))
     }
 }
 

@@ -5,8 +5,8 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use crate::{
-    ClusterSpec, Invalid, Labels, NetworkMode, Route, ServiceSpec, UpdateOrder, address_range,
-    is_private_name, limits,
+    ClusterSpec, ForwardAuth, Invalid, Labels, NetworkMode, RateLimit, RedirectPattern, Route, ServiceSpec,
+    UpdateOrder, address_range, is_private_name, limits,
 };
 
 /// Headers that belong to one connection (RFC 9110, 7.6.1), or frame a message.
@@ -86,7 +86,103 @@ pub fn check_route(route: &Route) -> Result<(), String> {
             limits::MAINTENANCE_PAGE_BYTES_MAX
         ));
     }
-    if route.forwards() { Ok(()) } else { check_redirect(route) }
+    route.forward_auth.as_ref().map_or(Ok(()), |auth| check_forward_auth(route, auth))?;
+    route.rate_limit.map_or(Ok(()), check_rate_limit)?;
+    check_patterns(&route.redirect_patterns)?;
+    check_action(route)
+}
+
+/// Refuses the keys that would have no effect.
+fn check_action(route: &Route) -> Result<(), String> {
+    let of_tasks = route.port != 0
+        || route.protocol() != "http"
+        || route.sticky
+        || route.compress
+        || route.buffer
+        || route.max_body != 0
+        || route.timeout.or(route.idle_timeout).is_some()
+        || !route.request_headers.is_empty();
+    let redirects = !route.redirect.is_empty();
+    let reason = if !route.forwards() && of_tasks {
+        let what = if redirects { "a redirect" } else { "a route with deny" };
+        return Err(format!(
+            "{what} reaches no task: remove port, protocol, sticky, compress, buffer, max_body, request_headers and the timeouts"
+        ));
+    } else if route.deny && (redirects || route.asks_for_credentials() || !route.allow.is_empty()) {
+        "deny refuses every request: remove it, or remove redirect, allow, basic_auth and forward_auth"
+    } else if route.internal && (!route.plain || !route.forwards() || route.asks_for_credentials()) {
+        "an internal route only takes the forward_auth of other routes to its tasks: write its url with http://, and remove redirect, deny, basic_auth and forward_auth"
+    } else if !redirects && route.redirect_status != 0 {
+        "redirect_status needs a redirect"
+    } else {
+        return if redirects { check_redirect(route) } else { Ok(()) };
+    };
+    Err(reason.into())
+}
+
+fn check_forward_auth(route: &Route, auth: &ForwardAuth) -> Result<(), String> {
+    let is_url = |text: &str| {
+        text.len() <= limits::ROUTE_PATH_BYTES_MAX
+            && text.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'#')
+    };
+    let (host, target) = auth.place();
+    let path = target.split('?').next().unwrap_or_default().trim_end_matches('/');
+    let place = Route { host, path: path.to_owned(), ..Route::default() };
+    let has_scheme = Route::at(auth.url.split('?').next().unwrap_or_default()).is_ok();
+    if !has_scheme || !is_url(&auth.url) || place.host.starts_with('*') || check_place(&place).is_err() {
+        return Err(format!(
+            "forward_auth cannot ask '{}': name the URL of a route, without a port, like auth.example.com/api/authz/forward-auth. A service that has none can get one: {{url: http://auth.internal, internal: true}}",
+            auth.url
+        ));
+    } else if (&place.host, &place.path) == (&route.host, &route.path) {
+        return Err(format!("the forward_auth of {} leads to that route itself", route.url()));
+    } else if !is_url(&auth.sign_in) || !(auth.sign_in.is_empty() || is_location(&auth.sign_in)) {
+        return Err(format!(
+            "'{}' is no URL for sign_in: write it like /oauth2/start, or begin with https://",
+            auth.sign_in
+        ));
+    }
+    check_headers(&auth.headers.iter().map(|name| (name.clone(), String::new())).collect())
+}
+
+fn is_location(text: &str) -> bool {
+    ["/", "http://", "https://"].iter().any(|start| text.starts_with(start))
+}
+
+fn check_rate_limit(limit: RateLimit) -> Result<(), String> {
+    let day = Duration::from_secs(24 * 3600);
+    if limit.requests == 0 || limit.period < Duration::from_millis(1) || limit.period > day {
+        return Err("a rate_limit needs at least 1 request, in a time from 1ms to 24h".into());
+    }
+    Ok(())
+}
+
+fn check_patterns(patterns: &[RedirectPattern]) -> Result<(), String> {
+    if patterns.len() > limits::REDIRECT_PATTERNS_MAX {
+        return Err(format!("a route can have at most {} redirect patterns", limits::REDIRECT_PATTERNS_MAX));
+    }
+    for RedirectPattern { from, to, status } in patterns {
+        if from.is_empty() || to.is_empty() {
+            return Err("a redirect pattern needs the keys 'from' and 'to'".into());
+        } else if from.len().max(to.len()) > limits::ROUTE_PATH_BYTES_MAX {
+            return Err(format!(
+                "'from' and 'to' can have at most {} bytes each",
+                limits::ROUTE_PATH_BYTES_MAX
+            ));
+        } else if !to.bytes().all(|byte| byte.is_ascii_graphic()) {
+            return Err(format!("cannot redirect to '{to}': a URL has no spaces, and only ASCII"));
+        }
+        RedirectPattern::compile(from)?;
+        check_status(*status)?;
+    }
+    Ok(())
+}
+
+fn check_status(status: u16) -> Result<(), String> {
+    match status {
+        0 | 301..=303 | 307 | 308 => Ok(()),
+        _ => Err(format!("{status} is not the status of a redirect: use 301, 302, 303, 307 or 308")),
+    }
 }
 
 /// Only paths that are in the proxy's normal form are accepted, so that two routes conflict if their names are equal.
@@ -126,19 +222,13 @@ fn check_redirect(route: &Route) -> Result<(), String> {
     let target = Route::at(&route.redirect)?;
     let (host, port) = target.host.split_once(':').unwrap_or((&target.host, "1"));
     check_place(&Route { host: host.to_owned(), ..target.clone() })?;
-    let of_tasks = route.port != 0
-        || route.h2c
-        || route.sticky
-        || route.max_body != 0
-        || !route.request_headers.is_empty();
+
     if !route.redirect.contains("://") || port.parse::<u16>().is_err() || host.starts_with('*') {
         Err(format!("cannot redirect to '{}': write it like https://shop.example.com", route.redirect))
     } else if target.url() == route.url() {
         Err(format!("{} redirects to itself", route.url()))
-    } else if of_tasks || route.timeout.or(route.idle_timeout).is_some() {
-        Err("a redirect reaches no task: remove port, protocol, sticky, max_body, request_headers and the timeouts".into())
     } else {
-        Ok(())
+        check_status(route.redirect_status)
     }
 }
 
@@ -166,6 +256,8 @@ fn check_headers(headers: &Labels) -> Result<(), String> {
 
 pub(super) fn validate_http_settings(spec: &ClusterSpec) -> Result<(), Invalid> {
     check_ranges(&spec.trusted_proxies).map_err(|reason| Invalid::new("HTTP.TrustedProxies", reason))?;
+    check_ranges(&spec.proxy_protocol_from)
+        .map_err(|reason| Invalid::new("HTTP.ProxyProtocolFrom", reason))?;
     let (server, email) = (spec.acme_server(), &spec.acme_email);
     if server
         .strip_prefix("https://")

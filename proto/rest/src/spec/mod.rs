@@ -45,7 +45,7 @@ pub use resources::{
     ResourceRequirements,
 };
 pub use restart::RestartPolicy;
-pub use route::{Canary, Route, RouteSecret};
+pub use route::{Canary, ForwardAuth, RateLimit, RedirectPattern, Route, RouteSecret};
 pub use service::ServiceSpec;
 pub use service_mode::{Nothing, Replicated, ReplicatedJob, ServiceMode};
 pub use task::{NetworkAttachmentConfig, TaskSpec};

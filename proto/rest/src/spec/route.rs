@@ -19,7 +19,7 @@ pub struct Route {
     pub port: u16,
     pub strip: bool,
     pub redirect: String,
-    /// `h2c`, or empty for HTTP/1.1.
+    /// `https`, `h2c`, `h2`, or empty for HTTP/1.1.
     pub protocol: String,
     pub allow: Vec<String>,
     pub basic_auth: Option<RouteSecret>,
@@ -34,6 +34,43 @@ pub struct Route {
     pub sticky: bool,
     pub access_log: bool,
     pub maintenance_page: String,
+    pub deny: bool,
+    pub internal: bool,
+    pub forward_auth: Option<ForwardAuth>,
+    pub rate_limit: Option<RateLimit>,
+    pub compress: bool,
+    pub buffer: bool,
+    pub redirect_status: u16,
+    pub redirect_patterns: Vec<RedirectPattern>,
+}
+
+/// A service that decides about each request.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct ForwardAuth {
+    #[serde(rename = "URL")]
+    pub url: String,
+    pub headers: Vec<String>,
+    pub sign_in: String,
+}
+
+/// How many requests each client may send.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct RateLimit {
+    pub requests: u32,
+    /// In nanoseconds.
+    pub period: u64,
+    pub burst: u32,
+}
+
+/// Redirects the requests whose URL matches a regular expression.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct RedirectPattern {
+    pub from: String,
+    pub to: String,
+    pub status: u16,
 }
 
 /// A secret that the proxies read.
@@ -61,12 +98,13 @@ impl From<&model::Route> for Route {
             secret_name: it.name.clone(),
             secret_version: it.version,
         };
+        let patterns = route.redirect_patterns.iter().cloned();
         Self {
             url: route.url(),
             port: route.port,
             strip: route.strip,
             redirect: route.redirect.clone(),
-            protocol: if route.h2c { "h2c".into() } else { String::new() },
+            protocol: Some(route.protocol()).filter(|word| *word != "http").unwrap_or_default().into(),
             allow: route.allow.clone(),
             basic_auth: route.basic_auth.as_ref().map(secret),
             certificate: route.certificate.as_ref().map(secret),
@@ -78,6 +116,23 @@ impl From<&model::Route> for Route {
             sticky: route.sticky,
             access_log: route.access_log,
             maintenance_page: route.maintenance_page.clone(),
+            deny: route.deny,
+            internal: route.internal,
+            forward_auth: route
+                .forward_auth
+                .clone()
+                .map(|model::ForwardAuth { url, headers, sign_in }| ForwardAuth { url, headers, sign_in }),
+            rate_limit: route.rate_limit.map(|it| RateLimit {
+                requests: it.requests,
+                period: nanos(it.period),
+                burst: it.burst,
+            }),
+            compress: route.compress,
+            buffer: route.buffer,
+            redirect_status: route.redirect_status,
+            redirect_patterns: patterns
+                .map(|model::RedirectPattern { from, to, status }| RedirectPattern { from, to, status })
+                .collect(),
         }
     }
 }
@@ -86,14 +141,11 @@ impl TryFrom<Route> for model::Route {
     type Error = Unsupported;
 
     fn try_from(route: Route) -> Result<Self, Unsupported> {
-        if !matches!(route.protocol.as_str(), "" | "http" | "h2c") {
-            return Err(Unsupported::value(
-                "Routes.Protocol",
-                format!("'{}' is not one of http, h2c", route.protocol),
-            ));
-        }
-        let model::Route { host, path, plain, .. } =
-            Self::at(&route.url).map_err(|reason| Unsupported::value("Routes.URL", reason))?;
+        let place = Self::at(&route.url).map_err(|reason| Unsupported::value("Routes.URL", reason))?;
+        let protocol = if route.protocol.is_empty() { "http" } else { &route.protocol };
+        let model::Route { host, path, plain, h2c, tls_to_tasks, .. } =
+            place.with_protocol(protocol).map_err(|reason| Unsupported::value("Routes.Protocol", reason))?;
+        let patterns = route.redirect_patterns.into_iter();
         let secret = |RouteSecret { secret_name: name, secret_version: version }| model::SecretReference {
             id: None,
             name,
@@ -107,7 +159,7 @@ impl TryFrom<Route> for model::Route {
             port: route.port,
             strip: route.strip,
             redirect: route.redirect,
-            h2c: route.protocol == "h2c",
+            h2c,
             allow: route.allow,
             basic_auth: route.basic_auth.map(secret),
             certificate: route.certificate.map(secret),
@@ -119,6 +171,23 @@ impl TryFrom<Route> for model::Route {
             sticky: route.sticky,
             access_log: route.access_log,
             maintenance_page: route.maintenance_page,
+            tls_to_tasks,
+            deny: route.deny,
+            internal: route.internal,
+            forward_auth: route
+                .forward_auth
+                .map(|ForwardAuth { url, headers, sign_in }| model::ForwardAuth { url, headers, sign_in }),
+            rate_limit: route.rate_limit.map(|it| model::RateLimit {
+                requests: it.requests,
+                period: Duration::from_nanos(it.period),
+                burst: it.burst,
+            }),
+            compress: route.compress,
+            buffer: route.buffer,
+            redirect_status: route.redirect_status,
+            redirect_patterns: patterns
+                .map(|RedirectPattern { from, to, status }| model::RedirectPattern { from, to, status })
+                .collect(),
         })
     }
 }

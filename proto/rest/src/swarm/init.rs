@@ -126,6 +126,7 @@ impl SwarmSpec {
         spec.acme_email = http.acme_email.unwrap_or(spec.acme_email);
         spec.acme_roots = http.acme_roots.unwrap_or(spec.acme_roots);
         spec.trusted_proxies = http.trusted_proxies.unwrap_or(spec.trusted_proxies);
+        spec.proxy_protocol_from = http.proxy_protocol_from.unwrap_or(spec.proxy_protocol_from);
         spec.autolock = self.encryption_config.auto_lock_managers.unwrap_or(spec.autolock);
         spec.encrypt_networks = self.encryption_config.encrypt_networks.unwrap_or(spec.encrypt_networks);
         spec

@@ -205,6 +205,7 @@ impl From<&Cluster> for ClusterInfo {
                     acme_email: Some(cluster.spec.acme_email.clone()),
                     acme_roots: Some(cluster.spec.acme_roots.clone()),
                     trusted_proxies: Some(cluster.spec.trusted_proxies.clone()),
+                    proxy_protocol_from: Some(cluster.spec.proxy_protocol_from.clone()),
                 }),
                 task_defaults: BTreeMap::new(),
                 labels: BTreeMap::new(),

@@ -99,4 +99,6 @@ pub struct HttpSettings {
     pub acme_roots: Option<String>,
     /// The addresses and ranges of proxies whose `X-Forwarded-*` headers are believed.
     pub trusted_proxies: Option<Vec<String>>,
+    /// The addresses and ranges of load balancers that may name their client with the PROXY protocol.
+    pub proxy_protocol_from: Option<Vec<String>>,
 }

@@ -21,7 +21,19 @@ message!(Route {
     sticky,
     access_log,
     maintenance_page,
+    tls_to_tasks,
+    deny,
+    internal,
+    forward_auth,
+    rate_limit,
+    compress,
+    buffer,
+    redirect_status,
+    redirect_patterns,
 });
+message!(ForwardAuth { url, headers, sign_in });
+message!(RateLimit { requests, burst } nested { period });
+message!(RedirectPattern { from, to, status });
 message!(Canary { share_ppm } nested { period });
 defaulted_words!(CanaryState { None, Trying, TooFewRequests, Promoted, Failed });
 
@@ -34,9 +46,12 @@ message!(ProxyUpdate {
     version,
     routes,
     routes_gone,
+    newer_routes,
     certificates,
     certificates_gone,
     trusted_proxies,
+    proxy_protocol_from,
+    draining,
     leaving
 });
 message!(ServedRoute { service, paused, users, certificate, backends, awaits_task, canary, canary_share_ppm } nested { route });

@@ -38,6 +38,7 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
             status.service,
             ports.join(" or ")
         ),
+        false if route.deny => "it denies every request".to_owned(),
         false => format!("it redirects to {}", route.redirect),
     };
     let facts = [
@@ -54,6 +55,19 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
             format!("only {} may use it; others get 403", route.allow.join(", ")),
         ),
         ("proxy", route.basic_auth.is_some(), "it asks for a password".to_owned()),
+        (
+            "proxy",
+            route.internal,
+            "only the forward_auth of other routes reaches it; clients get 404".to_owned(),
+        ),
+        (
+            "proxy",
+            route.forward_auth.is_some(),
+            format!(
+                "{} decides about each request",
+                route.forward_auth.as_ref().map_or("", |auth| &auth.url)
+            ),
+        ),
         ("proxy", route.strip, format!("{} is removed from the path", route.path)),
         ("proxy", true, format!("in the last minute: {}", status.traffic())),
     ];

@@ -80,6 +80,7 @@ pub enum Compound {
     PreStart,
     Privileges,
     ProjectFiles,
+    RedirectPatterns,
     Routes,
     RouteSecret,
     Secrets,

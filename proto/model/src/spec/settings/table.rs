@@ -20,10 +20,10 @@ use super::row::JsonField::{
 use super::row::{Compound, SettingRow};
 use super::{grants, redaction};
 use crate::{
-    BackupPolicy, Canary, ContainerSpec, DnsConfig, EndpointSpec, Grant, HealthCheck, Hook, HostSettings,
-    Invalid, Limits, LogDriver, Mount, MountKind, NetworkMode, Placement, PreStartStep, Reservations,
-    Resources, RestartPolicy, Route, Schedule, ServiceSpec, Shares, TaskSpec, Ticks, UpdateConfig,
-    VolumePolicy,
+    BackupPolicy, Canary, ContainerSpec, DnsConfig, EndpointSpec, ForwardAuth, Grant, HealthCheck, Hook,
+    HostSettings, Invalid, Limits, LogDriver, Mount, MountKind, NetworkMode, Placement, PreStartStep,
+    RateLimit, RedirectPattern, Reservations, Resources, RestartPolicy, Route, Schedule, ServiceSpec, Shares,
+    TaskSpec, Ticks, UpdateConfig, VolumePolicy,
 };
 
 /// The rows of [`ServiceSpec`], with all others as their parts.
@@ -267,6 +267,31 @@ settings! {
         sticky: "sticky", Switch("Sticky"), original, free, public;
         access_log: "access_log", Switch("AccessLog"), original, free, public;
         maintenance_page: "maintenance_page", Text("MaintenancePage"), original, free, public;
+        tls_to_tasks: "protocol", Elsewhere, since(9, "TLS to the tasks of a route"), free, public;
+        deny: "deny", Switch("Deny"), since(9, "a route's deny"), free, public;
+        internal: "internal", Switch("Internal"), since(9, "an internal route"), free, public;
+        forward_auth: "forward_auth", Object("ForwardAuth"), since(9, "forward_auth"), free, public, parts ForwardAuth;
+        rate_limit: "rate_limit", Object("RateLimit"), since(9, "rate_limit"), free, public, parts RateLimit;
+        compress: "compress", Switch("Compress"), since(9, "a route's compress"), free, public;
+        buffer: "buffer", Switch("Buffer"), since(9, "a route's buffer"), free, public;
+        redirect_status: "redirect_status", Number("RedirectStatus"), since(9, "redirect_status"), free, public;
+        redirect_patterns: "redirect_patterns", Custom("RedirectPatterns", Compound::RedirectPatterns),
+            since(9, "redirect_patterns"), free, public, parts RedirectPattern;
+    }
+    ForwardAuth {
+        url: "url", Text("URL"), original, free, public;
+        headers: "headers", List("Headers"), original, free, public;
+        sign_in: "sign_in", Text("SignIn"), original, free, public;
+    }
+    RateLimit {
+        requests: "requests", Number("Requests"), original, free, public;
+        period: "per", OptionalDuration("Period"), original, free, public;
+        burst: "burst", Number("Burst"), original, free, public;
+    }
+    RedirectPattern {
+        from: "from", Text("From"), original, free, public;
+        to: "to", Text("To"), original, free, public;
+        status: "status", Number("Status"), original, free, public;
     }
     Canary {
         share_ppm: "share", Percent("Share"), original, free, public;
