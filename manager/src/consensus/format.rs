@@ -1,11 +1,11 @@
 //! The swarm's data format, which every manager must be able to read. It is raised once all managers have
-//! been upgraded.
+//! been upgraded, unless `skep swarm upgrade` still holds it back.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{Change, Cluster, Transaction};
+use skep_model::{Change, Cluster, Node, Transaction};
 use skep_raft::RaftNode;
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
@@ -55,7 +55,11 @@ fn others(view: &View, own: u64) -> BTreeSet<String> {
     managers.filter(|manager| manager.raft_id != own).map(|manager| manager.address.clone()).collect()
 }
 
-/// Raises the format, unless another manager has joined since the managers were asked.
+fn is_held(view: &View) -> bool {
+    view.nodes().any(|node| node.spec.labels.contains_key(Node::UPGRADE_LABEL))
+}
+
+/// Raises the format, unless it is held or another manager has joined since the managers were asked.
 async fn write(
     writer: &StoreWriter,
     (own, asked): (u64, &BTreeSet<String>),
@@ -65,7 +69,8 @@ async fn write(
         .change(|view| {
             let raised = view
                 .cluster()
-                .filter(|known| received_format(known.format) < format && others(view, own) == *asked);
+                .filter(|known| received_format(known.format) < format && others(view, own) == *asked)
+                .filter(|_| !is_held(view));
             let raised =
                 raised.map(|known| Change::Update(Cluster { format, ..Cluster::clone(known) }.into()));
             if raised.is_some() {
@@ -81,7 +86,7 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
     use async_trait::async_trait;
-    use skep_model::{ClusterSpec, ManagerStatus, Node, NodeDescription, NodeId, NodeSpec};
+    use skep_model::{ClusterSpec, ManagerStatus, NodeDescription, NodeId, NodeSpec};
     use skep_raft::{ProposeError, Proposed, ReadError};
     use skep_store::testing::DirectProposer;
 
@@ -107,7 +112,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn it_is_raised_when_the_last_manager_is_new() {
+    async fn it_is_raised_when_the_last_manager_is_new_and_no_upgrade_holds_it() {
         let env = Env::real();
         let address = |number: u8| format!("10.0.0.{number}:2377");
         let (description, spec) = (NodeDescription::default(), NodeSpec::default());
@@ -119,7 +124,8 @@ mod tests {
             let cluster = Cluster { format: 0, ..Cluster::clone(view.cluster().unwrap()) };
             let node = Node::clone(view.nodes().next().unwrap());
             let manager = Some(ManagerStatus { raft_id: 9, address: address(2) });
-            let second = Node { id: NodeId::new(9), manager, key_digest: "9".into(), ..node };
+            let mut second = Node { id: NodeId::new(9), manager, key_digest: "9".into(), ..node };
+            second.spec.labels.insert(Node::UPGRADE_LABEL.into(), String::new());
             let changes = vec![Change::Update(cluster.into()), Change::Create(second.into())];
             Ok((Transaction { changes }, ()))
         });
@@ -127,7 +133,18 @@ mod tests {
         let other = Arc::new(Other(AtomicU32::new(0)));
         let raising = raise(env.clone(), writer.clone(), swarm.raft_id, Arc::clone(&other) as _);
         let raising = env.spawn("format", raising);
-        for (answers, expected) in [(0, 0), (1, 0), (FORMAT, FORMAT)] {
+        for (answers, expected) in [(0, 0), (FORMAT, 0)] {
+            other.0.store(answers, Ordering::Relaxed);
+            env.sleep(PERIOD * 3).await;
+            assert_eq!(writer.view().cluster().unwrap().format, expected, "the other one reads {answers}");
+        }
+        other.0.store(1, Ordering::Relaxed);
+        let released = writer.change(|view| -> Result<_, WriteError> {
+            let node = Node { spec: NodeSpec::default(), ..Node::clone(view.node(NodeId::new(9)).unwrap()) };
+            Ok((Transaction { changes: vec![Change::Update(node.into())] }, ()))
+        });
+        released.await.unwrap();
+        for (answers, expected) in [(1, 0), (0, 0), (FORMAT, FORMAT)] {
             other.0.store(answers, Ordering::Relaxed);
             env.sleep(PERIOD * 3).await;
             assert_eq!(writer.view().cluster().unwrap().format, expected, "the other one reads {answers}");

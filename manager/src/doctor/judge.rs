@@ -31,6 +31,7 @@ fn all(evidence: &Evidence<'_>, of_paths: Vec<Finding>) -> Vec<Finding> {
     findings.extend(super::volumes::findings(evidence.view, evidence.now));
     findings.extend(crate::routes::findings(evidence.view, &evidence.proxies, evidence.now));
     findings.extend(super::receivers::findings(evidence.view));
+    findings.extend(super::settings::findings(evidence.view));
     let mut silent = super::absence::account(evidence, &mut findings);
     silent.append(&mut findings);
     silent

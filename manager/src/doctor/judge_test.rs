@@ -258,3 +258,27 @@ fn a_node_without_managers_tells_what_it_knows() {
     );
     assert!(found[1].contains("outside the tunnel"), "{found:#?}");
 }
+
+#[test]
+fn plain_traffic_between_public_addresses_is_named() {
+    for (addresses, is_encrypted, is_named) in [
+        (&["10.0.0.1", "203.0.113.2"][..], false, true),
+        (&["10.0.0.1", "203.0.113.2"], true, false),
+        (&["192.168.0.1", "172.16.0.1", "100.100.0.1"], false, false),
+        (&["203.0.113.2"], false, false),
+    ] {
+        let mut cluster = crate::objects_test::cluster();
+        cluster.spec.encrypt_networks = is_encrypted;
+        let mut changes = vec![Change::Create(cluster.into())];
+        for (id, address) in (1..).zip(addresses) {
+            let Change::Create(skep_model::Object::Node(node)) = node(id) else { unreachable!() };
+            let mut node = Node::clone(&node);
+            node.status.address = (*address).to_owned();
+            changes.push(Change::Create(node.into()));
+        }
+        let store = Store::default();
+        store.apply(1, NOW, Transaction { changes }).unwrap();
+        let fixes: Vec<String> = super::settings::findings(&store.view()).map(|it| it.fix).collect();
+        assert_eq!(fixes.concat().contains("swarm update --encrypt-networks"), is_named, "{addresses:?}");
+    }
+}

@@ -17,7 +17,8 @@
 //! | `services.rs` | lists the problems of services, and mixed stacks                    |
 //! | `absence.rs`  | links problems to the lost nodes that explain them                  |
 //! | `receivers.rs`| finds receivers of alerts that fail                                 |
-//! | `judge.rs`    | combines all problems, also without managers, without I/O           |
+//! | `settings.rs` | finds plain traffic between public addresses, and unfinished upgrades |
+//! | `judge.rs`     | combines all problems, also without managers, without I/O           |
 //! | `client.rs`   | asks the leader, from any member                                    |
 
 mod absence;
@@ -32,6 +33,7 @@ mod paths;
 mod reach;
 mod receivers;
 mod services;
+mod settings;
 mod volumes;
 
 #[cfg(test)]

@@ -95,6 +95,12 @@ impl Subnet {
         Self { address: Ipv4Addr::from_bits(self.address.to_bits() & wide.mask()), ..wide }
     }
 
+    /// Whether it begins outside the ranges of private networks, those of carriers and VPNs (RFC 6598) included.
+    pub fn is_public(self) -> bool {
+        let (shared, own) = (Self { address: Ipv4Addr::new(100, 64, 0, 0), prefix_bits: 10 }, self.address);
+        !(own.is_private() || own.is_loopback() || own.is_link_local() || shared.contains(own))
+    }
+
     /// The netmask.
     pub fn mask(self) -> u32 {
         u32::MAX.checked_shl(32 - u32::from(self.prefix_bits.min(32))).unwrap_or(0)

@@ -36,6 +36,10 @@ pub struct Node {
 }
 
 impl Node {
+    /// While any node has this label, the swarm keeps its data format, so that the older version can come back. It is a
+    /// label because that version must be able to store it.
+    pub const UPGRADE_LABEL: &str = "skep.upgrade";
+
     /// Whether its daemon has announced a restart, and is not back yet.
     pub fn is_restarting(&self) -> bool {
         self.status.state == NodeState::Unknown && self.status.message == NodeMessage::Restarting
