@@ -6,7 +6,8 @@
 //! endpoint.rs     the daemon's address: a socket, ssh (ssh.rs) or a port with TLS (tls.rs)
 //! managers.rs     or the managers of a swarm; swarm.rs: what commands do differently with those
 //! liveness.rs     ends the connections to a manager that has stopped answering
-//! contexts/       daemons with names, and which one a command is for
+//! shell.rs        runs scripts on a host over ssh
+//! contexts/        daemons with names, and which one a command is for
 //! failure.rs      why a call, or a command made of calls, failed
 //! ```
 
@@ -26,6 +27,7 @@ mod liveness;
 mod logs;
 mod managers;
 mod query;
+mod shell;
 mod socket_advice;
 mod ssh;
 mod ssh_stream;
@@ -44,6 +46,7 @@ pub use lines::TaskLine;
 pub use logs::{Channel, Frames, LogReader};
 pub use managers::SCHEME as SWARM_SCHEME;
 pub use query::Query;
+pub use shell::{Printed, Shell, Sudo};
 pub use swarm::with_port;
 pub use text_file::read_text;
 pub use tls_material::{TlsFlags, TlsMaterial};

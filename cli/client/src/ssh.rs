@@ -11,15 +11,19 @@ use std::path::PathBuf;
 use std::process::Stdio;
 
 use sha2::{Digest, Sha256};
-use tokio::process::Command;
+use tokio::io::AsyncWriteExt;
+use tokio::process::{Child, Command};
 use tokio::sync::OnceCell;
 
+use crate::shell::Script;
 use crate::ssh_stream::{SshStream, failed, until_ended};
 
 /// How long ssh keeps the shared connection after the last session, in seconds.
 const KEPT_SECONDS: u32 = 60;
 /// How long ssh may take to connect, in seconds. It is Docker's limit.
 const CONNECT_SECONDS: u32 = 30;
+/// With these, ssh gives up after a minute on a host that has fallen silent, and soon notices one that has rebooted.
+const KEEP_ALIVE: [&str; 4] = ["-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=12"];
 
 /// A daemon on another host.
 #[derive(Clone, Debug)]
@@ -35,6 +39,8 @@ pub(crate) struct Ssh {
     asks: bool,
     /// Set once the shared connection is open.
     ready: OnceCell<()>,
+    /// What runs there in place of `skep system dial-stdio`.
+    script: Option<Script>,
 }
 
 impl Ssh {
@@ -61,16 +67,37 @@ impl Ssh {
             return None;
         }
         let shared = shared_socket(place, user.as_deref());
-        Some(Self { user, host: host.to_owned(), port, socket, shared, asks: true, ready: OnceCell::new() })
+        let host = host.to_owned();
+        Some(Self { user, host, port, socket, shared, asks: true, ready: OnceCell::new(), script: None })
     }
 
     pub(crate) fn without_questions(&self) -> Self {
         Self { asks: false, ..self.clone() }
     }
 
+    pub(crate) fn running(&self, script: Script) -> Self {
+        Self { script: Some(script), ..self.clone() }
+    }
+
     /// Opens a session that leads to the daemon's socket.
     pub(crate) async fn connect(&self) -> io::Result<SshStream> {
-        self.ready.get_or_try_init(|| self.open_shared()).await?;
+        SshStream::new(self.start().await?)
+    }
+
+    /// Lets the next session log in anew. Those that are open go on.
+    pub(crate) async fn stop_sharing(&self) {
+        let mut command = self.command_with(&["-O", "stop"]);
+        // It fails if there is no shared connection.
+        let _ = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status().await;
+    }
+
+    /// Starts a session, with pipes for its input and outputs.
+    pub(crate) async fn start(&self) -> io::Result<Child> {
+        match self.script {
+            // Commands with scripts outlast the shared connection when they reboot its host.
+            Some(_) => self.open_shared().await?,
+            None => *self.ready.get_or_try_init(|| self.open_shared()).await?,
+        }
         let mut command = self.command();
         command.args(self.remote_words()).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         command.kill_on_drop(true);
@@ -78,7 +105,12 @@ impl Ssh {
             // Ctrl-C is for this program, which may still need the session. ssh asks no questions any more.
             command.process_group(0);
         }
-        SshStream::new(command.spawn().map_err(not_started)?)
+        let mut ssh = command.spawn().map_err(not_started)?;
+        if let (Some(script), Some(input)) = (&self.script, &mut ssh.stdin) {
+            // If ssh has ended, its messages tell why.
+            let _ = input.write_all(script.input.as_bytes()).await;
+        }
+        Ok(ssh)
     }
 
     /// Opens the shared connection if there is none. ssh may ask for a password here.
@@ -98,8 +130,12 @@ impl Ssh {
     }
 
     fn command(&self) -> Command {
+        self.command_with(&KEEP_ALIVE)
+    }
+
+    fn command_with(&self, options: &[&str]) -> Command {
         let mut command = Command::new("ssh");
-        command.arg("-T").arg("-o").arg(format!("ConnectTimeout={CONNECT_SECONDS}"));
+        command.arg("-T").arg("-o").arg(format!("ConnectTimeout={CONNECT_SECONDS}")).args(options);
         if let Some(shared) = &self.shared {
             let mut path = OsString::from("ControlPath=");
             path.push(shared);
@@ -121,6 +157,9 @@ impl Ssh {
 
     /// What runs on the other host, as words for its shell.
     fn remote_words(&self) -> Vec<String> {
+        if let Some(script) = &self.script {
+            return vec![script.command.clone()];
+        }
         let mut words = vec!["skep".to_owned()];
         if let Some(socket) = &self.socket {
             let socket = socket.replace('\'', r"'\''");
@@ -159,7 +198,7 @@ mod tests {
         let ssh = Ssh { shared: None, ..Ssh::parse(place)? };
         let command = ssh.command();
         let words = command.as_std().get_args().map(|word| word.to_string_lossy().into_owned());
-        let words: Vec<String> = words.skip(3).chain(ssh.remote_words()).collect();
+        let words: Vec<String> = words.skip(3 + KEEP_ALIVE.len()).chain(ssh.remote_words()).collect();
         Some(words.join(" "))
     }
 

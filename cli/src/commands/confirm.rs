@@ -9,7 +9,11 @@ use crate::output;
 /// Prints a warning and asks whether to continue.
 pub(super) fn confirmed(warning: &str) -> Result<bool, Failure> {
     output::line(format!("WARNING! {warning}"))?;
-    output::raw(b"Are you sure you want to continue? [y/N] ")?;
+    agrees("Are you sure you want to continue?")
+}
+
+pub(super) fn agrees(question: &str) -> Result<bool, Failure> {
+    output::raw(format!("{question} [y/N] ").as_bytes())?;
     let mut answer = String::new();
     stdin().lock().read_line(&mut answer).map_err(|error| Failure::operation("reading the input", error))?;
     Ok(matches!(answer.trim(), "y" | "Y"))

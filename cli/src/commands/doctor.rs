@@ -9,7 +9,7 @@ use crate::output;
 
 /// Check the swarm for problems: each node tests itself and its connections to other nodes. Shows the cause
 /// of each fault and how to fix it.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 #[command(
     after_help = "Exit code: 0 if no fault was found, 1 otherwise. Takes up to ten seconds. Also works on workers. Outside a \
                         swarm, only this host is checked."

@@ -20,6 +20,7 @@ mod down_volumes;
 mod each;
 mod flag_values;
 mod host_check;
+mod hosts;
 mod image;
 mod inspect;
 mod job;

@@ -1,5 +1,7 @@
 //! One context.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use skep_rest::DEFAULT_HOST;
 
@@ -19,6 +21,9 @@ pub struct Context {
     /// The user's key for a `swarm://` address. Secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user_key: Option<UserKey>,
+    /// How ssh reaches the hosts that `skep node add` has added, by node id.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub nodes: BTreeMap<String, String>,
 }
 
 impl Context {
@@ -26,7 +31,7 @@ impl Context {
     pub fn of_environment(host: Option<String>) -> Self {
         let description = "Current SKEP_HOST based configuration".to_owned();
         let host = host.unwrap_or_else(|| DEFAULT_HOST.to_owned());
-        Self { description, host, tls: TlsMaterial::default(), user_key: None }
+        Self { description, host, ..Self::default() }
     }
 
     /// Makes sure that the address can be used.

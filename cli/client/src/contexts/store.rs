@@ -88,6 +88,13 @@ impl Contexts {
         })
     }
 
+    /// The name of a context with this address; the current one if that has it.
+    pub fn name_of(&self, host: &str) -> Option<&str> {
+        let names =
+            self.contexts.iter().filter(|(_, context)| context.host == host).map(|(name, _)| name.as_str());
+        names.min_by_key(|name| *name != self.current())
+    }
+
     /// Adds a context.
     ///
     /// # Errors

@@ -3,11 +3,12 @@
 use clap::Subcommand;
 use skep_client::{Client, Failure};
 
-use super::{drain, inspect, ls, ps, rm, role, update};
+use super::{add, drain, inspect, ls, ps, reboot, rm, role, update};
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub(crate) enum Command {
+    Add(add::Add),
     /// Demote one or more nodes from manager in the swarm.
     Demote(role::Nodes),
     /// Move all tasks and volumes off a node, and wait until that is done.
@@ -21,6 +22,7 @@ pub(crate) enum Command {
     Promote(role::Nodes),
     /// List tasks on one or more nodes (default: this node).
     Ps(ps::Ps),
+    Reboot(reboot::Reboot),
     /// Remove one or more nodes from the swarm.
     #[command(alias = "remove")]
     Rm(rm::Rm),
@@ -31,6 +33,8 @@ pub(crate) enum Command {
 impl Command {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         match self {
+            Self::Add(add) => Box::pin(add.run(client)).await,
+            Self::Reboot(reboot) => Box::pin(reboot.run(client)).await,
             Self::Demote(nodes) => nodes.demote(client).await,
             Self::Drain(drain) => drain.run(client).await,
             Self::Inspect(inspect) => inspect.run(client).await,

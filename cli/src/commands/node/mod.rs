@@ -1,11 +1,13 @@
 //! `skep node`.
 
+mod add;
 mod change;
 mod command;
 mod drain;
 mod inspect;
 mod ls;
 mod ps;
+mod reboot;
 mod rm;
 mod role;
 mod successors;

@@ -24,6 +24,10 @@ pub(crate) struct Backup {
 }
 
 impl Backup {
+    pub(super) fn to(file: PathBuf) -> Self {
+        Self { images: None, file }
+    }
+
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let failed = |error| Failure::file(&self.file, error);
         if self.file.exists() {

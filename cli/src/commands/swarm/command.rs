@@ -3,7 +3,7 @@
 use clap::Subcommand;
 use skep_client::{Client, Failure};
 
-use super::{backup, ca, init, join, join_token, leave, restore, unlock, unlock_key, update};
+use super::{backup, ca, init, join, join_token, leave, restore, unlock, unlock_key, update, upgrade};
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
@@ -28,6 +28,7 @@ pub(crate) enum Command {
     UnlockKey(unlock_key::UnlockKey),
     /// Update the swarm.
     Update(update::Update),
+    Upgrade(upgrade::Upgrade),
 }
 
 impl Command {
@@ -43,6 +44,7 @@ impl Command {
             Self::Unlock(unlock) => unlock.run(client).await,
             Self::UnlockKey(key) => key.run(client).await,
             Self::Update(update) => update.run(client).await,
+            Self::Upgrade(upgrade) => Box::pin(upgrade.run(client)).await,
         }
     }
 }

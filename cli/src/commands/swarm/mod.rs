@@ -18,5 +18,6 @@ mod settings;
 mod unlock;
 mod unlock_key;
 mod update;
+mod upgrade;
 
 pub(crate) use command::Command;

@@ -1,0 +1,167 @@
+//! The hosts of all nodes of a swarm. Its managers are asked through their hosts, so any of them may be restarted.
+
+use std::time::Duration;
+
+use clap::Args;
+use skep_client::contexts::Contexts;
+use skep_client::{Client, Failure, Nothing, Shell};
+use skep_rest::{Info, Node, Swarm, SwarmUnlockKey};
+
+use super::{Host, Logins, refuse, trouble, within};
+
+/// How long a node must stay healthy after its restart. A daemon that crashes soon after its start is not.
+const STEADY: Duration = Duration::from_secs(2);
+/// After this time, the next manager is asked.
+const ANSWER: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Args)]
+pub(crate) struct SshFlags {
+    /// How ssh reaches a host that "skep node add" has not added from this computer: [USER@]HOST[:PORT]. Can be
+    /// repeated.
+    #[arg(long, value_name = "DESTINATION", value_delimiter = ',')]
+    ssh: Vec<String>,
+}
+
+/// A node as it was at the beginning, and its host.
+#[derive(Debug)]
+pub(crate) struct Member {
+    pub(crate) node: Node,
+    pub(crate) host: Host,
+}
+
+/// Workers come first and the leader last, so that the least depends on the first, and there is one election.
+#[derive(Debug)]
+pub(crate) struct Members {
+    pub(crate) all: Vec<Member>,
+    /// The daemon that the user has chosen.
+    chosen: Client,
+    unlock_key: Option<SwarmUnlockKey>,
+}
+
+impl Members {
+    /// Logs in to the hosts of these nodes, and checks that each is the node that it should be.
+    pub(crate) async fn reach(
+        client: &Client,
+        nodes: Vec<Node>,
+        flags: &SshFlags,
+        mut logins: Logins,
+    ) -> Result<Self, Failure> {
+        let named = flags.ssh.iter().map(|it| Shell::parse(it)).collect::<Result<_, _>>()?;
+        let (mut hosts, mut problems) = (Vec::new(), Vec::new());
+        for host in logins.reach(named).await {
+            match host {
+                Ok(host) if nodes.iter().any(|node| node.id == host.facts.node_id()) => hosts.push(host),
+                Ok(host) => {
+                    problems.push(format!("{}: none of these nodes runs there", host.facts.destination))
+                }
+                Err(failure) => problems.push(failure.to_string()),
+            }
+        }
+        let missing = nodes.iter().filter(|node| hosts.iter().all(|host| host.facts.node_id() != node.id));
+        for host in logins.reach(remembered(client, missing).await?).await {
+            host.map_or_else(|failure| problems.push(failure.to_string()), |host| hosts.push(host));
+        }
+        let mut all = Vec::new();
+        for node in nodes {
+            match hosts.iter().position(|host| host.facts.node_id() == node.id) {
+                Some(at) => all.push(Member { node, host: hosts.swap_remove(at) }),
+                None => problems.push(format!(
+                    "{}: its daemon was not found. If that is running, name its host with --ssh [USER@]HOST",
+                    node.description.hostname
+                )),
+            }
+        }
+        if !problems.is_empty() {
+            return Err(refuse(&problems));
+        }
+        all.sort_by_cached_key(|it| {
+            (
+                trouble(&it.node).is_none(),
+                it.node.manager_status.as_ref().map(|it| it.leader),
+                it.name().to_owned(),
+            )
+        });
+        let is_locked = client.get::<Swarm>("/swarm").await?.cluster.spec.autolock();
+        let unlock_key = if is_locked { Some(client.get("/swarm/unlockkey").await?) } else { None };
+        Ok(Self { all, chosen: client.clone(), unlock_key })
+    }
+
+    /// A manager that answers, and the nodes as it sees them.
+    pub(crate) async fn manager(&self) -> Result<(&Client, Vec<Node>), Failure> {
+        let managers = self.all.iter().filter(|it| it.is_manager()).map(|it| &it.host.client);
+        let mut failure = Failure::Invalid("no manager answers".into());
+        for client in managers.chain([&self.chosen]) {
+            match tokio::time::timeout(ANSWER, client.get("/nodes")).await {
+                Ok(Ok(nodes)) => return Ok((client, nodes)),
+                Ok(Err(refused)) => failure = refused,
+                Err(_) => {}
+            }
+        }
+        Err(failure)
+    }
+
+    /// Waits until all nodes are healthy, or all but one.
+    pub(crate) async fn until_whole(&self, but: Option<&Member>, limit: Duration) -> Result<(), String> {
+        within(limit, Duration::ZERO, async || {
+            let nodes = self.manager().await.map_err(|failure| failure.to_string())?.1;
+            let mut others = nodes.iter().filter(|node| but.is_none_or(|but| but.node.id != node.id));
+            others.find_map(trouble).map_or(Ok(()), Err)
+        })
+        .await
+    }
+
+    /// Waits until a node whose daemon has started takes part again, with this version. Unlocks it if need be.
+    pub(crate) async fn until_back(
+        &self,
+        member: &Member,
+        version: Option<&str>,
+        limit: Duration,
+    ) -> Result<(), String> {
+        within(limit, STEADY, async || {
+            self.check(member, version).await.map_err(|failure| failure.to_string())
+        })
+        .await
+    }
+
+    async fn check(&self, member: &Member, version: Option<&str>) -> Result<(), Failure> {
+        let own = &member.host.client;
+        let swarm = own.get::<Info>("/info").await?.swarm;
+        if let Some(key) = self.unlock_key.as_ref().filter(|_| swarm.local_node_state == "locked") {
+            let _: Nothing = own.post("/swarm/unlock", key).await?;
+        }
+        if swarm.local_node_state != "active" {
+            return Err(Failure::Invalid(
+                format!("its state is {} {}", swarm.local_node_state, swarm.error).trim().into(),
+            ));
+        }
+        // A manager must be able to answer for the swarm itself.
+        let nodes = if member.is_manager() { own.get("/nodes").await? } else { self.manager().await?.1 };
+        let node = nodes.iter().find(|node| node.id == member.node.id);
+        let node = node.ok_or_else(|| Failure::Invalid("it was removed from the swarm".into()))?;
+        let known = &node.description.engine.engine_version;
+        let stale =
+            version.filter(|it| it != known).map(|_| format!("the managers last heard from version {known}"));
+        trouble(node).or(stale).map_or(Ok(()), |reason| Err(Failure::Invalid(reason)))
+    }
+}
+
+impl Member {
+    pub(crate) fn name(&self) -> &str {
+        &self.node.description.hostname
+    }
+
+    pub(crate) fn is_manager(&self) -> bool {
+        self.node.manager_status.is_some()
+    }
+}
+
+/// The hosts of these nodes that the context knows, or that the client itself leads to.
+async fn remembered(client: &Client, nodes: impl Iterator<Item = &Node>) -> Result<Vec<Shell>, Failure> {
+    let contexts = Contexts::read()?;
+    let context = contexts.name_of(client.host()).and_then(|name| contexts.get(name).ok());
+    let mut known = context.map(|context| context.nodes.clone()).unwrap_or_default();
+    if Shell::parse(client.host()).is_ok() {
+        known.insert(client.get::<Info>("/info").await?.swarm.node_id, client.host().to_owned());
+    }
+    nodes.filter_map(|node| known.get(&node.id)).map(|it| Shell::parse(it)).collect()
+}

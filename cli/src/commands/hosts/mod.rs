@@ -1,0 +1,25 @@
+//! What `node add`, `node reboot` and `swarm upgrade` share: they work on hosts over ssh.
+//!
+//! ```text
+//! host.rs      logs in to a host, becomes root, and runs scripts there
+//! scripts.rs   those scripts; they need a POSIX shell and the usual tools of Linux
+//! facts.rs     what a host says about itself
+//! binaries.rs  finds the binary or package for a host
+//! consent.rs   shows a plan, and asks
+//! members.rs   the hosts of all nodes of a swarm; health.rs: whether one of them may go down
+//! ```
+
+mod binaries;
+mod consent;
+mod facts;
+mod health;
+mod host;
+mod members;
+pub(super) mod scripts;
+
+pub(super) use binaries::{Binaries, Binary, BinaryFlags};
+pub(super) use consent::{Consent, refuse};
+pub(super) use facts::{Facts, Lines, numbers};
+pub(super) use health::{trouble, within};
+pub(super) use host::{Host, Logins};
+pub(super) use members::{Member, Members, SshFlags};

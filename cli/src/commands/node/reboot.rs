@@ -1,0 +1,189 @@
+//! `skep node reboot`. A host's shutdown hands its tasks over by itself (`packaging/skep.service`), so no node is
+//! drained, and an interruption leaves nothing to undo.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use clap::{ArgGroup, Args};
+use skep_client::{Client, Failure};
+use skep_rest::{Node, Service, ServiceMode, SwarmVolume};
+
+use super::resolve;
+use crate::commands::hosts::{
+    Consent, Lines, Logins, Member, Members, SshFlags, refuse, scripts, trouble, within,
+};
+use crate::commands::some_time;
+use crate::output;
+
+/// Pause between two logins to a host that reboots. Firewalls ban those who try too often.
+const LOGIN_PAUSE: Duration = Duration::from_secs(6);
+
+/// Reboot the hosts of nodes over ssh, one at a time.
+///
+/// Tasks move to other nodes as a host shuts down; those with volumes stop and wait for it. The next host follows when
+/// the node is ready and services have as many running tasks as before. Each node keeps its availability.
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("which").args(["all", "nodes"]).required(true)))]
+pub(crate) struct Reboot {
+    /// Reboot all nodes: workers first, the leader last.
+    #[arg(long)]
+    all: bool,
+    /// Reboot even if the swarm has no quorum meanwhile, or volumes would fail over.
+    #[arg(short, long)]
+    force: bool,
+    /// Time for a host to come back, and again for its node and for the services.
+    #[arg(long, value_name = "DURATION", value_parser = some_time, default_value = "10m")]
+    timeout: Duration,
+    #[command(flatten)]
+    ssh: SshFlags,
+    #[command(flatten)]
+    consent: Consent,
+    /// Ids or host names.
+    nodes: Vec<String>,
+}
+
+impl Reboot {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let mut ids = Vec::new();
+        for name in &self.nodes {
+            ids.push(resolve(client, name).await?);
+        }
+        let nodes: Vec<Node> = client.get("/nodes").await?;
+        let chosen: Vec<Node> =
+            nodes.iter().filter(|node| self.all || ids.contains(&node.id)).cloned().collect();
+        let mut problems: Vec<String> =
+            nodes.iter().filter_map(trouble).map(|it| format!("The swarm is not healthy: {it}")).collect();
+        if !self.force {
+            problems.extend(risks(&nodes, &chosen, &client.get::<Vec<SwarmVolume>>("/swarm/volumes").await?));
+        }
+        if !problems.is_empty() {
+            return Err(refuse(&problems));
+        }
+        let members = Members::reach(client, chosen, &self.ssh, Logins::default()).await?;
+        let lost = members.all.iter().filter(|member| !member.host.facts.has("enabled"));
+        problems.extend(lost.map(|it| {
+            format!("{}: its daemon would not start again: enable systemd's unit skep", it.name())
+        }));
+        if !problems.is_empty() {
+            return Err(refuse(&problems));
+        }
+        let names: Vec<&str> = members.all.iter().map(Member::name).collect();
+        if !self.consent.to(&format!("These hosts reboot, one at a time: {}", names.join(", ")))? {
+            return Ok(());
+        }
+        for (index, member) in members.all.iter().enumerate() {
+            self.reboot(&members, member).await.map_err(|reason| {
+                let left = names.get(index + 1..).unwrap_or_default().join(" ");
+                let left =
+                    if left.is_empty() { left } else { format!("\nTo go on later: skep node reboot {left}") };
+                Failure::Invalid(format!("{}: {reason}{left}", member.name()))
+            })?;
+        }
+        output::line("All hosts are back. \"skep service rebalance\" spreads the tasks again.")
+    }
+
+    async fn reboot(&self, members: &Members, member: &Member) -> Result<(), String> {
+        let (host, text) = (&member.host, |failure: Failure| failure.to_string());
+        members
+            .until_whole(None, self.timeout)
+            .await
+            .map_err(|reason| format!("not rebooted, since {reason}"))?;
+        let before = running(members).await?;
+        host.say("rebooting").map_err(text)?;
+        host.run(scripts::REBOOT, &[]).await.map_err(text)?;
+        let booted = within(self.timeout, Duration::ZERO, async || {
+            tokio::time::sleep(LOGIN_PAUSE).await;
+            let now = host.shell.run(scripts::BOOT_ID, &[], None).await.map_err(text)?.out;
+            if Lines(&now).get("boot") == host.facts.get("boot") {
+                Err("it has not shut down".into())
+            } else {
+                Ok(())
+            }
+        });
+        booted.await.map_err(|reason| format!("the host is not back: {reason}"))?;
+        host.say("booted; waiting for the node and the services").map_err(text)?;
+        members
+            .until_back(member, None, self.timeout)
+            .await
+            .map_err(|reason| format!("the node is not back: {reason}"))?;
+        within(self.timeout, Duration::ZERO, async || {
+            shortfall(&before, &running(members).await?).map_or(Ok(()), Err)
+        })
+        .await?;
+        host.say("ready").map_err(text)
+    }
+}
+
+/// The running and the wanted tasks of each service that is no job.
+type Counts = BTreeMap<String, (u64, u64)>;
+
+async fn running(members: &Members) -> Result<Counts, String> {
+    let services = async { members.manager().await?.0.get::<Vec<Service>>("/services?status=true").await };
+    let services = services.await.map_err(|failure| failure.to_string())?.into_iter();
+    let is_job = |mode: &ServiceMode| mode.replicated_job.is_some() || mode.global_job.is_some();
+    let lasting = services.filter(|it| !it.spec.mode.as_ref().is_some_and(is_job));
+    Ok(lasting
+        .filter_map(|it| {
+            Some((it.spec.name, it.service_status.map(|it| (it.running_tasks, it.desired_tasks))?))
+        })
+        .collect())
+}
+
+fn shortfall(before: &Counts, now: &Counts) -> Option<String> {
+    now.iter().find_map(|(name, (running, wanted))| {
+        let needed = before.get(name)?.0.min(*wanted);
+        (*running < needed)
+            .then(|| format!("{name} has {running} of its {needed} tasks back; see \"skep why {name}\""))
+    })
+}
+
+/// What the reboots would cost besides time.
+fn risks(nodes: &[Node], chosen: &[Node], volumes: &[SwarmVolume]) -> Vec<String> {
+    let managers = nodes.iter().filter(|node| node.manager_status.is_some()).count();
+    let quorum = (managers < 3 && chosen.iter().any(|node| node.manager_status.is_some())).then(|| {
+        "With fewer than three managers, nothing can be changed or rescheduled while one reboots. --force accepts that.".to_owned()
+    });
+    let fails_over = |volume: &&SwarmVolume| {
+        volume.in_use
+            && volume.protection.as_ref().is_some_and(|it| it.auto_failover)
+            && chosen.iter().any(|it| it.id == volume.node_id)
+    };
+    let failovers = volumes.iter().filter(fails_over).map(|SwarmVolume { name, hostname, service, .. }| {
+        format!("The volume {name} would fail over while {hostname} reboots. Run \"skep stop {service}\" first, or accept that with --force.")
+    });
+    quorum.into_iter().chain(failovers).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_rest::{ManagerStatus, VolumeProtection};
+
+    use super::*;
+
+    #[test]
+    fn a_lost_quorum_and_a_failover_are_risks() {
+        let node = |id: &str| Node {
+            id: id.into(),
+            manager_status: Some(ManagerStatus::default()),
+            ..Node::default()
+        };
+        let (nodes, worker) = (["a", "b", "c"].map(node), [Node::default()]);
+        assert_eq!((risks(&nodes, &nodes, &[]), risks(&nodes[..2], &worker, &[])), (vec![], vec![]));
+        assert!(risks(&nodes[..2], &nodes[..1], &[])[0].contains("fewer than three managers"));
+        let protection = Some(VolumeProtection { auto_failover: true, ..VolumeProtection::default() });
+        let volumes =
+            [SwarmVolume { node_id: "c".into(), in_use: true, protection, ..SwarmVolume::default() }];
+        assert!(risks(&nodes, &nodes, &volumes)[0].contains("would fail over"));
+        assert!(risks(&nodes, &nodes[..2], &volumes).is_empty());
+    }
+
+    #[test]
+    fn services_need_as_many_tasks_as_before_unless_they_want_fewer() {
+        let counts = |running, wanted| Counts::from([("web".to_owned(), (running, wanted))]);
+        assert!(shortfall(&counts(3, 3), &counts(2, 3)).unwrap().contains("web has 2 of its 3 tasks"));
+        assert_eq!(
+            (shortfall(&counts(2, 3), &counts(2, 3)), shortfall(&counts(3, 3), &counts(1, 1))),
+            (None, None)
+        );
+    }
+}

@@ -1,0 +1,125 @@
+//! The flags of `skep swarm upgrade`, and the order of its steps.
+
+use std::os::unix::fs::DirBuilderExt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+use futures::future::join_all;
+use skep_client::{Client, Failure, config_directory};
+use skep_rest::Node;
+
+use super::hold;
+use super::step::Step;
+use crate::commands::hosts::{BinaryFlags, Consent, Logins, Members, SshFlags, refuse, scripts};
+use crate::commands::some_time;
+use crate::commands::swarm::backup::Backup;
+use crate::output;
+
+/// Upgrade Skep on all nodes over ssh, one at a time. Containers keep running.
+///
+/// The swarm is backed up first. A node that does not come back gets its old binary again, and the upgrade stops there.
+/// The data format changes only when all nodes are healthy; until then, --binary may also name the older version. After
+/// an interruption, run the command again. For hosts that were installed from the package, --binary names the new
+/// package.
+#[derive(Debug, Args)]
+pub(crate) struct Upgrade {
+    #[command(flatten)]
+    binaries: BinaryFlags,
+    #[command(flatten)]
+    ssh: SshFlags,
+    /// File for the backup [default: a new one beside the contexts].
+    #[arg(long, value_name = "FILE")]
+    backup: Option<PathBuf>,
+    /// Time for a daemon to start, and again for its node to become ready.
+    #[arg(long, value_name = "DURATION", value_parser = some_time, default_value = "30s")]
+    timeout: Duration,
+    #[command(flatten)]
+    consent: Consent,
+}
+
+impl Upgrade {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let binaries = self.binaries.find()?;
+        let nodes: Vec<Node> = client.get("/nodes").await?;
+        let was_held = nodes.iter().any(hold::is_on);
+        let members = Members::reach(client, nodes, &self.ssh, Logins::with_digests()).await?;
+        let mut steps = Step::for_all(&members, &binaries)?;
+        if !was_held && steps.iter().all(Step::is_done) {
+            return output::line("All nodes run this binary already.");
+        }
+        let lines: Vec<String> = steps.iter().map(Step::describe).collect();
+        if !self
+            .consent
+            .to(&format!("After a backup, one daemon at a time is replaced:\n{}", lines.join("\n")))?
+        {
+            return Ok(());
+        }
+        if let Err(failure) = self.prepare(&members, &mut steps, was_held).await {
+            unstage(&members).await;
+            return Err(failure);
+        }
+        hold::begin(&members).await?;
+        let Err(failure) = self.replace(&members, &mut steps).await else {
+            hold::end(&members, true).await?;
+            return output::line("All nodes are upgraded.");
+        };
+        unstage(&members).await;
+        let is_mixed = was_held || steps.iter().any(Step::has_changed);
+        if let Err(failure) = hold::end(&members, !is_mixed).await {
+            output::warning(&format!("Warning: the swarm still counts as being upgraded: {failure}"));
+        }
+        let outcome = match is_mixed {
+            true => {
+                "The upgrade has stopped, and the swarm keeps its data format. Run the command again, or go back by naming the old version with --binary."
+            }
+            false => "The upgrade has stopped, and no node was upgraded.",
+        };
+        Err(Failure::Invalid(format!("{failure}\n{outcome}")))
+    }
+
+    /// All that can fail before a daemon is touched.
+    async fn prepare(
+        &self,
+        members: &Members,
+        steps: &mut [Step<'_>],
+        was_held: bool,
+    ) -> Result<(), Failure> {
+        let whole = members.until_whole(members.all.first(), self.timeout).await;
+        whole.map_err(|reason| refuse(&[format!("The swarm is not healthy: {reason}")]))?;
+        Backup::to(self.backup.clone().map_or_else(usual_backup, Ok)?)
+            .run(members.manager().await?.0)
+            .await?;
+        let staged = join_all(steps.iter_mut().map(|step| step.stage(was_held))).await;
+        let problems: Vec<String> =
+            staged.iter().filter_map(|it| Some(it.as_ref().err()?.to_string())).collect();
+        if problems.is_empty() { Ok(()) } else { Err(refuse(&problems)) }
+    }
+
+    async fn replace(&self, members: &Members, steps: &mut [Step<'_>]) -> Result<(), Failure> {
+        let unhealthy = |reason| Failure::operation("the swarm is not healthy", reason);
+        for step in steps {
+            members.until_whole(Some(step.member), self.timeout).await.map_err(unhealthy)?;
+            step.carry_out(members, self.timeout).await?;
+        }
+        // With a slow heartbeat, the managers may not have missed a daemon that has died since.
+        let checks = members.all.iter().map(async |member| {
+            let back = members.until_back(member, None, self.timeout).await;
+            back.map_err(|reason| Failure::operation(format!("{} is not healthy", member.name()), reason))
+        });
+        join_all(checks).await.into_iter().collect()
+    }
+}
+
+/// Removes the uploads, as far as the hosts answer.
+async fn unstage(members: &Members) {
+    join_all(members.all.iter().map(|member| member.host.run(scripts::UNSTAGE, &[]))).await;
+}
+
+fn usual_backup() -> Result<PathBuf, Failure> {
+    let directory = config_directory().ok_or_else(|| Failure::Invalid("name a file with --backup".into()))?;
+    let directory = directory.join("backups");
+    let made = std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&directory);
+    made.map_err(|error| Failure::file(&directory, error))?;
+    Ok(directory.join(format!("before-upgrade-{}", jiff::Timestamp::now().strftime("%Y%m%d-%H%M%S%.3f"))))
+}

@@ -1,0 +1,13 @@
+//! `skep swarm upgrade`. Each run finds out from the hosts what is left to do; `hold.rs` has all that is stored.
+//!
+//! ```text
+//! command.rs   the flags, and the order of things
+//! step.rs      what one host needs, and how it gets it
+//! hold.rs      keeps the data format until all nodes are healthy
+//! ```
+
+mod command;
+mod hold;
+mod step;
+
+pub(super) use command::Upgrade;
