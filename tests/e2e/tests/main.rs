@@ -59,6 +59,7 @@ mod networks;
 mod node_access;
 mod older_kernel;
 mod oracle;
+mod over_ssh;
 mod overlay;
 mod packages;
 mod placement;

@@ -14,7 +14,8 @@
 //! packaged.rs       images of real server programs
 //! current_clients.rs Docker's CLI, Compose, buildx and Traefik in current versions
 //! dockerd.rs        Docker's own daemon, to compare with
-//! registry.rs       an image registry
+//! server.rs      a host with sshd and without Skep; laptop.rs: its user's computer
+//! registry.rs        an image registry
 //! seen_client.rs checks whether a task saw the client's real address
 //! small_disk.rs  a small file system for a data directory; disk_trap.rs fills it at a chosen write
 //! http.rs        HTTP requests from inside a namespace
@@ -49,6 +50,7 @@ mod disk_trap;
 mod dockerd;
 mod host;
 mod http;
+mod laptop;
 mod leftovers;
 mod load;
 mod loss;
@@ -58,6 +60,7 @@ mod record;
 mod registry;
 mod resolver;
 mod seen_client;
+mod server;
 mod small_disk;
 mod switch;
 mod task_location;
@@ -78,6 +81,7 @@ pub use disk_trap::DiskTrap;
 pub use dockerd::{Dockerd, RunDirectory};
 pub use host::{Host, Ran};
 pub use http::{Answer, Connection};
+pub use laptop::Laptop;
 pub use load::Load;
 pub use loss::Loss;
 pub use namespace::Namespaces;
@@ -86,6 +90,7 @@ pub use record::{Acknowledged, Record};
 pub use registry::Registry;
 pub use resolver::Resolver;
 pub use seen_client::sees_client;
+pub use server::Server;
 pub use switch::Switch;
 pub use task_location::TaskLocation;
 pub use wait::{eventually, until};

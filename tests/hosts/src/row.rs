@@ -13,10 +13,10 @@ use crate::site::Site;
 use crate::supplies::Supplies;
 use crate::system::System::{self, Debian12, Debian12Arm, Debian13};
 use crate::table::Table;
-use crate::variant::Variant::{self, Docker, Firewalld, NoMemoryController, Plain, Ufw};
+use crate::variant::Variant::{self, Docker, Firewalld, NoMemoryController, Plain, Ufw, UfwOnlySsh};
 
 /// All rows. Each system meets each variant, and they take turns as the manager.
-pub const ROWS: [Row; 7] = [
+pub const ROWS: [Row; 8] = [
     Row { name: "plain", hosts: &[(Debian12, Plain), (Debian13, Plain)], checks: EVERYWHERE },
     Row { name: "ufw", hosts: &[(Debian13, Ufw), (Debian12, Ufw)], checks: EVERYWHERE },
     Row { name: "firewalld", hosts: &[(Debian12, Firewalld), (Debian13, Firewalld)], checks: EVERYWHERE },
@@ -27,6 +27,7 @@ pub const ROWS: [Row; 7] = [
         checks: EVERYWHERE,
     },
     Row { name: "cgroup-v2", hosts: &[(Debian12, Plain), (Debian13, Plain)], checks: &[Check::Tests] },
+    Row { name: "ssh", hosts: &[(Debian13, UfwOnlySsh), (Debian13, Plain)], checks: &[Check::Laptop] },
     Row { name: "arm64", hosts: &[(Debian12Arm, Plain)], checks: &[Check::Hello] },
 ];
 
@@ -54,7 +55,7 @@ impl Row {
             self.boot(lab, &checks).map(|up| booted = Some(up)).map(|()| String::new())
         });
         let Some((site, _supplies)) = booted else { return };
-        if self.step("install", table, || site.install()) {
+        if checks == [Check::Laptop] || self.step("install", table, || site.install()) {
             for check in checks {
                 self.step(&check.name(), table, || check.run(&site));
             }

@@ -5,6 +5,8 @@
 pub(crate) enum Variant {
     Plain,
     Ufw,
+    /// As a server is rented.
+    UfwOnlySsh,
     Firewalld,
     /// With a container that has a published port.
     Docker,
@@ -43,6 +45,7 @@ impl Variant {
             Self::Plain => "grep -w memory /sys/fs/cgroup/cgroup.controllers",
             Self::NoMemoryController => "! grep -w memory /sys/fs/cgroup/cgroup.controllers",
             Self::Ufw => UFW,
+            Self::UfwOnlySsh => "ufw allow 22/tcp; ufw --force enable; systemctl enable --now ufw",
             Self::Firewalld => FIREWALLD,
             Self::Docker => DOCKER,
         }
@@ -53,7 +56,7 @@ impl Variant {
         match self {
             // Each reload of nftables.service begins with this.
             Self::Plain | Self::NoMemoryController => &["nft flush ruleset"],
-            Self::Ufw => &["ufw reload", "systemctl restart ufw"],
+            Self::Ufw | Self::UfwOnlySsh => &["ufw reload", "systemctl restart ufw"],
             Self::Firewalld => {
                 &["firewall-cmd --reload", "systemctl restart firewalld; firewall-cmd --state"]
             }

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use clap::ValueEnum;
 
-use super::{containers, examples, programs, restarts, routes, traces, web};
+use super::{containers, examples, laptop, programs, restarts, routes, traces, web};
 use crate::site::Site;
 
 /// The checks for each variant, in the order in which they run.
@@ -59,6 +59,8 @@ pub enum Check {
     Tests,
     /// The first example
     Hello,
+    /// Over ssh: node add, a site with HTTPS, a failed and a good upgrade, and node reboot
+    Laptop,
 }
 
 impl Check {
@@ -72,6 +74,7 @@ impl Check {
             Self::Networkd => return restarts::networkd(site),
             Self::Firewall => return restarts::firewall(site),
             Self::Tests => return site.each(programs::run).map(|counts| counts.join(", ")),
+            Self::Laptop => return laptop::manages(site),
             Self::Pull => site.each(containers::pull).map(drop),
             Self::Privileged => site.each(containers::privileged).map(drop),
             Self::Limits => site.each(containers::limits).map(drop),

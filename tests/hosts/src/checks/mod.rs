@@ -3,6 +3,7 @@
 mod check;
 mod containers;
 mod examples;
+mod laptop;
 mod programs;
 mod restarts;
 mod routes;

@@ -1,0 +1,11 @@
+//! Tests `node add`, `swarm upgrade` and `node reboot`, from a laptop to servers with a real sshd.
+//!
+//! With `SKEP_TEST_EVERY_STEP=1`, as in `tests/long`, commands are also interrupted at each step, a host has ufw, and all
+//! hosts reboot. With `SKEP_TEST_OLDER_BINARY`, the upgrade begins with that program.
+
+#[cfg(test)]
+mod adding;
+#[cfg(test)]
+mod site;
+#[cfg(test)]
+mod upgrading;

@@ -1,0 +1,148 @@
+//! Tests `skep swarm upgrade` and `skep node reboot`.
+
+use std::path::PathBuf;
+
+use skep_harness::{Load, Server, until};
+
+use super::site::{Site, is_long};
+
+const UPGRADE: &str = "skep swarm upgrade --binary new --binary skep_2_*.deb";
+const RAISED: &str = "every manager can read the new format";
+
+/// Packs the program $1 as version $2, with a script that restarts the daemon as that of the real package does.
+const PACK: &str = r#"
+pack() {
+  mkdir -p tree/DEBIAN tree/usr/bin; cp "$1" tree/usr/bin/skep
+  printf 'Package: skep\nVersion: %s\nArchitecture: all\nMaintainer: a\nDescription: b\n' $2 > tree/DEBIAN/control
+  printf '#!/bin/sh\n[ -z "$2" ] || systemctl restart skep\n' > tree/DEBIAN/postinst; chmod 755 tree/DEBIAN/postinst
+  dpkg-deb --root-owner-group -Znone --build tree "skep_$2_$(dpkg --print-architecture).deb"; rm -r tree
+}"#;
+
+/// Three managers with the old program: `host1` has it from `node add`, `host2` runs it without systemd, and `host3` has
+/// its package. The laptop has the programs `new` and `dying`, and their packages 2 and 3.
+fn old_swarm() -> Site {
+    let site = Site::new(false);
+    let (laptop, home) = (&site.laptop, site.laptop.path("").display().to_string());
+    let older =
+        std::env::var_os("SKEP_TEST_OLDER_BINARY").map_or_else(|| laptop.path("bin/skep"), PathBuf::from);
+    std::fs::copy(older, laptop.path("old")).unwrap();
+    laptop.make_dying_program();
+    laptop.run(&format!("{PACK}; cp bin/skep new; echo >> new; pack old 1; pack new 2; pack dying 3")).ok();
+    let start = "/usr/bin/skep daemon --label kept=yes </dev/null >/run/server/daemon.log 2>&1";
+    site.servers[1]
+        .run(&format!(
+            "cp {home}/old /usr/bin/skep; setsid -f {start}; until skep version; do sleep 0.1; done"
+        ))
+        .ok();
+    site.servers[2].run(&format!("dpkg --install {home}/skep_1_*.deb")).ok();
+    laptop.run("skep node add --binary old root@host1 root@host2 root@host3").ok();
+    site
+}
+
+/// The containers of all hosts, with their processes.
+fn containers(site: &Site) -> Vec<String> {
+    site.servers
+        .iter()
+        .map(|it| it.run("skep inspect -f '{{.Id}} {{.State.Pid}}' $(skep ps -q)").ok())
+        .collect()
+}
+
+fn assert_all_run(site: &Site, program: &str, package: &str) {
+    let program = site.laptop.path(program).display().to_string();
+    for server in &site.servers {
+        let same = format!("cmp {program} /proc/$(cat /run/skep/skep.pid)/exe; cmp {program} /usr/bin/skep");
+        assert_eq!(server.run(&format!("{same}; find /usr/bin/ -name '.skep*'")).ok(), "");
+    }
+    assert!(site.servers[1].run("skep info").ok().contains("kept=yes"));
+    assert_eq!(site.servers[2].run("dpkg-query -W -f '${Version}' skep; dpkg --verify skep").ok(), package);
+    let labels = site.laptop.run("skep node inspect -f '{{len .Spec.Labels}}' host1 host2 host3").ok();
+    let heartbeat =
+        site.laptop.run("skep info --format '{{.Swarm.Cluster.Spec.Dispatcher.HeartbeatPeriod}}'").ok();
+    assert_eq!(labels + &heartbeat, "0\n0\n0\n2000000000\n");
+}
+
+fn has_raised(site: &Site) -> bool {
+    site.servers.iter().any(|server| server.host.daemon_log().contains(RAISED))
+}
+
+#[test]
+fn one_command_upgrades_a_swarm_under_load() {
+    let site = old_swarm();
+    let targets = site.deploy();
+    let (before, nodes) = (containers(&site), site.nodes());
+    let load = Load::start(&site.switch.namespace(), &targets, 100);
+
+    let said = site.laptop.run("skep swarm upgrade --binary new").failed();
+    assert!(said.contains("host3: Skep was installed there from the package"), "{said}");
+    let said = site.laptop.run("skep swarm upgrade --binary dying --binary skep_3_*.deb").failed();
+    assert!(
+        ["It runs the old one again", "out of order", "no node was upgraded"]
+            .iter()
+            .all(|it| said.contains(it)),
+        "{said}"
+    );
+    assert_all_run(&site, "old", "1");
+
+    if is_long() {
+        stops_halfway_and_goes_back(&site);
+        assert!(site.interrupt_at_each_step(UPGRADE) >= 6);
+    } else {
+        println!("{}", site.laptop.run(UPGRADE).ok());
+    }
+    println!("{} requests a second", load.stop());
+    assert_all_run(&site, "new", "2");
+    assert_eq!((containers(&site), site.nodes()), (before, nodes));
+    if std::env::var_os("SKEP_TEST_OLDER_BINARY").is_some() {
+        until("the format is raised", || has_raised(&site).then_some(()));
+    }
+    site.laptop.run("test -s .config/skep/backups/$(ls .config/skep/backups | head -n 1)").ok();
+    hosts_reboot_in_turn(&site);
+}
+
+/// The daemon dies on a host that is not the first. Those before it go back with the old binary.
+fn stops_halfway_and_goes_back(site: &Site) {
+    let said = site.laptop.run("skep swarm upgrade --binary new --binary skep_3_*.deb").failed();
+    assert!(
+        said.contains("root@host3: the daemon does not start") && said.contains("keeps its data format"),
+        "{said}"
+    );
+    assert!(site.laptop.run("skep node inspect host1").ok().contains("skep.upgrade") && !has_raised(site));
+    site.laptop.run("skep swarm upgrade --binary old --binary skep_1_*.deb").ok();
+    assert_all_run(site, "old", "1");
+}
+
+fn hosts_reboot_in_turn(site: &Site) {
+    let said = site.laptop.run("skep node reboot --all").failed();
+    assert!(said.contains("host2: its daemon would not start again"), "{said}");
+    let database = "--mount src=db,dst=/db --constraint node.hostname==host1 skep/whoami";
+    site.laptop.run(&format!("skep service create --name db {database}")).ok();
+    site.laptop.run("skep node update --availability pause host3").ok();
+    let nodes = site.nodes();
+    let rebooted: &[Server] = if is_long() {
+        let unit = site.servers[0].host.path("units/skep.service");
+        let stop =
+            "pid=$(cat /run/skep/skep.pid); kill $pid; while [ -e /proc/$pid/exe ]; do sleep 0.1; done";
+        let enable = "systemctl enable skep; systemctl start skep";
+        let text = std::fs::read(unit).unwrap();
+        std::fs::write(site.servers[1].host.path("units/skep.service"), text).unwrap();
+        site.servers[1].run(&format!("{stop}; {enable}")).ok();
+        until("it is back", || (site.nodes() == nodes).then_some(()));
+        site.laptop
+            .run("skep service update --constraint-rm node.hostname==host1 db; skep swarm update --autolock")
+            .ok();
+        println!("{}", site.laptop.run("skep node reboot --all").ok());
+        &site.servers
+    } else {
+        println!("{}", site.laptop.run("skep node reboot host1").ok());
+        &site.servers[..1]
+    };
+    assert_eq!(site.nodes(), nodes);
+    let boots = rebooted.iter().map(|it| std::fs::read_to_string(it.host.path("boots")).unwrap());
+    let mut times: Vec<String> =
+        boots.flat_map(|it| it.lines().map(str::to_owned).collect::<Vec<_>>()).collect();
+    times.sort_by_key(|line| line.split(' ').nth(1).map(str::to_owned));
+    let order: String = times.iter().filter_map(|line| line.split(' ').next()).collect();
+    assert_eq!(order, "downup".repeat(rebooted.len()));
+    let placed = "skep service ps -f desired-state=running --format '{{.Node}} {{.CurrentState}}' db";
+    assert!(site.laptop.run(placed).ok().starts_with("host1 Running"));
+}
