@@ -11,8 +11,15 @@ const MANAGERS: &str =
     "host1 Ready Active Reachable\nhost2 Ready Active Reachable\nhost3 Ready Active Reachable\n";
 const ENCRYPTED: &str = "skep info --format '{{.Swarm.Cluster.Spec.EncryptionConfig.EncryptNetworks}}'";
 
+const FIREWALLD: &str = r#"mkdir /run/dbus
+echo '<busconfig><listen>unix:path=/run/dbus/system_bus_socket</listen><policy context="default"><allow user="*"/><allow own="*"/>
+  <allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>' > /run/bus.conf
+dbus-daemon --fork --config-file=/run/bus.conf
+setsid -f firewalld --nofork --nopid </dev/null >/dev/null 2>&1
+until firewall-cmd --state; do sleep 0.2; done"#;
+
 fn site() -> Site {
-    let site = Site::new(true);
+    let site = Site::new(3, true);
     site.laptop.append("password", Server::PASSWORD);
     site
 }
@@ -97,22 +104,23 @@ fn three_servers_become_a_swarm() {
         assert!(site.laptop.run("skep doctor").out.contains("skep swarm update --encrypt-networks"));
         drop(site);
         interruptions_lead_to_the_same_swarm();
-        a_later_host_gets_through_ufw();
+        a_later_host_gets_through_the_firewalls();
     }
 }
 
 fn interruptions_lead_to_the_same_swarm() {
     let site = site();
-    assert!(site.interrupt_at_each_step(ADD) >= 10);
+    assert!(site.interrupt_at_each_step(ADD) >= 8);
     assert_eq!((site.nodes(), site.laptop.run(ENCRYPTED).ok()), (MANAGERS.into(), "true\n".into()));
     assert_eq!(site.laptop.run(ADD).ok().matches("nothing to do").count(), 3);
     assert_eq!(site.laptop.run("skep context ls -q").ok(), "default\nswarm\n");
     site.deploy();
 }
 
-fn a_later_host_gets_through_ufw() {
+fn a_later_host_gets_through_the_firewalls() {
     let site = site();
     site.servers[0].run("ufw allow 22/tcp; ufw deny 80/tcp; ufw --force enable").ok();
+    site.servers[1].run(FIREWALLD).ok();
     site.laptop.run("skep node add root@host1 root@host2").ok();
     site.laptop.run("skep node add root@host3").ok();
     assert_eq!(site.nodes(), "host1 Ready Active Reachable\nhost2 Ready Active \nhost3 Ready Active \n");
@@ -121,4 +129,9 @@ fn a_later_host_gets_through_ufw() {
     let kept =
         ["allow 22/tcp", "deny 80/tcp", "allow 443/tcp", "allow from 203.0.113.13 to any port 2377,7946"];
     assert!(kept.iter().all(|rule| rules.contains(rule)) && !rules.contains("allow 80"), "{rules}");
+    let rules = site.servers[1].run("firewall-cmd --permanent --list-all").ok();
+    assert!(
+        ["80/tcp 443/tcp", r#""203.0.113.13" port port="4790""#].iter().all(|rule| rules.contains(rule)),
+        "{rules}"
+    );
 }

@@ -11,7 +11,7 @@ pub(super) const PORT: u16 = 8087;
 
 pub(super) struct Site {
     pub(super) laptop: Laptop,
-    /// `host1` to `host3`.
+    /// From `host1` on.
     pub(super) servers: Vec<Server>,
     _resolver: Resolver,
     pub(super) switch: Switch,
@@ -22,10 +22,11 @@ pub(super) fn is_long() -> bool {
 }
 
 impl Site {
-    pub(super) fn new(is_public: bool) -> Self {
+    pub(super) fn new(servers: u8, is_public: bool) -> Self {
         let switch = Switch::new();
         let laptop = Laptop::new(switch.namespace());
-        let servers = (1..=3).map(|number| Server::start(&switch, number, &laptop, is_public)).collect();
+        let servers =
+            (1..=servers).map(|number| Server::start(&switch, number, &laptop, is_public)).collect();
         let _resolver = Resolver::with_name(&switch, "unused.test", Ipv4Addr::LOCALHOST);
         Self { laptop, servers, _resolver, switch }
     }

@@ -6,7 +6,6 @@ use skep_harness::{Load, Server, until};
 
 use super::site::{Site, is_long};
 
-const UPGRADE: &str = "skep swarm upgrade --binary new --binary skep_2_*.deb";
 const RAISED: &str = "every manager can read the new format";
 
 /// Packs the program $1 as version $2, with a script that restarts the daemon as that of the real package does.
@@ -18,24 +17,27 @@ pack() {
   dpkg-deb --root-owner-group -Znone --build tree "skep_$2_$(dpkg --print-architecture).deb"; rm -r tree
 }"#;
 
-/// Three managers with the old program: `host1` has it from `node add`, `host2` runs it without systemd, and `host3` has
-/// its package. The laptop has the programs `new` and `dying`, and their packages 2 and 3.
+/// Hosts with the old program: `host1` has it from `node add`, and `host2` runs it without systemd. In the long run,
+/// `host3` has its package, and all are managers. The laptop has the programs `new` and `dying`, and their packages 2 and 3.
 fn old_swarm() -> Site {
-    let site = Site::new(false);
+    let site = Site::new(if is_long() { 3 } else { 2 }, false);
     let (laptop, home) = (&site.laptop, site.laptop.path("").display().to_string());
     let older =
         std::env::var_os("SKEP_TEST_OLDER_BINARY").map_or_else(|| laptop.path("bin/skep"), PathBuf::from);
     std::fs::copy(older, laptop.path("old")).unwrap();
     laptop.make_dying_program();
-    laptop.run(&format!("{PACK}; cp bin/skep new; echo >> new; pack old 1; pack new 2; pack dying 3")).ok();
+    laptop.run("cp bin/skep new; echo >> new").ok();
     let start = "/usr/bin/skep daemon --label kept=yes </dev/null >/run/server/daemon.log 2>&1";
     site.servers[1]
         .run(&format!(
             "cp {home}/old /usr/bin/skep; setsid -f {start}; until skep version; do sleep 0.1; done"
         ))
         .ok();
-    site.servers[2].run(&format!("dpkg --install {home}/skep_1_*.deb")).ok();
-    laptop.run("skep node add --binary old root@host1 root@host2 root@host3").ok();
+    if let Some(packaged) = site.servers.get(2) {
+        laptop.run(&format!("{PACK}; pack old 1; pack new 2; pack dying 3")).ok();
+        packaged.run(&format!("dpkg --install {home}/skep_1_*.deb")).ok();
+    }
+    laptop.run(&format!("skep node add --binary old $(seq -f root@host%g {})", site.servers.len())).ok();
     site
 }
 
@@ -54,11 +56,14 @@ fn assert_all_run(site: &Site, program: &str, package: &str) {
         assert_eq!(server.run(&format!("{same}; find /usr/bin/ -name '.skep*'")).ok(), "");
     }
     assert!(site.servers[1].run("skep info").ok().contains("kept=yes"));
-    assert_eq!(site.servers[2].run("dpkg-query -W -f '${Version}' skep; dpkg --verify skep").ok(), package);
-    let labels = site.laptop.run("skep node inspect -f '{{len .Spec.Labels}}' host1 host2 host3").ok();
+    if let Some(packaged) = site.servers.get(2) {
+        assert_eq!(packaged.run("dpkg-query -W -f '${Version}' skep; dpkg --verify skep").ok(), package);
+    }
+    let labels =
+        site.laptop.run("skep node inspect -f '{{len .Spec.Labels}}' $(skep node ls -q) | sort -u").ok();
     let heartbeat =
         site.laptop.run("skep info --format '{{.Swarm.Cluster.Spec.Dispatcher.HeartbeatPeriod}}'").ok();
-    assert_eq!(labels + &heartbeat, "0\n0\n0\n2000000000\n");
+    assert_eq!(labels + &heartbeat, "0\n2000000000\n");
 }
 
 fn has_raised(site: &Site) -> bool {
@@ -72,9 +77,8 @@ fn one_command_upgrades_a_swarm_under_load() {
     let (before, nodes) = (containers(&site), site.nodes());
     let load = Load::start(&site.switch.namespace(), &targets, 100);
 
-    let said = site.laptop.run("skep swarm upgrade --binary new").failed();
-    assert!(said.contains("host3: Skep was installed there from the package"), "{said}");
-    let said = site.laptop.run("skep swarm upgrade --binary dying --binary skep_3_*.deb").failed();
+    let package = if is_long() { "--binary skep_3_*.deb" } else { "" };
+    let said = site.laptop.run(&format!("skep swarm upgrade --binary dying {package}")).failed();
     assert!(
         ["It runs the old one again", "out of order", "no node was upgraded"]
             .iter()
@@ -85,9 +89,9 @@ fn one_command_upgrades_a_swarm_under_load() {
 
     if is_long() {
         stops_halfway_and_goes_back(&site);
-        assert!(site.interrupt_at_each_step(UPGRADE) >= 6);
+        assert!(site.interrupt_at_each_step("skep swarm upgrade --binary new --binary skep_2_*.deb") >= 6);
     } else {
-        println!("{}", site.laptop.run(UPGRADE).ok());
+        println!("{}", site.laptop.run("skep swarm upgrade --binary new").ok());
     }
     println!("{} requests a second", load.stop());
     assert_all_run(&site, "new", "2");
@@ -101,6 +105,8 @@ fn one_command_upgrades_a_swarm_under_load() {
 
 /// The daemon dies on a host that is not the first. Those before it go back with the old binary.
 fn stops_halfway_and_goes_back(site: &Site) {
+    let said = site.laptop.run("skep swarm upgrade --binary new").failed();
+    assert!(said.contains("host3: Skep was installed there from the package"), "{said}");
     let said = site.laptop.run("skep swarm upgrade --binary new --binary skep_3_*.deb").failed();
     assert!(
         said.contains("root@host3: the daemon does not start") && said.contains("keeps its data format"),
@@ -112,11 +118,11 @@ fn stops_halfway_and_goes_back(site: &Site) {
 }
 
 fn hosts_reboot_in_turn(site: &Site) {
-    let said = site.laptop.run("skep node reboot --all").failed();
+    let said = site.laptop.run("skep node reboot --all --force").failed();
     assert!(said.contains("host2: its daemon would not start again"), "{said}");
     let database = "--mount src=db,dst=/db --constraint node.hostname==host1 skep/whoami";
     site.laptop.run(&format!("skep service create --name db {database}")).ok();
-    site.laptop.run("skep node update --availability pause host3").ok();
+    site.laptop.run("skep node update --availability pause host2").ok();
     let nodes = site.nodes();
     let rebooted: &[Server] = if is_long() {
         let unit = site.servers[0].host.path("units/skep.service");
@@ -133,7 +139,7 @@ fn hosts_reboot_in_turn(site: &Site) {
         println!("{}", site.laptop.run("skep node reboot --all").ok());
         &site.servers
     } else {
-        println!("{}", site.laptop.run("skep node reboot host1").ok());
+        println!("{}", site.laptop.run("skep node reboot --force host1").ok());
         &site.servers[..1]
     };
     assert_eq!(site.nodes(), nodes);
