@@ -26,7 +26,9 @@ impl Supplies {
         let work = tempfile::tempdir_in(own.dir.path())?;
         let root = work.path().join("root");
         fs::create_dir(&root)?;
-        fs::rename(package(system, work.path())?, root.join("skep.deb"))?;
+        if checks != [Check::Laptop] {
+            fs::rename(package(system, work.path())?, root.join("skep.deb"))?;
+        }
         for (from, to) in [("stacks-examples", "examples"), ("tests/hosts/web", "web")] {
             output(Command::new("cp").arg("-r").arg(workspace().join(from)).arg(root.join(to)))?;
         }

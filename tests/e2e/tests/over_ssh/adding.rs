@@ -110,7 +110,7 @@ fn three_servers_become_a_swarm() {
 
 fn interruptions_lead_to_the_same_swarm() {
     let site = site();
-    assert!(site.interrupt_at_each_step(ADD) >= 8);
+    assert!(site.interrupt_at_each_step(ADD, || {}) >= 8);
     assert_eq!((site.nodes(), site.laptop.run(ENCRYPTED).ok()), (MANAGERS.into(), "true\n".into()));
     assert_eq!(site.laptop.run(ADD).ok().matches("nothing to do").count(), 3);
     assert_eq!(site.laptop.run("skep context ls -q").ok(), "default\nswarm\n");

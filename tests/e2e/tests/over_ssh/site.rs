@@ -54,9 +54,9 @@ impl Site {
         listed.ok().replace("Leader", "Reachable")
     }
 
-    /// Runs a command again and again, and kills it at the first line of progress that it has not printed before. Returns
-    /// how often that happened before it ended by itself.
-    pub(super) fn interrupt_at_each_step(&self, line: &str) -> usize {
+    /// Runs a command again and again, and kills it at the first line of progress that it has not printed before. Calls
+    /// `check` then. Returns how often that happened before it ended by itself.
+    pub(super) fn interrupt_at_each_step(&self, line: &str, check: impl Fn()) -> usize {
         let mut seen = BTreeSet::new();
         loop {
             let mut command = self.laptop.command(&format!("exec {line}"));
@@ -75,6 +75,7 @@ impl Site {
             println!("interrupted at {step}");
             child.kill().unwrap();
             child.wait().unwrap();
+            check();
         }
     }
 }

@@ -89,7 +89,11 @@ fn one_command_upgrades_a_swarm_under_load() {
 
     if is_long() {
         stops_halfway_and_goes_back(&site);
-        assert!(site.interrupt_at_each_step("skep swarm upgrade --binary new --binary skep_2_*.deb") >= 6);
+        let is_held = || assert!(!has_raised(&site), "the format was raised before the end");
+        assert!(
+            site.interrupt_at_each_step("skep swarm upgrade --binary new --binary skep_2_*.deb", is_held)
+                >= 6
+        );
     } else {
         println!("{}", site.laptop.run("skep swarm upgrade --binary new").ok());
     }
