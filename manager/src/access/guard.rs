@@ -151,6 +151,8 @@ fn of_specs<'s>(
     needs: &mut Needs,
 ) {
     let with_options = volumes::with_options(view, access);
+    let specs = Vec::from_iter(specs);
+    shared::of_forward_auth(view, &access.stack, &specs, needs);
     for spec in specs {
         needs.add(&spec.name, spec.needed_grants());
         needs.add(&spec.name, volumes::needed(access, &with_options, spec));

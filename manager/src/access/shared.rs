@@ -1,11 +1,16 @@
 //! What a stack may use of the names that all stacks share: secrets, configs, networks, ports and host names.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
+use std::sync::Arc;
 
-use skep_model::{Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Protocol, Route, ServiceSpec};
+use skep_model::{
+    Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Protocol, Route, Service, ServiceSpec,
+};
 use skep_store::View;
 
 use super::guard::{Needs, is_own_name, labelled};
+use crate::routes::route_for;
 
 /// A port below this may be one of a host's own services, such as ssh.
 const FIRST_FREE_PORT: u16 = 1024;
@@ -129,11 +134,40 @@ fn of_route(view: &View, stack: &str, route: &Route) -> Option<(Grant, String)> 
         let (other, _) = routes.iter().find(|(service, _)| service.spec.stack() != Some(stack))?;
         Some(format!("service {} has a route for", other.spec.name))
     };
+    // Whoever has that name decides about the other service's requests, and sees their cookies.
+    let asked = || {
+        let is_asking = |(service, route): &(&Arc<Service>, &Route)| {
+            service.spec.stack() != Some(stack)
+                && route.forward_auth.as_ref().is_some_and(|auth| auth.place().0 == host)
+        };
+        let (other, _) = view.routes_of(host).is_empty().then(|| view.routes().find(is_asking))??;
+        Some(format!("service {} names in its forward_auth", other.spec.name))
+    };
     let why = match host.starts_with('*') {
         true => "is a wildcard".into(),
-        false => used(host).or_else(|| used(&wildcard)).or_else(|| reserved(view, stack, &grant))?,
+        false => {
+            used(host).or_else(|| used(&wildcard)).or_else(asked).or_else(|| reserved(view, stack, &grant))?
+        }
     };
     Some((grant, why))
+}
+
+/// A stack may ask its own routes, and those that every client can reach. A name without a route could become either.
+pub(super) fn of_forward_auth(view: &View, stack: &str, specs: &[&ServiceSpec], needs: &mut Needs) {
+    let routes = || specs.iter().flat_map(|spec| &spec.routes);
+    let own: BTreeSet<&str> = routes().map(|route| route.host.as_str()).collect();
+    for auth in routes().filter_map(|route| route.forward_auth.as_ref()) {
+        let (host, target) = auth.place();
+        let is_allowed = match route_for(view, &host, target.split('?').next().unwrap_or_default()) {
+            Some((service, route)) => !route.internal || service.spec.stack() == Some(stack),
+            None => own.contains(host.as_str()),
+        };
+        if !is_allowed {
+            needs.refuse(format!(
+                "forward_auth cannot ask {}: that is neither a route of stack {stack}, nor one that clients can reach", auth.url
+            ));
+        }
+    }
 }
 
 fn reserved(view: &View, stack: &str, wanted: &Grant) -> Option<String> {

@@ -89,3 +89,33 @@ async fn a_stack_keeps_the_name_of_an_image_when_a_longer_stack_comes() {
     assert!(check("shop", "shop-eu-api").unwrap_err().contains("belong to stack shop-eu"));
     assert!(check("shop-eu", "shop-eu-web:1").unwrap_err().contains("a service outside stack shop-eu"));
 }
+
+#[tokio::test]
+async fn forward_auth_reaches_no_hidden_route_and_its_name_cannot_be_taken() {
+    let swarm = Swarm::new().await;
+    let (admin, ci) = (&swarm.admin, swarm.token(Role::Deploy, &["shop", "wiki"]).await);
+    let hidden = |url| Route { internal: true, ..Route::at(url).unwrap() };
+    let asking = |host, url: &str| Route {
+        forward_auth: Some(skep_model::ForwardAuth { url: url.into(), ..Default::default() }),
+        ..Route::at(host).unwrap()
+    };
+    let of_admin = vec![
+        hidden("http://sso.internal"),
+        Route::at("sso.example.com").unwrap(),
+        asking("admin.example.com", "http://later.internal"),
+    ];
+    admin.deploy_stack(stack("sso", |it| it.routes = of_admin.clone()), true).await.unwrap();
+    let shop = |url| {
+        stack("shop", |it| it.routes = vec![asking("shop.example.com", url), hidden("http://own.internal")])
+    };
+    for url in ["http://sso.internal/auth", "http://unknown.internal"] {
+        assert!(denial(ci.deploy_stack(shop(url), true).await).contains("forward_auth cannot ask"), "{url}");
+    }
+    for url in ["http://own.internal/auth", "sso.example.com/auth?x"] {
+        ci.deploy_stack(shop(url), true).await.unwrap();
+    }
+    let taking = stack("wiki", |it| it.routes = vec![hidden("http://later.internal")]);
+    assert!(
+        denial(ci.deploy_stack(taking, true).await).contains("service sso_web names in its forward_auth")
+    );
+}
