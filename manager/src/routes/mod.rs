@@ -14,6 +14,7 @@ mod canaries;
 mod certificates;
 mod client;
 mod feed;
+mod forward_auth;
 mod proxies;
 #[cfg(test)]
 mod proxies_test;

@@ -65,6 +65,7 @@ pub fn route_state(
         (None, Some(certificate)) => state.of_certificate(view, certificate, now),
         (None, None) => {}
     }
+    state.findings.extend(super::forward_auth::problem(view, route));
     for NodeProblem { node: id, problem } in
         problems.iter().filter(|it| ["", &name, &route.host].contains(&it.problem.route.as_str()))
     {

@@ -24,7 +24,7 @@ pub(super) struct Table {
     certificates: OrdMap<String, Arc<ServedCertificate>>,
     trusted_proxies: Vec<String>,
     proxy_protocol_from: Vec<String>,
-    /// The nodes whose availability is `drain`.
+    /// The nodes that are drained or shut down.
     draining: OrdSet<NodeId>,
     pub(super) leaving: OrdMap<ServiceId, Vec<LeavingTask>>,
     /// The names of each service's routes.
@@ -69,7 +69,7 @@ impl Table {
         if has_changed(Kind::Node) {
             next.draining = view
                 .nodes()
-                .filter(|node| node.spec.availability == Availability::Drain)
+                .filter(|node| node.spec.availability == Availability::Drain || node.status.shutting_down)
                 .map(|node| node.id)
                 .collect();
         }

@@ -60,8 +60,7 @@ impl RouteFollower {
             if has_routes == Some(false) && process.has_routes() {
                 process.serve(Table::default()).await;
             }
-            process.traffic().await;
-            process.repair().await;
+            process.tend_alone().await;
             let is_needed = process.has_routes() || has_routes == Some(true);
             drop(process);
             tokio::select! {
@@ -74,7 +73,14 @@ impl RouteFollower {
 
     /// Follows one leader, until it is gone or the node hears of another. Returns false if none answers.
     async fn follow(&self, shared: &Mutex<ProxyProcess>, seen: u64) -> bool {
-        let opened = routes::follow(&Contacts::new(self.identity.clone(), self.managers.get())).await;
+        let contacts = Contacts::new(self.identity.clone(), self.managers.get());
+        let mut opening = std::pin::pin!(routes::follow(&contacts));
+        let opened = loop {
+            match self.env.timeout(LOOK, &mut opening).await {
+                Ok(opened) => break opened,
+                Err(_) => shared.lock().await.tend_alone().await,
+            }
+        };
         let Ok((reports, mut updates)) =
             opened.inspect_err(|error| tracing::debug!(%error, "no manager sends the routes"))
         else {

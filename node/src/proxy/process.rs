@@ -11,6 +11,8 @@ use skep_model::{LeavingTask, RouteProblem, RouteTraffic, TaskId, Traffic};
 use skep_proxy::{Error, Options, Problem, Proxy, Table};
 use skep_runtime::Latest;
 
+const CUT_OFF: &str = "this node reaches no manager, and no task of most services";
+
 /// The requests of each route since the daemon started.
 pub(crate) type TrafficByRoute = BTreeMap<String, Traffic>;
 
@@ -50,6 +52,8 @@ pub(super) struct ProxyProcess {
     table: Table,
     unreachable: UnreachableTasks,
     running: Option<Proxy>,
+    /// Whether no manager sends routes.
+    is_cut_off: bool,
     /// Whether the proxy has `table`.
     is_applied: bool,
     pub(super) problems: Vec<RouteProblem>,
@@ -71,6 +75,7 @@ impl ProxyProcess {
             table,
             unreachable: UnreachableTasks::default(),
             running: None,
+            is_cut_off: false,
             is_applied: false,
             problems: Vec::new(),
             read: BTreeMap::new(),
@@ -94,7 +99,7 @@ impl ProxyProcess {
                 .map(|route| (route.id.clone(), counted.remove(&route.id).unwrap_or_default()))
                 .collect();
         });
-        (self.table, self.is_applied) = (table, false);
+        (self.table, self.is_applied, self.is_cut_off) = (table, false, false);
         if !self.has_routes() {
             (self.running, self.problems) = Default::default();
             self.setup.remove().await;
@@ -105,6 +110,14 @@ impl ProxyProcess {
     /// Keeps requests away from these tasks.
     pub(super) async fn avoid(&mut self, unreachable: UnreachableTasks) {
         (self.unreachable, self.is_applied) = (unreachable, false);
+        self.repair().await;
+    }
+
+    /// Keeps the proxy going while no manager answers. Without these calls, it would take the daemon for dead.
+    pub(super) async fn tend_alone(&mut self) {
+        self.is_applied &=
+            std::mem::replace(&mut self.is_cut_off, true) || self.unreachable.avoided.is_empty();
+        self.traffic().await;
         self.repair().await;
     }
 
@@ -138,6 +151,10 @@ impl ProxyProcess {
         let addresses = |all: &BTreeSet<Ipv4Addr>| all.iter().copied().map(IpAddr::V4).collect();
         (self.table.unreachable, self.table.lost) =
             (addresses(&self.unreachable.avoided), addresses(&self.unreachable.lost));
+        let is_useless = self.is_cut_off && lacks_most_tasks(&self.table);
+        if self.table.unhealthy.as_deref().is_none_or(|reason| reason == CUT_OFF) {
+            self.table.unhealthy = is_useless.then(|| CUT_OFF.into());
+        }
         let proxy = match self.running.take() {
             Some(proxy) => proxy,
             None => Proxy::open(&self.setup.options, &self.table).await?,
@@ -193,4 +210,12 @@ impl ProxyProcess {
         });
         news
     }
+}
+
+/// That managers are gone is not enough to leave a node out: when they lose their quorum, all nodes still serve.
+fn lacks_most_tasks(table: &Table) -> bool {
+    let pools = || table.pools.iter().filter(|pool| !pool.backends.is_empty());
+    let lacking =
+        pools().filter(|pool| pool.backends.iter().all(|task| table.unreachable.contains(&task.address)));
+    2 * lacking.count() > pools().count()
 }

@@ -6,7 +6,10 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 use skep_model::{Content, Labels, LeavingTask, ProxyUpdate, ServedCertificate, ServedRoute, address_range};
-use skep_proxy::{Action, Backend, Canary, Certificate, Forward, HeaderRules, Pool, Route, Secret, Table};
+use skep_proxy::{
+    Action, Backend, Canary, Certificate, Forward, ForwardAuth, HeaderRules, Pool, RateLimit,
+    RedirectPattern, Route, Secret, Table,
+};
 
 /// The sum of the updates of one stream.
 #[derive(Debug, Default)]
@@ -16,6 +19,8 @@ pub(super) struct RouteTable {
     routes: BTreeMap<String, Arc<ServedRoute>>,
     certificates: BTreeMap<String, Arc<ServedCertificate>>,
     trusted_proxies: Vec<String>,
+    proxy_protocol_from: Vec<String>,
+    draining: bool,
 }
 
 impl RouteTable {
@@ -28,11 +33,12 @@ impl RouteTable {
             certificates,
             certificates_gone,
             trusted_proxies,
-            proxy_protocol_from: _,
-            draining: _,
+            proxy_protocol_from,
+            draining,
             leaving,
         } = update;
         (self.version, self.leaving, self.trusted_proxies) = (version, leaving, trusted_proxies);
+        (self.proxy_protocol_from, self.draining) = (proxy_protocol_from, draining);
         routes_gone.iter().for_each(|name| drop(self.routes.remove(name)));
         certificates_gone.iter().for_each(|name| drop(self.certificates.remove(name)));
         self.routes
@@ -63,6 +69,8 @@ impl RouteTable {
             certificates: certificates.collect(),
             challenges: challenges.map(|served| (served.token.clone(), served.answer.clone())).collect(),
             trusted_proxies: ranges(&self.trusted_proxies),
+            proxy_protocol_from: ranges(&self.proxy_protocol_from),
+            unhealthy: self.draining.then(|| "this node is being drained".into()),
             ..Table::default()
         }
     }
@@ -87,10 +95,15 @@ fn pool(served: &ServedRoute) -> Pool {
 fn route(served: &ServedRoute) -> Route {
     let route = &served.route;
     let action = match route.forwards() {
+        _ if route.deny => Action::Deny,
         _ if served.paused => {
             Action::Maintenance { html: Some(route.maintenance_page.clone()).filter(|page| !page.is_empty()) }
         }
-        false => Action::Redirect { url: route.redirect.clone(), strip_prefix: route.strip },
+        false => Action::Redirect {
+            url: route.redirect.clone(),
+            strip_prefix: route.strip,
+            status: status(route.redirect_status),
+        },
         true => Action::Forward(Forward {
             pool: pool_name(served),
             port: 0,
@@ -100,8 +113,12 @@ fn route(served: &ServedRoute) -> Route {
             response_timeout: route.timeout,
             idle_timeout: route.idle_timeout,
             sticky: route.sticky,
+            tls: route.tls_to_tasks,
+            buffer: route.buffer,
+            compress: route.compress,
         }),
     };
+    let patterns = route.redirect_patterns.iter().cloned();
     Route {
         id: route.name(),
         host: route.host.clone(),
@@ -114,7 +131,24 @@ fn route(served: &ServedRoute) -> Route {
         request_headers: rules(&route.request_headers),
         response_headers: rules(&route.response_headers),
         access_log: route.access_log,
+        internal: route.internal,
+        rate_limit: route.rate_limit.map(|limit| RateLimit {
+            interval: limit.period / limit.requests.max(1),
+            burst: if limit.burst == 0 { limit.requests } else { limit.burst },
+        }),
+        forward_auth: route.forward_auth.as_ref().map(|auth| {
+            let ((host, target), sign_in) =
+                (auth.place(), Some(auth.sign_in.clone()).filter(|url| !url.is_empty()));
+            ForwardAuth { host, target, headers: auth.headers.clone(), sign_in }
+        }),
+        redirect_patterns: patterns
+            .map(|it| RedirectPattern { from: it.from, to: it.to, status: status(it.status) })
+            .collect(),
     }
+}
+
+fn status(number: u16) -> Option<u16> {
+    Some(number).filter(|number| *number != 0)
 }
 
 fn rules(headers: &Labels) -> HeaderRules {

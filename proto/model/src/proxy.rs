@@ -23,7 +23,7 @@ pub struct ProxyUpdate {
     pub trusted_proxies: Vec<String>,
     /// All of them, each time.
     pub proxy_protocol_from: Vec<String>,
-    /// True if the node's availability is `drain`, so that load balancers should leave it out.
+    /// True if the node is drained or shuts down, so that load balancers should leave it out.
     pub draining: bool,
     /// All tasks that wait to be stopped, each time.
     pub leaving: Vec<LeavingTask>,

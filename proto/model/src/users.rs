@@ -1,11 +1,11 @@
-//! Reads the users of a route: lines of `user:bcrypt-hash` or `user:password`.
+//! Reads the users of a route: lines of `user:hash` or `user:password`.
 
 use std::collections::BTreeSet;
 
 use crate::limits;
 
-/// How the hashes begin that htpasswd and crypt write, other than bcrypt. They must not pass as passwords.
-const OTHER_HASHES: [&str; 8] = ["$apr1$", "{SHA}", "{SSHA}", "$1$", "$5$", "$6$", "$y$", "$argon2"];
+/// How the hashes begin that the proxy cannot check. They must not pass as passwords.
+const OTHER_HASHES: [&str; 7] = ["{SSHA}", "$1$", "$5$", "$6$", "$y$", "$argon2", "$$apr1"];
 
 #[derive(Clone, Copy)]
 pub struct RouteUser<'t> {
@@ -32,24 +32,33 @@ pub fn route_users(text: &str) -> Result<Vec<RouteUser<'_>>, String> {
         let wrong = |what: &str| format!("line {number} {what}: write it with `htpasswd -nB USER`");
         let parts = line.split_once(':').filter(|(name, secret)| !name.is_empty() && !secret.is_empty());
         let (name, secret) = parts.ok_or_else(|| wrong("is not user:password"))?;
-        let is_hashed = ["$2a$", "$2b$", "$2x$", "$2y$", "$$2"].iter().any(|start| secret.starts_with(start));
+        let is_bcrypt = ["$2a$", "$2b$", "$2x$", "$2y$", "$$2"].iter().any(|start| secret.starts_with(start));
+        let older = is_older_hash_whole(secret);
         if !names.insert(name) {
             return Err(format!("line {number} repeats a user: remove one of the lines"));
         } else if OTHER_HASHES.iter().any(|start| secret.starts_with(start)) {
-            return Err(wrong("has a hash other than bcrypt"));
-        } else if is_hashed {
+            return Err(wrong("has a hash other than bcrypt, $apr1$ or {SHA}"));
+        } else if older == Some(false) {
+            return Err(wrong("has a damaged hash"));
+        } else if is_bcrypt {
             let cost = bcrypt_cost(secret).ok_or_else(|| wrong("has a damaged bcrypt hash"))?;
             if !(4..=limits::BCRYPT_COST_MAX).contains(&cost) {
                 return Err(wrong(&format!("has a cost outside of 4 to {}", limits::BCRYPT_COST_MAX)));
             }
         }
-        users.push(RouteUser { name, secret, is_hashed });
+        users.push(RouteUser { name, secret, is_hashed: is_bcrypt || older.is_some() });
     }
     if users.is_empty() {
         Err("there is no user: write a line with `htpasswd -nB USER`".into())
     } else {
         Ok(users)
     }
+}
+
+/// None unless it begins like Apache's MD5 or SHA-1.
+fn is_older_hash_whole(hash: &str) -> Option<bool> {
+    let md5 = |rest: &str| rest.split_once('$').is_some_and(|(salt, sum)| salt.len() <= 8 && sum.len() == 22);
+    hash.strip_prefix("$apr1$").map(md5).or_else(|| Some(hash.strip_prefix("{SHA}")?.len() == 28))
 }
 
 /// A hash is `$2y$`, two digits, `$`, and 53 characters of salt and digest.

@@ -33,7 +33,7 @@ def route(host, pool, path="", port=TASK_PORT):
 
 
 def pool(name, versions):
-    return {"name": name, "backends": [{"address": address, "version": one} for address, one in versions.items()]}
+    return {"name": name, "backends": [{"address": address, "port": 0, "version": one} for address, one in versions.items()]}
 
 
 def table(lab, routes, pools):

@@ -1,6 +1,8 @@
 //! Runs bytes through all handling of requests, in memory, for `tests/fuzz`.
 
 use std::cell::RefCell;
+use std::future::poll_fn;
+use std::io::Cursor;
 use std::net::IpAddr;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -9,7 +11,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
 use tokio::runtime::{Builder, LocalOptions};
 use tokio::task::{spawn_local, yield_now};
 
-use crate::exchange::{Links, Peer};
+use crate::exchange::{BodyChunk, Links, Peer, Request, Source, Transport};
 use crate::process::{ProcessState, Thread};
 use crate::routing::Compiler;
 use crate::{Action, Backend, Canary, Forward, Pool, Route, Secret, Table, http1};
@@ -31,6 +33,60 @@ pub fn requests(bytes: &[u8]) {
     forwarded(bytes);
 }
 
+/// What the proxy reads in a message: its method or status, and its body.
+pub type Message = (String, Vec<u8>);
+
+/// The whole requests that the proxy finds in a client's bytes, up to the first that it refuses.
+pub fn read_requests(bytes: &[u8]) -> Vec<Message> {
+    let mut found = Vec::new();
+    in_runtime(async {
+        let thread = Thread::new(Arc::new(ProcessState::new(443, 1, None)), Arc::default(), Links::default());
+        let take = |request: &Request, body| found.push((request.method.to_string(), body));
+        http1::read_all(&Peer::new(thread, CLIENT.into(), false, None), replayed(bytes), take).await;
+    });
+    found
+}
+
+/// The same for a task's final response to GET.
+pub fn read_response(bytes: &[u8]) -> Vec<Message> {
+    let (mut found, mut link) = (Vec::new(), http1::ToTask::new(replayed(bytes)));
+    in_runtime(async {
+        while let Ok(response) = poll_fn(|context| link.poll_head(context)).await
+            && let Some(body) = whole_body(&mut link.wire).await
+        {
+            if !response.status.is_informational() {
+                found.push((response.status.as_str().into(), body));
+                break;
+            }
+        }
+    });
+    found
+}
+
+pub(crate) async fn whole_body(source: &mut dyn Source) -> Option<Vec<u8>> {
+    let mut body = Vec::new();
+    loop {
+        match poll_fn(|context| source.poll_piece(context)).await.ok()? {
+            BodyChunk::More(bytes) => body.extend(bytes),
+            BodyChunk::Last(bytes) => return Some([body, bytes.into()].concat()),
+            BodyChunk::Trailers(_) => return Some(body),
+        }
+    }
+}
+
+/// The bytes come in two parts, which end at a place that depends on them.
+fn replayed(bytes: &[u8]) -> Box<dyn Transport> {
+    let middle = bytes.iter().map(|byte| usize::from(*byte)).sum::<usize>() % (bytes.len() + 1);
+    let [first, second] = [&bytes[..middle], &bytes[middle..]].map(|part| Cursor::new(part.to_vec()));
+    Box::new(tokio::io::join(first.chain(second), tokio::io::sink()))
+}
+
+fn in_runtime(work: impl Future<Output = ()>) {
+    if let Ok(runtime) = Builder::new_current_thread().enable_time().build_local(LocalOptions::default()) {
+        runtime.block_on(work);
+    }
+}
+
 /// Returns the number of requests that reached a task.
 fn forwarded(bytes: &[u8]) -> usize {
     let bytes = &bytes[..bytes.len().min(INPUT_BYTES)];
@@ -50,10 +106,10 @@ fn forwarded(bytes: &[u8]) -> usize {
         started.borrow_mut().push(spawn_local(task(theirs, Rc::clone(&response))));
         Box::new(ours)
     });
-    let thread = Thread::new(Arc::new(ProcessState::new(443, 1)), routing, links);
+    let thread = Thread::new(Arc::new(ProcessState::new(443, 1, None)), routing, links);
     runtime.block_on(async {
         let (ours, theirs) = duplex(PIPE_BYTES);
-        let peer = Peer::new(Rc::clone(&thread), CLIENT.into(), None);
+        let peer = Peer::new(Rc::clone(&thread), CLIENT.into(), false, None);
         tokio::join!(http1::serve(peer, Box::new(theirs)), client(ours, sent));
         settle().await;
         assert_eq!(compiler.open_requests(TASK.into()), 0, "a request outlives its client");
@@ -77,7 +133,7 @@ fn table() -> Table {
         Route { allow: vec![IpAddr::from(TASK).into()], ..route("/private", plain.clone()) },
         Route { basic_auth: Some(Secret("user:password".into())), ..route("/login", plain.clone()) },
         Route { tls: true, ..route("/tls", plain) },
-        route("/moved", Action::Redirect { url: "https://b.test".into(), strip_prefix: true }),
+        route("/moved", Action::Redirect { url: "https://b.test".into(), strip_prefix: true, status: None }),
         route("/closed", Action::Maintenance { html: None }),
     ];
     let backends = vec![Backend { address: TASK.into(), port: 0, version: 1 }];

@@ -33,5 +33,6 @@ pub use process::run;
 pub use routing::{check_route, check_users, normal_prefix};
 pub use stats::{Counts, LATENCY_BOUNDS_MICROS, RouteStats, Stats};
 pub use table::{
-    Action, Backend, Canary, Certificate, Forward, HeaderRules, Pool, Problem, Route, Secret, Table,
+    Action, Backend, Canary, Certificate, Forward, ForwardAuth, HeaderRules, Pool, Problem, RateLimit,
+    RedirectPattern, Route, Secret, Table,
 };

@@ -8,11 +8,13 @@ const KIB: usize = 1024;
 pub const HEAD_BYTES: usize = 64 * KIB;
 /// Fields in a head of HTTP/1. A request with more gets 431.
 pub const FIELDS: usize = 128;
+/// The same for a response. With more, the request gets 502.
+pub const RESPONSE_FIELDS: usize = 1000;
 /// Path and query together. A longer one gets 414.
 pub const TARGET_BYTES: usize = 16 * KIB;
 /// The line before a chunk, with its extensions. A longer one gets 400.
 pub const CHUNK_LINE_BYTES: usize = 256;
-/// Responses with status 1xx before the real one. With more, the request gets 502.
+/// Responses with status 1xx that are passed on at once. After them, one a second is.
 pub const INFORMATIONAL: usize = 8;
 
 /// Time for the TLS handshake. Then the connection is closed.
@@ -28,6 +30,10 @@ pub const CLIENT_SILENCE: Duration = Duration::from_secs(60);
 pub const RESPONSE_TIME: Duration = Duration::from_secs(60);
 /// How long a tunnel may be silent after one side has closed it.
 pub const HALF_CLOSED: Duration = Duration::from_secs(30);
+/// A client that closes its side so soon after its request still waits for the response. A later close means that it has left.
+pub const HALF_CLOSE_DELAY: Duration = Duration::from_millis(100);
+/// The longest silence in an exchange with such a client, which may have left all the same.
+pub const HALF_CLOSED_REQUEST: Duration = Duration::from_secs(10);
 /// How long input is discarded before a close. Closing with unread input would reset the connection, and
 /// the client could lose the answer.
 pub const LINGER: Duration = Duration::from_secs(2);
@@ -75,6 +81,27 @@ pub const TASK_KEEP_ALIVE_SAFE: Duration = Duration::from_millis(500);
 pub const TASK_IDLE_CONNECTIONS: usize = 256;
 /// Streams on one connection to a task. More open another connection.
 pub const TASK_STREAMS: usize = 100;
+
+/// Clients whose requests are counted, for each route with a rate limit. Of more, the lightest are forgotten.
+pub const RATE_LIMITED_CLIENTS: usize = 65_536;
+/// The URL that redirect patterns are tried on. A longer one gets 414.
+pub const PATTERN_URL_BYTES: usize = 4 * KIB;
+/// The body of a refusal by an authentication service. With a larger one, the client gets 502.
+pub const REFUSAL_BYTES: usize = 256 * KIB;
+/// A buffered body that stays in memory. A larger one goes to a file.
+pub const BUFFER_MEMORY_BYTES: usize = 64 * KIB;
+/// A buffered body, unless the route has a limit of its own. A larger one gets 413.
+pub const BUFFER_BYTES: u64 = 100 << 20;
+/// All buffered bodies in files. More get 503.
+pub const BUFFERS_BYTES: u64 = 2 << 30;
+/// What buffered bodies leave free on the disk.
+pub const BUFFERS_DISK_RESERVE: u64 = 256 << 20;
+/// The shortest body that is compressed.
+pub const COMPRESSED_BYTES_MIN: u64 = KIB as u64;
+/// Responses that a thread compresses at once, each with about 400 KiB. More are sent as they are.
+pub const COMPRESSIONS: usize = 128;
+/// How long the daemon may be silent before the health path fails.
+pub const DAEMON_SILENCE: Duration = Duration::from_secs(5);
 
 /// Requests that wait for a password check, for each list of users. More get 429.
 pub const PASSWORDS_WAITING: usize = 64;

@@ -23,6 +23,11 @@ pub struct Table {
     /// Peers whose `X-Forwarded-*` fields are believed.
     #[serde(with = "ranges")]
     pub trusted_proxies: Vec<IpNet>,
+    /// Peers that may begin a connection with a header of the PROXY protocol.
+    #[serde(with = "ranges")]
+    pub proxy_protocol_from: Vec<IpNet>,
+    /// Why load balancers should leave this node out.
+    pub unhealthy: Option<String>,
     /// Tasks that get no requests while their pool has others.
     pub unreachable: BTreeSet<IpAddr>,
     /// Tasks whose node is gone. When one comes onto this list, its open requests end, and idempotent ones go to another.
@@ -44,23 +49,72 @@ pub struct Route {
     /// The clients that may use the route. Empty means all.
     #[serde(with = "ranges")]
     pub allow: Vec<IpNet>,
-    /// Lines of `user:bcrypt-hash` or `user:password`.
+    pub rate_limit: Option<RateLimit>,
+    /// Lines of `user:hash` or `user:password`.
     pub basic_auth: Option<Secret>,
+    pub forward_auth: Option<ForwardAuth>,
+    /// The first one that matches takes the place of the action.
+    pub redirect_patterns: Vec<RedirectPattern>,
+    /// Clients get 404. Only the `forward_auth` of other routes leads here.
+    pub internal: bool,
     pub request_headers: HeaderRules,
     /// They also apply to the proxy's own answers for this route.
     pub response_headers: HeaderRules,
     pub access_log: bool,
 }
 
+impl Table {
+    /// Whether a proxy of an earlier release would serve a route without its protection.
+    pub(crate) fn has_newer_guards(&self) -> bool {
+        self.routes
+            .iter()
+            .any(|it| it.internal || it.forward_auth.is_some() || !it.redirect_patterns.is_empty())
+    }
+}
+
+/// A client may send `burst` requests at once, and gets room for another one after each `interval`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RateLimit {
+    pub interval: Duration,
+    pub burst: u32,
+}
+
+/// Another route decides about each request.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ForwardAuth {
+    pub host: String,
+    /// The path and query to ask for.
+    pub target: String,
+    /// The headers of an approval that the task gets.
+    pub headers: Vec<String>,
+    /// Where browsers are sent after a 401.
+    pub sign_in: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RedirectPattern {
+    /// A regular expression that is searched in the whole URL.
+    pub from: String,
+    /// Replaces the first match.
+    pub to: String,
+    pub status: Option<u16>,
+}
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Action {
     Forward(Forward),
-    /// Answers 308. The request's path and query are appended to the URL.
+    /// The request's path and query are appended to the URL.
     Redirect {
         url: String,
         /// Leaves the route's prefix out of the path.
         strip_prefix: bool,
+        /// Default: 308.
+        #[serde(default)]
+        status: Option<u16>,
     },
+    /// Answers 403.
+    Deny,
     /// Answers 503.
     Maintenance {
         html: Option<String>,
@@ -82,8 +136,14 @@ pub struct Forward {
     pub port: u16,
     /// Removes the route's prefix from the path, and names it in `X-Forwarded-Prefix`.
     pub strip_prefix: bool,
-    /// Speaks HTTP/2 without TLS to tasks. WebSockets still use HTTP/1.1.
+    /// Speaks HTTP/2 to tasks. WebSockets still use HTTP/1.1.
     pub h2c: bool,
+    /// Speaks TLS to tasks, and takes any certificate.
+    pub tls: bool,
+    /// Reads a request's whole body before a task is chosen.
+    pub buffer: bool,
+    /// Compresses responses with gzip where that pays.
+    pub compress: bool,
     /// In bytes.
     pub max_body: Option<u64>,
     /// The longest silence before the head of the response. Default: [`crate::limits::RESPONSE_TIME`].

@@ -156,7 +156,10 @@ impl Route {
                 "'{word}' is not known: use http, https, h2c or h2; WebSockets work with all, and gRPC needs h2c or h2"
             ));
         }
-        Ok(Self { tls_to_tasks: matches!(word, "https" | "h2"), h2c: word.starts_with("h2"), ..self })
+        let tls_to_tasks = matches!(word, "https" | "h2");
+        // Nodes never detect 443.
+        let port = if tls_to_tasks && self.port == 0 { 443 } else { self.port };
+        Ok(Self { tls_to_tasks, h2c: word.starts_with("h2"), port, ..self })
     }
 
     /// Whether its path is this one, or whole segments at its beginning.

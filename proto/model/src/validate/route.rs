@@ -302,4 +302,38 @@ mod tests {
             assert!(checked(url).unwrap_err().contains(reason), "{url}");
         }
     }
+
+    #[test]
+    fn keys_that_would_do_nothing_or_harm_are_refused() {
+        let base = Route::at("a.example.com").unwrap();
+        let auth = |url: &str| Route {
+            forward_auth: Some(ForwardAuth { url: url.into(), ..ForwardAuth::default() }),
+            ..base.clone()
+        };
+        let pattern = |from: &str, status| Route {
+            redirect_patterns: vec![RedirectPattern { from: from.into(), to: "/$1".into(), status }],
+            ..base.clone()
+        };
+        for route in [
+            auth("a.example.com/oauth2/auth?rd=https://a"),
+            auth("http://sso.internal"),
+            pattern(r"^https://[^/]+/(\d+)$", 302),
+        ] {
+            assert_eq!(check_route(&route), Ok(()));
+        }
+        for (route, reason) in [
+            (auth("http://authelia:9091/api/verify"), "without a port"),
+            (auth("sso.example.com/a/../b"), "URL of a route"),
+            (auth("https://a.example.com/"), "that route itself"),
+            (pattern("(", 0), "regular expression"),
+            (pattern("(a{100}){100}", 0), "regular expression"),
+            (pattern("a", 200), "not the status of a redirect"),
+            (Route { redirect_status: 302, ..base.clone() }, "needs a redirect"),
+            (Route { deny: true, compress: true, ..base.clone() }, "reaches no task"),
+            (Route { internal: true, ..base.clone() }, "http://"),
+            (Route { rate_limit: Some(RateLimit::default()), ..base.clone() }, "at least 1 request"),
+        ] {
+            assert!(check_route(&route).unwrap_err().contains(reason), "{reason}");
+        }
+    }
 }

@@ -143,8 +143,10 @@ impl TryFrom<Route> for model::Route {
     fn try_from(route: Route) -> Result<Self, Unsupported> {
         let place = Self::at(&route.url).map_err(|reason| Unsupported::value("Routes.URL", reason))?;
         let protocol = if route.protocol.is_empty() { "http" } else { &route.protocol };
-        let model::Route { host, path, plain, h2c, tls_to_tasks, .. } =
-            place.with_protocol(protocol).map_err(|reason| Unsupported::value("Routes.Protocol", reason))?;
+        let model::Route { host, path, plain, port, h2c, tls_to_tasks, .. } =
+            Self { port: route.port, ..place }
+                .with_protocol(protocol)
+                .map_err(|reason| Unsupported::value("Routes.Protocol", reason))?;
         let patterns = route.redirect_patterns.into_iter();
         let secret = |RouteSecret { secret_name: name, secret_version: version }| model::SecretReference {
             id: None,
@@ -156,7 +158,7 @@ impl TryFrom<Route> for model::Route {
             host,
             path,
             plain,
-            port: route.port,
+            port,
             strip: route.strip,
             redirect: route.redirect,
             h2c,

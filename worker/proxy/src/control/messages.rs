@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Problem, Stats, Table};
 
-/// What a new process reads from its standard input. It comes with five files: the sockets for HTTP, HTTPS
-/// and orders, and the two files of the access log.
+/// What a new process reads from its standard input. It comes with six files: the sockets for HTTP, HTTPS
+/// and orders, the two files of the access log, and the directory for buffered bodies. Earlier daemons send five.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Start {
     pub(crate) identity: Identity,
@@ -32,6 +32,8 @@ pub(crate) enum Order {
     /// The reply comes with the two listening sockets, unless the process is retired.
     Describe,
     Apply(Arc<Table>),
+    /// Like `Apply`, for a table that a process of an earlier release must refuse, since it would ignore its guards.
+    ApplyGuarded(Arc<Table>),
     /// Asks for the number of open requests to a task.
     Open(IpAddr),
     Stats,

@@ -66,6 +66,16 @@ impl Directory {
         File::options().read(true).append(true).create(true).mode(0o600).open(self.path.join(name))
     }
 
+    /// Opens the one directory that the process may write to.
+    pub(super) fn bodies(&self, user: u32) -> io::Result<File> {
+        let path = self.path.join("bodies");
+        DirBuilder::new().recursive(true).mode(0o700).create(&path)?;
+        if rustix::process::geteuid().is_root() {
+            std::os::unix::fs::chown(&path, Some(user), None)?;
+        }
+        File::open(path)
+    }
+
     pub(super) fn call(&self, generation: u64, order: &Order) -> Result<Reply, Error> {
         self.converse(generation, order).map(|(reply, ..)| reply)
     }

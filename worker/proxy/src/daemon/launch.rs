@@ -34,8 +34,15 @@ pub(super) fn launch(
             .stdout(Stdio::null())
             .stderr(directory.log("proxy.log")?)
             .status()?;
-        let files =
-            [listeners[0].as_fd(), listeners[1].as_fd(), control.as_fd(), logs[0].as_fd(), logs[1].as_fd()];
+        let bodies = directory.bodies(options.user)?;
+        let files = [
+            listeners[0].as_fd(),
+            listeners[1].as_fd(),
+            control.as_fd(),
+            logs[0].as_fd(),
+            logs[1].as_fd(),
+            bodies.as_fd(),
+        ];
         channel::send(&ours, &Start { identity: options.identity(), table: Arc::clone(table) }, &files)?;
         Ok(channel::receive(&ours)?.0)
     };

@@ -7,11 +7,13 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 
 use super::{Length, Response};
 
+/// Tasks may know more.
+const METHODS: &str = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";
+
 pub(crate) struct LocalResponse {
     pub(super) status: StatusCode,
     body: Bytes,
-    content_type: &'static str,
-    field: Option<Box<(HeaderName, HeaderValue)>>,
+    fields: Box<HeaderMap>,
 }
 
 impl LocalResponse {
@@ -24,38 +26,61 @@ impl LocalResponse {
     }
 
     pub(super) fn exactly(status: StatusCode, body: Bytes) -> Self {
-        Self { status, body, content_type: "text/plain; charset=utf-8", field: None }
+        let answer = Self { status, body, fields: Box::default() };
+        answer
+            .with(header::CONTENT_TYPE, "text/plain; charset=utf-8")
+            .with(header::X_CONTENT_TYPE_OPTIONS, "nosniff")
     }
 
     pub(super) fn html(status: StatusCode, body: Bytes) -> Self {
-        Self { status, body, content_type: "text/html; charset=utf-8", field: None }
+        Self::exactly(status, body).with(header::CONTENT_TYPE, "text/html; charset=utf-8")
+    }
+
+    /// The response of another service.
+    pub(super) fn relayed(head: Response, body: Bytes) -> Self {
+        Self { status: head.status, body, fields: Box::new(head.fields) }
+    }
+
+    /// Says in front of the text which part has failed.
+    pub(super) fn blaming(self, part: &str) -> Self {
+        Self { body: [part.as_bytes(), b": ", &self.body].concat().into(), ..self }
+    }
+
+    pub(super) fn not_allowed(line: &str) -> Self {
+        Self::text(StatusCode::METHOD_NOT_ALLOWED, line).with(header::ALLOW, METHODS)
+    }
+
+    /// The proxy's own answer to OPTIONS.
+    pub(super) fn options() -> Self {
+        Self::exactly(StatusCode::OK, Bytes::new()).with(header::ALLOW, METHODS)
     }
 
     pub(super) fn too_large() -> Self {
         Self::text(StatusCode::PAYLOAD_TOO_LARGE, "the body is larger than this route allows")
     }
 
-    pub(super) fn redirect(base: &str, [slash, target]: [&str; 2]) -> Self {
-        let url = [base, slash, target].concat();
-        Self::text(StatusCode::PERMANENT_REDIRECT, &format!("moved to {url}")).with(header::LOCATION, &url)
+    pub(super) fn redirect(status: StatusCode, url: &str) -> Self {
+        Self::text(status, &format!("moved to {url}")).with(header::LOCATION, url)
     }
 
-    pub(super) fn with(self, name: HeaderName, value: &str) -> Self {
-        Self { field: HeaderValue::from_str(value).ok().map(|value| Box::new((name, value))), ..self }
+    pub(super) fn with(mut self, name: HeaderName, value: &str) -> Self {
+        if let Ok(value) = HeaderValue::from_bytes(value.as_bytes()) {
+            self.fields.insert(name, value);
+        }
+        self
     }
 
     pub(super) fn into_parts(self, head_only: bool) -> (Response, Bytes) {
-        let mut fields = HeaderMap::new();
-        fields.insert(header::CONTENT_TYPE, HeaderValue::from_static(self.content_type));
-        fields.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-        fields.extend(self.field.map(|field| *field));
+        let mut fields = *self.fields;
         add_date(&mut fields);
         let mut length = Length::Known(self.body.len() as u64);
-        if head_only {
+        if self.status == StatusCode::NOT_MODIFIED {
+            length = Length::Absent;
+        } else if head_only {
             fields.insert(header::CONTENT_LENGTH, self.body.len().into());
             length = Length::Absent;
         }
-        (Response { status: self.status, fields, length }, self.body)
+        (Response::new(self.status, fields, length), self.body)
     }
 }
 

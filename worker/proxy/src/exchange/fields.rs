@@ -62,12 +62,13 @@ pub(crate) fn lists(fields: &HeaderMap, name: &HeaderName, item: &str) -> bool {
 
 /// Removes `Content-Length` and returns it. It may be repeated, but only with the same value.
 pub(crate) fn take_length(fields: &mut HeaderMap) -> Result<Option<u64>, Broken> {
+    let malformed = Broken::Malformed("Content-Length is not one number");
     let mut length = None;
     for item in fields.get_all(header::CONTENT_LENGTH).iter().flat_map(items) {
         let digits = str::from_utf8(item).ok().filter(|_| item.iter().all(u8::is_ascii_digit));
-        let number = digits.and_then(|digits| digits.parse::<i64>().ok()).ok_or(Broken::Malformed)? as u64;
+        let number = digits.and_then(|digits| digits.parse::<i64>().ok()).ok_or(malformed)? as u64;
         if length.replace(number).is_some_and(|earlier| earlier != number) {
-            return Err(Broken::Malformed);
+            return Err(malformed);
         }
     }
     if length.is_some() {
@@ -95,6 +96,7 @@ pub(super) fn take_authority(
             HeaderValue::from_str(named).map_err(|_| LocalResponse::bad("the host is not valid"))
         }
         (None, Some(host)) => Ok(host),
+        (None, None) if version == Version::HTTP_10 => Ok(HeaderValue::from_static("")),
         _ => Err(LocalResponse::bad("the request has no Host")),
     }
 }
@@ -160,12 +162,6 @@ pub(super) fn add_origin(request: &mut Request, peer: &Peer, forwarded: Option<I
     let scheme = if peer.tls_name.is_some() { "https" } else { "http" };
     fields.entry(&PROTO).or_insert(HeaderValue::from_static(scheme));
     fields.entry(&HOST).or_insert_with(|| request.authority.clone());
-    let via = match request.version {
-        Version::HTTP_2 => "2 skep",
-        Version::HTTP_10 => "1.0 skep",
-        _ => "1.1 skep",
-    };
-    fields.append(header::VIA, HeaderValue::from_static(via));
 }
 
 /// Makes one field of all with this name.
@@ -190,7 +186,7 @@ pub(crate) fn remove_if(fields: &mut HeaderMap, unwanted: impl Fn(&HeaderName) -
     }
 }
 
-fn tells_origin(name: &HeaderName) -> bool {
+pub(super) fn tells_origin(name: &HeaderName) -> bool {
     let (name, family) = (name.as_str().as_bytes(), b"x-forwarded-");
     let in_family = name.get(..family.len()).is_some_and(|start| alike(start, family));
     in_family || alike(name, b"x-real-ip") || name == b"forwarded"

@@ -2,7 +2,7 @@
 
 use std::task::{Context, Poll, ready};
 
-use super::{BodyChunk, Broken, Length, Side, fields};
+use super::{BodyChunk, Broken, Length, Side, Source, fields};
 use crate::limits;
 
 /// Pieces that are remembered, however small they are.
@@ -78,7 +78,7 @@ impl Flow {
     pub(super) fn poll(
         &mut self,
         context: &mut Context<'_>,
-        source: &mut dyn Side,
+        source: &mut dyn Source,
         sink: &mut dyn Side,
     ) -> Poll<Result<(), Fault>> {
         self.starved = false;
@@ -118,7 +118,7 @@ impl Flow {
     fn poll_next(
         &mut self,
         context: &mut Context<'_>,
-        source: &mut dyn Side,
+        source: &mut dyn Source,
     ) -> Poll<Result<BodyChunk, Fault>> {
         if let Some(piece) = self.kept.as_ref().and_then(|kept| kept.get(self.pushed)) {
             return Poll::Ready(Ok(piece.clone()));

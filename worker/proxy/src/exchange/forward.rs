@@ -8,7 +8,7 @@ use http::{HeaderValue, StatusCode, header};
 use super::affinity::Affinity;
 use super::claim::InFlightRequest;
 use super::flow::Flow;
-use super::links::Link;
+use super::links::{Destination, Link};
 use super::relay::{Attempts, RelayError};
 use super::visit::{RequestContext, Stop};
 use super::{Broken, Length, LocalResponse, Response, answer, fields};
@@ -78,7 +78,7 @@ impl RequestContext<'_> {
     /// The route's own rules come last, so that nothing a client sends can undo them.
     fn prepare(&mut self, route: &ReadyRoute, forward: &Forward) {
         let request = &mut *self.request;
-        fields::add_origin(request, self.peer, self.forwarded);
+
         if forward.strip_prefix && !route.prefix.is_empty() {
             request.stripped = route.prefix.len();
             request
@@ -121,9 +121,13 @@ impl RequestContext<'_> {
         claim: &InFlightRequest<'_>,
     ) -> Result<(), AttemptError> {
         let port = Some(attempts.forward.port).filter(|port| *port != 0).unwrap_or(claim.port);
-        let task = SocketAddr::new(claim.task.address, port);
+        let tls_name = attempts
+            .forward
+            .tls
+            .then(|| fields::host_name(self.request.authority.as_bytes()).unwrap_or_default());
+        let task = Destination { address: SocketAddr::new(claim.task.address, port), tls_name };
         let mut lost = std::pin::pin!(claim.task.lost.notified());
-        let (mut link, reused) = self.link(attempts, task).await.map_err(|error| {
+        let (mut link, reused) = self.link(attempts, &task).await.map_err(|error| {
             claim.task.shun();
             AttemptError::Task(unreachable(&error))
         })?;
@@ -133,9 +137,7 @@ impl RequestContext<'_> {
                 head = self.await_head(attempts, &mut link) => head,
                 () = &mut lost => return Err(self.judge(attempts, RelayError::Task(Broken::Closed), false)),
             },
-            Err(Broken::Malformed) => {
-                Err(RelayError::Stop(LocalResponse::bad("the path is not valid").into()))
-            }
+            Err(Broken::Malformed(what)) => Err(RelayError::Stop(LocalResponse::bad(what).into())),
             Err(broken) => Err(RelayError::Task(broken)),
         };
         let mut response = head.map_err(|failure| self.judge(attempts, failure, reused))?;
@@ -146,14 +148,14 @@ impl RequestContext<'_> {
             () = lost => return Err(AttemptError::Stop(Stop::Abort)),
         }
         let thread = &self.peer.thread;
-        if attempts.upload.is_done() && thread.routing.borrow().has_task(task.ip()) {
+        if attempts.upload.is_done() && thread.routing.borrow().has_task(task.address.ip()) {
             thread.links.give_back(task, link);
         }
         Ok(())
     }
 
     /// Also returns whether the connection was used before.
-    async fn link(&self, attempts: &Attempts<'_>, task: SocketAddr) -> io::Result<(Link, bool)> {
+    async fn link(&self, attempts: &Attempts<'_>, task: &Destination) -> io::Result<(Link, bool)> {
         let (request, links) = (&self.request, &self.peer.thread.links);
         let h2c = attempts.forward.h2c && request.upgrade.is_none();
         let small = matches!(request.length, Length::Absent | Length::Known(..=limits::REPEATABLE_BYTES));
@@ -169,8 +171,12 @@ impl RequestContext<'_> {
         let idempotent = self.request.method.is_idempotent();
         match failure {
             RelayError::Stop(stop) => AttemptError::Stop(stop),
-            RelayError::Task(Broken::Malformed) => AttemptError::Stop(
-                LocalResponse::text(StatusCode::BAD_GATEWAY, "the task's response is not valid HTTP").into(),
+            RelayError::Task(Broken::Malformed(what)) => AttemptError::Stop(
+                LocalResponse::text(
+                    StatusCode::BAD_GATEWAY,
+                    &format!("the task's response is not valid HTTP: {what}"),
+                )
+                .into(),
             ),
             RelayError::Task(broken) => {
                 let unprocessed = broken == Broken::Unprocessed;
@@ -195,7 +201,7 @@ impl RequestContext<'_> {
         self.count(attempts.route, response.status.as_u16());
         attempts.upload.forget();
         answer::add_date(&mut response.fields);
-        attempts.route.response_rules.apply(&mut response.fields);
+        self.add_fields(attempts.route, &mut response.fields);
         attempts.affinity.set_cookies(claim.token, &mut response.fields);
     }
 }

@@ -6,19 +6,27 @@ use http::{HeaderValue, StatusCode, header};
 
 use super::visit::RequestContext;
 use super::{LocalResponse, fields};
-use crate::routing::{Admission, ReadyRoute, Routing, path};
+use crate::limits;
+use crate::routing::{Admission, ReadyRoute, Routing};
 
 /// RFC 8555, 8.3.
 const CHALLENGES: &str = "/.well-known/acme-challenge/";
+/// What load balancers check, with any host or none.
+const HEALTH: &str = "/.well-known/skep/health";
 
 impl RequestContext<'_> {
-    pub(super) fn find_route(&self) -> Result<Arc<ReadyRoute>, LocalResponse> {
+    pub(super) fn find_route(&mut self) -> Result<Arc<ReadyRoute>, LocalResponse> {
         let routing = self.peer.thread.routing.borrow();
         let (host, path) = (&self.request.host, self.request.path());
         if let Some(proof) = path.strip_prefix(CHALLENGES).and_then(|token| routing.challenges.get(token)) {
             return Err(LocalResponse::exactly(StatusCode::OK, proof.clone().into()));
         }
-        let Some(route) = routing.route(host, path) else {
+        if path == HEALTH {
+            return Err(self.health(&routing));
+        } else if host.is_empty() {
+            return Err(LocalResponse::bad("the request has no Host"));
+        }
+        let Some(route) = routing.route(host, path).filter(|route| !route.internal) else {
             return Err(LocalResponse::text(
                 StatusCode::NOT_FOUND,
                 &format!("no route for {host} with this path"),
@@ -34,11 +42,26 @@ impl RequestContext<'_> {
             let line = "this connection was opened for another host";
             return Err(LocalResponse::text(StatusCode::MISDIRECTED_REQUEST, line));
         }
-        let other = path::lenient(path).and_then(|lenient| routing.route(host, &lenient));
-        if other.is_some_and(|other| other.is_guarded() && !Arc::ptr_eq(other, route)) {
+        if routing.is_ambiguous(host, path, route) {
             return Err(LocalResponse::bad("the path could be read as that of another route"));
         }
+        // A service that approves requests has rules for paths of its own.
+        let takes_dots = self.request.is_respelled() && route.auth.is_none() && routing.is_undivided(host);
+        self.request.settle_path(&route.prefix, takes_dots);
         Ok(Arc::clone(route))
+    }
+
+    fn health(&self, routing: &Routing) -> LocalResponse {
+        let is_alone = self.peer.thread.shared.daemon_heard.lock().elapsed() > limits::DAEMON_SILENCE;
+        let answer = match routing
+            .unhealthy
+            .as_deref()
+            .or(is_alone.then_some("the daemon of this node does not answer"))
+        {
+            Some(reason) => LocalResponse::text(StatusCode::SERVICE_UNAVAILABLE, reason),
+            None => LocalResponse::text(StatusCode::OK, "ok"),
+        };
+        answer.with(header::CACHE_CONTROL, "no-store")
     }
 
     pub(super) fn check_client(&self, route: &ReadyRoute) -> Result<(), LocalResponse> {
@@ -47,8 +70,20 @@ impl RequestContext<'_> {
                 443 => format!("https://{}", self.request.host),
                 port => format!("https://{}:{port}", self.request.host),
             };
-            return Err(LocalResponse::redirect(&base, self.request.target()));
+            return Err(LocalResponse::redirect(
+                StatusCode::PERMANENT_REDIRECT,
+                &(base + &self.request.target().concat()),
+            ));
         }
+        self.check_address(route)?;
+        let Some(rate) = &route.rate else { return Ok(()) };
+        rate.admit(self.client_address(), self.began.into()).map_err(|wait| {
+            let answer = LocalResponse::text(StatusCode::TOO_MANY_REQUESTS, "too many requests");
+            answer.with(header::RETRY_AFTER, &wait.as_secs_f64().ceil().to_string())
+        })
+    }
+
+    pub(super) fn check_address(&self, route: &ReadyRoute) -> Result<(), LocalResponse> {
         let client = self.client_address();
         if !route.allow.is_empty() && !route.allow.iter().any(|range| range.contains(&client)) {
             return Err(LocalResponse::text(
@@ -89,7 +124,9 @@ impl RequestContext<'_> {
 
     /// A connection may be used for all names that get the same certificate (RFC 9110, 15.5.20).
     fn is_misdirected(&self, routing: &Routing) -> bool {
-        let Some(name) = self.peer.tls_name.as_deref().filter(|name| *name != self.request.host) else {
+        let Some(name) =
+            self.peer.tls_name.as_deref().filter(|name| !name.is_empty() && *name != self.request.host)
+        else {
             return false;
         };
         let both = routing.certificate(name).zip(routing.certificate(&self.request.host));

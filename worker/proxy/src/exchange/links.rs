@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use tokio::net::TcpStream;
 
-use super::{Broken, Request, Response, Side, Transport};
+use super::{Broken, Request, Response, Side, Transport, task_tls};
 use crate::{http1, http2, limits};
 
 const SWEEP_EVERY: Duration = Duration::from_secs(1);
@@ -18,11 +18,19 @@ const SWEEP_EVERY: Duration = Duration::from_secs(1);
 #[derive(Default)]
 pub(crate) struct Links {
     /// With the time since when each is unused; the latest is last.
-    idle: RefCell<BTreeMap<SocketAddr, VecDeque<(http1::ToTask, Instant)>>>,
-    shared: RefCell<BTreeMap<SocketAddr, Vec<Rc<http2::TaskConnection>>>>,
+    idle: RefCell<BTreeMap<Destination, VecDeque<(http1::ToTask, Instant)>>>,
+    shared: RefCell<BTreeMap<Destination, Vec<Rc<http2::TaskConnection>>>>,
     sweeping: Cell<bool>,
     /// Takes the place of the network, for fuzzing.
     in_memory: Option<Box<dyn Fn() -> Box<dyn Transport>>>,
+}
+
+/// Requests with the same one can share a connection.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Destination {
+    pub(super) address: SocketAddr,
+    /// The name for the TLS handshake. `None` without TLS.
+    pub(super) tls_name: Option<String>,
 }
 
 /// The way of one request to its task.
@@ -38,46 +46,55 @@ impl Links {
 
     /// Closes the unused connections to all other tasks, which might wait for that before they end.
     pub(crate) fn keep_only(&self, known: impl Fn(IpAddr) -> bool) {
-        self.idle.borrow_mut().retain(|task, _| known(task.ip()));
-        self.shared.borrow_mut().retain(|task, _| known(task.ip()));
+        self.idle.borrow_mut().retain(|task, _| known(task.address.ip()));
+        self.shared.borrow_mut().retain(|task, _| known(task.address.ip()));
     }
 
-    pub(super) fn reuse(&self, task: SocketAddr, h2c: bool, repeatable: bool) -> Option<Link> {
+    pub(super) fn reuse(&self, task: &Destination, h2c: bool, repeatable: bool) -> Option<Link> {
         let age = if repeatable { limits::TASK_KEEP_ALIVE } else { limits::TASK_KEEP_ALIVE_SAFE };
         if h2c {
             let shared = self.shared.borrow();
-            let connection = shared.get(&task)?.iter().find(|one| one.has_room() && one.idle_for() < age)?;
+            let connection = shared.get(task)?.iter().find(|one| one.has_room() && one.idle_for() < age)?;
             return Some(Link::Http2(Box::new(http2::ToTask::new(connection))));
         }
         let mut idle = self.idle.borrow_mut();
-        let idle = idle.get_mut(&task)?;
+        let idle = idle.get_mut(task)?;
         std::iter::from_fn(|| idle.pop_back_if(|(_, since)| since.elapsed() < age))
             .find(|(link, _)| link.is_quiet(!repeatable))
             .map(|(link, _)| Link::Http1(link))
     }
 
-    pub(super) async fn connect(self: &Rc<Self>, task: SocketAddr, h2c: bool) -> io::Result<Link> {
+    pub(super) async fn connect(self: &Rc<Self>, task: &Destination, h2c: bool) -> io::Result<Link> {
         let transport: Box<dyn Transport> = match &self.in_memory {
             Some(connect) => connect(),
             None => {
-                let stream = tokio::time::timeout(limits::CONNECT_TIME, TcpStream::connect(task)).await??;
+                let stream =
+                    tokio::time::timeout(limits::CONNECT_TIME, TcpStream::connect(task.address)).await??;
                 stream.set_nodelay(true)?;
                 socket2::SockRef::from(&stream).set_tcp_keepalive(&limits::PROBES)?;
-                Box::new(stream)
+                match &task.tls_name {
+                    Some(name) => Box::new(
+                        tokio::time::timeout(limits::HANDSHAKE_TIME, task_tls::connect(stream, name, h2c))
+                            .await??,
+                    ),
+                    None => Box::new(stream),
+                }
             }
         };
         if !h2c {
             return Ok(Link::Http1(http1::ToTask::new(transport)));
         }
-        let connection = http2::TaskConnection::open(transport).await.map_err(io::Error::other)?;
+        let connection = http2::TaskConnection::open(transport, task.tls_name.is_some())
+            .await
+            .map_err(io::Error::other)?;
         let link = Link::Http2(Box::new(http2::ToTask::new(&connection)));
-        self.shared.borrow_mut().entry(task).or_default().push(connection);
+        self.shared.borrow_mut().entry(task.clone()).or_default().push(connection);
         self.sweep_later();
         Ok(link)
     }
 
     /// Takes a link whose request and response are complete.
-    pub(super) fn give_back(self: &Rc<Self>, task: SocketAddr, link: Link) {
+    pub(super) fn give_back(self: &Rc<Self>, task: Destination, link: Link) {
         if let Link::Http1(link) = link
             && link.is_reusable()
         {

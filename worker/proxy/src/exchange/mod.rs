@@ -2,10 +2,13 @@
 
 mod affinity;
 mod answer;
+mod buffer;
 mod claim;
+mod compress;
 pub(crate) mod fields;
 mod flow;
 mod forward;
+mod forward_auth;
 mod guards;
 mod hold;
 mod links;
@@ -13,11 +16,13 @@ mod message;
 mod peer;
 mod relay;
 mod side;
+mod task_tls;
 mod visit;
 
 pub(crate) use answer::LocalResponse;
+pub(crate) use buffer::BodyStore;
 pub(crate) use links::Links;
-pub(crate) use message::{Length, Request, Response};
+pub(crate) use message::{Length, Request, Response, Spelling};
 pub(crate) use peer::Peer;
-pub(crate) use side::{BodyChunk, Broken, Client, Side, Transport};
+pub(crate) use side::{BodyChunk, Broken, Client, Side, Source, Transport};
 pub(crate) use visit::{refuse, serve};

@@ -10,10 +10,11 @@ use tokio::time::Instant;
 
 use super::affinity::Affinity;
 use super::claim::InFlightRequest;
+use super::compress::{Compressed, Compressor};
 use super::flow::{Fault, Flow};
 use super::links::Link;
 use super::visit::{RequestContext, Stop};
-use super::{Broken, Length, LocalResponse, Response, fields};
+use super::{Broken, Length, LocalResponse, Response, Source, fields};
 use crate::routing::ReadyRoute;
 use crate::stats::CLIENT_LEFT;
 use crate::{Forward, limits};
@@ -41,11 +42,11 @@ impl RequestContext<'_> {
                 if !response.status.is_informational() || response.status == StatusCode::SWITCHING_PROTOCOLS {
                     return Poll::Ready(Ok(response));
                 }
-                informed += 1;
-                if informed > limits::INFORMATIONAL {
-                    return Poll::Ready(Err(RelayError::Task(Broken::Malformed)));
+                // HTTP/2 has no flow control for them.
+                if informed < limits::INFORMATIONAL as u64 + self.began.elapsed().as_secs() {
+                    informed += 1;
+                    self.client.inform(response);
                 }
-                self.client.inform(response);
             }
             let unwritable =
                 informed > 0 && matches!(self.client.side().poll_flush(context), Poll::Ready(Err(_)));
@@ -69,13 +70,15 @@ impl RequestContext<'_> {
         &mut self,
         attempts: &mut Attempts<'_>,
         link: &mut Link,
-        response: Response,
+        mut response: Response,
         claim: &InFlightRequest<'_>,
     ) -> Result<(), RelayError> {
         let tunnel = response.status == StatusCode::SWITCHING_PROTOCOLS;
         if tunnel {
             attempts.upload = Flow::new(Length::Unknown);
         }
+        let mut compressor =
+            attempts.forward.compress.then(|| Compressor::begin(self.request, &mut response)).flatten();
         let mut download = Flow::new(response.length);
         download.grpc_failure = fields::grpc_failure(&response.fields);
         let began_well = !tunnel && response.status.as_u16() < 400;
@@ -89,7 +92,13 @@ impl RequestContext<'_> {
                 return Poll::Ready(Err(RelayError::Stop(Stop::Abort)));
             }
             let uploaded = self.poll_upload(context, &mut attempts.upload, link)?.is_ready();
-            let downloaded = match download.poll(context, link.side(), self.client.side()) {
+            let downloaded = match &mut compressor {
+                Some(compressor) => {
+                    download.poll(context, &mut Compressed(compressor, link.side()), self.client.side())
+                }
+                None => download.poll(context, link.side(), self.client.side()),
+            };
+            let downloaded = match downloaded {
                 Poll::Ready(Err(Fault::Source(broken))) => {
                     // The client gets what came, and sees that it is not all.
                     let _ = self.client.side().poll_flush(context);
@@ -131,13 +140,14 @@ impl RequestContext<'_> {
         upload: &mut Flow,
         link: &mut Link,
     ) -> Poll<Result<(), RelayError>> {
-        upload.poll(context, self.client.side(), link.side()).map(|outcome| match outcome {
+        let source: &mut dyn Source = match &mut self.buffered {
+            Some(body) => &mut **body,
+            None => self.client.side(),
+        };
+        upload.poll(context, source, link.side()).map(|outcome| match outcome {
             Ok(()) | Err(Fault::Sink) => Ok(()),
             Err(Fault::TooLarge) => Err(RelayError::Stop(LocalResponse::too_large().into())),
-            Err(Fault::Source(Broken::Malformed)) => {
-                Err(RelayError::Stop(LocalResponse::bad("the body is malformed").into()))
-            }
-            Err(Fault::Source(_)) => Err(RelayError::Stop(Stop::Abort)),
+            Err(Fault::Source(broken)) => Err(RelayError::Stop(Stop::of_upload(broken))),
         })
     }
 

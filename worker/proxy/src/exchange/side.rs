@@ -23,14 +23,19 @@ pub(crate) enum BodyChunk {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Broken {
     Closed,
-    Malformed,
+    /// With what is wrong.
+    Malformed(&'static str),
     /// The task says that it has not acted on the request.
     Unprocessed,
 }
 
-/// A client or a task, as the source of one body and the sink of the other.
-pub(crate) trait Side {
+/// Where a body comes from.
+pub(crate) trait Source {
     fn poll_piece(&mut self, context: &mut Context<'_>) -> Poll<Result<BodyChunk, Broken>>;
+}
+
+/// A client or a task, as the source of one body and the sink of the other.
+pub(crate) trait Side: Source {
     /// Must be ready before each `push`.
     fn poll_room(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Broken>>;
     fn push(&mut self, piece: BodyChunk) -> Result<(), Broken>;
@@ -62,6 +67,12 @@ impl Transport for TcpStream {
             self.try_read(&mut [0])
         };
         read.is_err_and(|error| error.kind() == std::io::ErrorKind::WouldBlock)
+    }
+}
+
+impl Transport for tokio_rustls::client::TlsStream<TcpStream> {
+    fn is_quiet(&self, certainly: bool) -> bool {
+        self.get_ref().0.is_quiet(certainly)
     }
 }
 

@@ -7,9 +7,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::task::Poll;
 
-use http::{Method, StatusCode, Version, header};
+use http::{HeaderMap, HeaderValue, Method, StatusCode, Version, header};
 use tokio::time::{Instant, Sleep};
 
+use super::buffer::BufferedBody;
 use super::{BodyChunk, Broken, Client, LocalResponse, Peer, Request, fields};
 use crate::limits;
 use crate::process::Line;
@@ -29,6 +30,10 @@ pub(super) struct RequestContext<'a> {
     /// The address and version of the task that was tried last.
     pub(super) task: Option<(IpAddr, u64)>,
     pub(super) sent_bytes: u64,
+    /// The request's body, if it was read ahead.
+    pub(super) buffered: Option<Box<BufferedBody>>,
+    /// For the response, from the service that has approved the request.
+    pub(super) cookies: Vec<HeaderValue>,
 }
 
 /// Why a request does not end with a task's response.
@@ -36,6 +41,16 @@ pub(super) enum Stop {
     Answer(LocalResponse),
     /// The client has left, or has a part of a response. Its connection or stream must be aborted.
     Abort,
+}
+
+impl Stop {
+    /// What follows if a request's body cannot be read.
+    pub(super) fn of_upload(broken: Broken) -> Self {
+        match broken {
+            Broken::Malformed(what) => LocalResponse::bad(&format!("the body is malformed: {what}")).into(),
+            _ => Self::Abort,
+        }
+    }
 }
 
 impl From<LocalResponse> for Stop {
@@ -57,18 +72,7 @@ pub(crate) async fn serve(
             .trusts(peer.address)
             .then(|| fields::forwarded_client(&request.fields, peer.address, &routing))
     };
-    let began = Instant::now();
-    let mut visit = RequestContext {
-        peer,
-        client,
-        timer,
-        request,
-        forwarded,
-        began,
-        status: None,
-        task: None,
-        sent_bytes: 0,
-    };
+    let mut visit = RequestContext::new(peer, client, request, timer, forwarded);
     let route = match visit.find_route() {
         Ok(route) => route,
         Err(answer) => return visit.answer(answer, None).await,
@@ -89,13 +93,45 @@ pub(crate) async fn refuse(
     peer: &Peer,
     client: &mut dyn Client,
     answer: LocalResponse,
+    head_only: bool,
     timer: Pin<&mut Sleep>,
 ) -> Result<(), Broken> {
     peer.thread.shared.unrouted.fetch_add(1, Relaxed);
-    send(client, answer.into_parts(false), timer).await
+    send(client, answer.into_parts(head_only), timer).await
 }
 
-impl RequestContext<'_> {
+impl<'a> RequestContext<'a> {
+    pub(super) fn new(
+        peer: &'a Peer,
+        client: &'a mut dyn Client,
+        request: &'a mut Request,
+        timer: Pin<&'a mut Sleep>,
+        forwarded: Option<IpAddr>,
+    ) -> Self {
+        Self {
+            peer,
+            client,
+            timer,
+            request,
+            forwarded,
+            began: Instant::now(),
+            status: None,
+            task: None,
+            sent_bytes: 0,
+            buffered: None,
+            cookies: Vec::new(),
+        }
+    }
+
+    pub(super) fn scheme(&self) -> &'static str {
+        if self.is_secure() { "https" } else { "http" }
+    }
+
+    /// The URL that the client has asked for. The host is in lower case, and has no port.
+    pub(super) fn url(&self) -> String {
+        format!("{}://{}{}", self.scheme(), self.request.host, self.request.target().concat())
+    }
+
     pub(super) fn client_address(&self) -> IpAddr {
         self.forwarded.unwrap_or(self.peer.address)
     }
@@ -114,16 +150,31 @@ impl RequestContext<'_> {
 
     async fn follow(&mut self, route: &Arc<ReadyRoute>) -> Result<(), Stop> {
         self.check_client(route)?;
+        fields::add_origin(self.request, self.peer, self.forwarded);
         if route.users.is_some() {
             Box::pin(self.check_password(route)).await?;
         }
+        if let Some(auth) = &route.auth {
+            Box::pin(self.ask_for_approval(auth)).await?;
+        }
+        self.check_patterns(route)?;
         let unavailable = StatusCode::SERVICE_UNAVAILABLE;
         let answer = match &route.action {
-            RouteAction::Forward(forward) => return self.forward(route, forward).await,
-            RouteAction::Redirect { url, strip_prefix } => {
-                self.request.stripped = if *strip_prefix { route.prefix.len() } else { 0 };
-                return Err(LocalResponse::redirect(url, self.request.target()).into());
+            RouteAction::Forward(forward) => {
+                self.count_hop()?;
+                if forward.buffer && !self.request.length.is_empty() {
+                    Box::pin(self.buffer(forward)).await?;
+                }
+                return self.forward(route, forward).await;
             }
+            RouteAction::Redirect { url, strip_prefix, status } => {
+                self.request.stripped = if *strip_prefix { route.prefix.len() } else { 0 };
+                // The URL may name a page, which must not gain a slash.
+                let [slash, rest] = self.request.target();
+                let slash = if url.split('/').nth(3).is_some() { "" } else { slash };
+                return Err(LocalResponse::redirect(*status, &[url, slash, rest].concat()).into());
+            }
+            RouteAction::Deny => LocalResponse::text(StatusCode::FORBIDDEN, "this route denies all requests"),
             RouteAction::Maintenance(Some(html)) => LocalResponse::html(unavailable, html.clone()),
             RouteAction::Maintenance(None) => {
                 LocalResponse::text(unavailable, "this site is down for maintenance")
@@ -135,11 +186,51 @@ impl RequestContext<'_> {
         Err(answer.with(header::CACHE_CONTROL, "no-store").into())
     }
 
+    fn check_patterns(&self, route: &ReadyRoute) -> Result<(), LocalResponse> {
+        if route.patterns.is_empty() {
+            return Ok(());
+        }
+        let url = self.url();
+        if url.len() > limits::PATTERN_URL_BYTES {
+            return Err(LocalResponse::text(
+                StatusCode::URI_TOO_LONG,
+                "the URL is too long for this route's redirect patterns",
+            ));
+        }
+        let Some(pattern) = route.patterns.iter().find(|pattern| pattern.from.is_match(&url)) else {
+            return Ok(());
+        };
+        let location = pattern.from.replace(&url, &pattern.to);
+        if location == url { Ok(()) } else { Err(LocalResponse::redirect(pattern.status, &location)) }
+    }
+
+    /// RFC 9110, 7.6.2.
+    fn count_hop(&mut self) -> Result<(), LocalResponse> {
+        let Request { method: method @ (Method::OPTIONS | Method::TRACE), fields, .. } = self.request else {
+            return Ok(());
+        };
+        match fields.get(header::MAX_FORWARDS).and_then(|hops| hops.to_str().ok()?.parse::<u64>().ok()) {
+            Some(0) if *method == Method::OPTIONS => return Err(LocalResponse::options()),
+            Some(0) => return Err(LocalResponse::not_allowed("the proxy does not answer TRACE")),
+            Some(hops) => drop(fields.insert(header::MAX_FORWARDS, (hops - 1).into())),
+            None => {}
+        }
+        Ok(())
+    }
+
+    /// What all responses of a route get.
+    pub(super) fn add_fields(&mut self, route: &ReadyRoute, fields: &mut HeaderMap) {
+        route.response_rules.apply(fields);
+        for cookie in self.cookies.drain(..) {
+            fields.append(header::SET_COOKIE, cookie);
+        }
+    }
+
     async fn answer(&mut self, answer: LocalResponse, route: Option<&ReadyRoute>) -> Result<(), Broken> {
         let (mut response, body) = answer.into_parts(self.request.method == Method::HEAD);
         if let Some(route) = route {
             self.count(route, response.status.as_u16());
-            route.response_rules.apply(&mut response.fields);
+            self.add_fields(route, &mut response.fields);
         } else if response.status != StatusCode::OK {
             self.peer.thread.shared.unrouted.fetch_add(1, Relaxed);
         }

@@ -9,11 +9,11 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
-use http::{Method, StatusCode, Version};
+use http::{Method, StatusCode, Version, header};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{Instant, Sleep};
 
-use super::decoder::{Decoder, framing};
+use super::decoder::{Decoder, ONLY_CHUNKED, framing};
 use super::head;
 use super::wire::{Encoder, Http1Connection};
 use crate::exchange::{
@@ -33,16 +33,14 @@ struct FromClient<'a> {
     leaves: bool,
     /// The connection ends after this response.
     closes: bool,
+    /// When the exchange first asked whether the client is gone.
+    waiting_since: Option<Instant>,
+    /// Set if the client has closed its side right after its request.
+    half_closed: Option<Pin<Box<Sleep>>>,
 }
 
 pub(crate) async fn serve(peer: Rc<Peer>, transport: Box<dyn Transport>) {
-    let mut client = FromClient {
-        peer: &peer,
-        wire: Http1Connection::new(transport),
-        is_1_1: true,
-        leaves: false,
-        closes: false,
-    };
+    let mut client = FromClient::new(&peer, transport);
     let mut timer = pin!(tokio::time::sleep(limits::HEAD_TIME));
     let mut closed = pin!(peer.thread.reaches(Phase::Closed));
     let mut patience = limits::HEAD_TIME;
@@ -57,11 +55,12 @@ pub(crate) async fn serve(peer: Rc<Peer>, transport: Box<dyn Transport>) {
             return Box::pin(http2::serve(Rc::clone(&peer), Box::new(tokio::io::join(reader, writer)))).await;
         }
         patience = limits::KEEP_ALIVE;
+        let head_only = text.as_ref().is_ok_and(|text| text.starts_with(b"HEAD "));
         let outcome = match text.and_then(|text| client.parse(&text)) {
             Ok(mut request) => exchange::serve(&peer, &mut client, &mut request, timer.as_mut()).await,
             Err(answer) => {
                 (client.closes, client.leaves) = (true, false);
-                exchange::refuse(&peer, &mut client, answer, timer.as_mut()).await
+                exchange::refuse(&peer, &mut client, answer, head_only, timer.as_mut()).await
             }
         };
         if outcome.is_err() {
@@ -71,7 +70,20 @@ pub(crate) async fn serve(peer: Rc<Peer>, transport: Box<dyn Transport>) {
     let _ = Box::pin(tokio::time::timeout(limits::LINGER, client.close())).await;
 }
 
-impl FromClient<'_> {
+impl<'a> FromClient<'a> {
+    fn new(peer: &'a Peer, transport: Box<dyn Transport>) -> Self {
+        let wire = Http1Connection::new(transport);
+        Self {
+            peer,
+            wire,
+            is_1_1: true,
+            leaves: false,
+            closes: false,
+            waiting_since: None,
+            half_closed: None,
+        }
+    }
+
     /// Returns `None` if no request comes.
     async fn read_head(
         &mut self,
@@ -123,21 +135,35 @@ impl FromClient<'_> {
         match parsed.parse_with_uninit_headers(text, &mut room) {
             Ok(httparse::Status::Complete(_)) => {}
             Err(httparse::Error::TooManyHeaders) => return Err(too_large()),
+            Err(httparse::Error::Version) => return self.parse(&as_version_1_1(text).ok_or_else(malformed)?),
             _ => return Err(malformed()),
         }
         let method = parsed.method.and_then(|method| Method::from_bytes(method.as_bytes()).ok());
         let (method, target) = method.zip(parsed.path).ok_or_else(malformed)?;
-        let mut fields = head::fields(text, parsed.headers).ok_or_else(malformed)?;
+        let (mut fields, spelling) = head::fields(text, parsed.headers).ok_or_else(malformed)?;
         self.is_1_1 = parsed.version == Some(1);
         self.leaves = !head::keeps_alive(&fields, self.is_1_1);
         let length;
-        (length, self.wire.decoder) = framing(&mut fields, self.is_1_1).map_err(LocalResponse::bad)?;
-        let line = (method, if self.is_1_1 { Version::HTTP_11 } else { Version::HTTP_10 });
-        let absolute = target.strip_prefix("http://").or_else(|| target.strip_prefix("https://"));
-        let Some(rest) = absolute else { return Request::new(line, None, target, fields, length) };
-        let (authority, target) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
-        // The normal form of the path has only one of the slashes.
-        Request::new(line, Some(authority), &format!("/{target}"), fields, length)
+        let (is_1_1, last) = (self.is_1_1, fields.get_all(header::TRANSFER_ENCODING).iter().next_back());
+        let is_coded = is_1_1 && last.is_some_and(|last| last.as_bytes().ends_with(b"chunked"));
+        (length, self.wire.decoder) = framing(&mut fields, is_1_1).map_err(|what| match what {
+            ONLY_CHUNKED if is_coded => LocalResponse::text(StatusCode::NOT_IMPLEMENTED, what),
+            _ => LocalResponse::bad(what),
+        })?;
+        self.waiting_since = None;
+        let line = (method, if is_1_1 { Version::HTTP_11 } else { Version::HTTP_10 });
+        let is_http = |scheme: &str| ["http", "https"].iter().any(|known| scheme.eq_ignore_ascii_case(known));
+        let absolute = if target.starts_with('/') { None } else { target.split_once("://") };
+        let mut request = match absolute.filter(|(scheme, _)| is_http(scheme)) {
+            Some((_, rest)) => {
+                let (authority, target) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
+                let target = format!("/{}", target.strip_prefix('/').unwrap_or(target));
+                Request::new(line, Some(authority), &target, fields, length)?
+            }
+            None => Request::new(line, None, target, fields, length)?,
+        };
+        request.spelling = spelling;
+        Ok(request)
     }
 
     async fn close(&mut self) {
@@ -152,11 +178,11 @@ impl FromClient<'_> {
     fn write_start(&mut self, response: &Response) {
         let (output, status) = (&mut self.wire.output, response.status);
         output.reserve(1000);
-        for part in ["HTTP/1.1 ", status.as_str(), " ", status.canonical_reason().unwrap_or_default(), "\r\n"]
-        {
-            output.extend_from_slice(part.as_bytes());
+        let reason = response.spelling.reason.as_deref().or(status.canonical_reason().map(str::as_bytes));
+        for part in [b"HTTP/1.1 ", status.as_str().as_bytes(), b" ", reason.unwrap_or_default(), b"\r\n"] {
+            output.extend_from_slice(part);
         }
-        head::write_fields(output, &response.fields);
+        head::write_fields(output, &response.fields, &response.spelling);
     }
 }
 
@@ -180,6 +206,9 @@ impl Client for FromClient<'_> {
             (wire.decoder, wire.encoder, self.closes) = (Decoder::UntilClose, Encoder::UntilClose, true);
             return Ok(());
         }
+        if response.status == StatusCode::UPGRADE_REQUIRED && response.fields.contains_key(header::UPGRADE) {
+            wire.output.extend_from_slice(b"Connection: Upgrade\r\n");
+        }
         wire.encoder = match response.length {
             Length::Absent => Encoder::Counted(0),
             Length::Known(length) => {
@@ -194,7 +223,7 @@ impl Client for FromClient<'_> {
         };
         // The rest of an unread body must never be taken for a request.
         self.closes |= self.leaves || wire.decoder != Decoder::Done || wire.encoder == Encoder::UntilClose;
-        self.closes |= self.peer.thread.phase.get() != Phase::Serving;
+        self.closes |= self.peer.thread.phase.get() != Phase::Serving || self.peer.should_move();
         wire.output.extend_from_slice(match (self.closes, self.is_1_1) {
             (true, _) => b"Connection: close\r\n\r\n",
             (false, true) => b"\r\n",
@@ -204,13 +233,29 @@ impl Client for FromClient<'_> {
     }
 
     fn poll_gone(&mut self, context: &mut Context<'_>) -> Poll<()> {
-        while self.wire.input.len() < limits::HEAD_BYTES {
-            if ready!(self.wire.poll_fill(context)) != Ok(true) {
-                return Poll::Ready(());
+        while self.half_closed.is_none() && self.wire.input.len() < limits::HEAD_BYTES {
+            let since = *self.waiting_since.get_or_insert_with(Instant::now);
+            match ready!(self.wire.poll_fill(context)) {
+                Ok(true) => {}
+                Ok(false) if since.elapsed() < limits::HALF_CLOSE_DELAY => {
+                    self.half_closed = Some(Box::pin(tokio::time::sleep(limits::HALF_CLOSED_REQUEST)));
+                }
+                _ => return Poll::Ready(()),
             }
         }
-        Poll::Pending
+        let Some(timer) = &mut self.half_closed else { return Poll::Pending };
+        if !timer.is_elapsed() {
+            timer.as_mut().reset(Instant::now() + limits::HALF_CLOSED_REQUEST);
+        }
+        timer.as_mut().poll(context)
     }
+}
+
+/// A later minor version is read as the latest that is known (RFC 9110, 2.5).
+fn as_version_1_1(head: &[u8]) -> Option<Bytes> {
+    let line = head.split(|byte| *byte == b'\n').next()?.trim_ascii_end();
+    let (minor, start) = line.split_last().filter(|(_, start)| start.ends_with(b" HTTP/1."))?;
+    (b'2'..=b'9').contains(minor).then(|| [start, b"1", &head[line.len()..]].concat().into())
 }
 
 fn malformed() -> LocalResponse {
@@ -222,4 +267,24 @@ fn too_large() -> LocalResponse {
         StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
         "the request's headers are too large or too many",
     )
+}
+
+/// Reads requests as `serve` does, but answers none.
+pub(crate) async fn read_all(
+    peer: &Peer,
+    transport: Box<dyn Transport>,
+    mut take: impl FnMut(&Request, Vec<u8>),
+) {
+    let (mut client, mut timer) =
+        (FromClient::new(peer, transport), pin!(tokio::time::sleep(limits::HEAD_TIME)));
+    while let Some(Ok(text)) =
+        client.read_head(timer.as_mut(), pin!(std::future::pending()), limits::HEAD_TIME).await
+        && let Ok(request) = client.parse(&text)
+        && let Some(body) = crate::fuzzing::whole_body(&mut client.wire).await
+    {
+        take(&request, body);
+        if client.leaves {
+            break;
+        }
+    }
 }

@@ -7,6 +7,10 @@ use super::head;
 use crate::exchange::{BodyChunk, Broken, Length, fields};
 use crate::limits;
 
+pub(super) const ONLY_CHUNKED: &str = "Transfer-Encoding can only be chunked";
+const BAD_TRAILERS: Broken = Broken::Malformed("the trailers are not valid");
+const BAD_SIZE: Broken = Broken::Malformed("the size of a chunk is not valid");
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Decoder {
     Done,
@@ -57,7 +61,7 @@ impl Decoder {
                     *self = if *self == Self::ChunkEnd { Self::ChunkSize } else { Self::Done };
                 }
                 Self::ChunkEnd | Self::Trailers(_) if input[..] == *b"\r" => return Ok(None),
-                Self::ChunkEnd => return Err(Broken::Malformed),
+                Self::ChunkEnd => return Err(Broken::Malformed("a chunk is longer than it says")),
                 Self::Trailers(searched) => return self.trailers(input, searched),
             }
         }
@@ -65,18 +69,18 @@ impl Decoder {
 
     fn trailers(&mut self, input: &mut BytesMut, mut searched: usize) -> Result<Option<BodyChunk>, Broken> {
         if input.starts_with(b"\n") {
-            return Err(Broken::Malformed);
+            return Err(BAD_TRAILERS);
         }
-        let Some(text) = head::take(input, &mut searched).map_err(|_| Broken::Malformed)? else {
+        let Some(text) = head::take(input, &mut searched).map_err(|_| BAD_TRAILERS)? else {
             *self = Self::Trailers(searched);
             return Ok(None);
         };
         let mut parsed = [httparse::EMPTY_HEADER; limits::FIELDS];
         let Ok(httparse::Status::Complete((_, parsed))) = httparse::parse_headers(&text, &mut parsed) else {
-            return Err(Broken::Malformed);
+            return Err(BAD_TRAILERS);
         };
-        let mut trailers =
-            head::fields(&text, parsed).filter(|_| text.ends_with(b"\r\n\r\n")).ok_or(Broken::Malformed)?;
+        let (mut trailers, _) =
+            head::fields(&text, parsed).filter(|_| text.ends_with(b"\r\n\r\n")).ok_or(BAD_TRAILERS)?;
         fields::clean_trailers(&mut trailers);
         *self = Self::Done;
         Ok(Some(BodyChunk::Trailers(Box::new(trailers))))
@@ -93,14 +97,14 @@ fn take(input: &mut BytesMut, at_most: u64) -> Bytes {
 /// The line must end with CRLF. Proxies that differ about a bare LF in it can be used for smuggling.
 fn chunk_size(input: &mut BytesMut) -> Result<Option<u64>, Broken> {
     let Some(end) = input.iter().take(limits::CHUNK_LINE_BYTES).position(|byte| *byte == b'\n') else {
-        return if input.len() < limits::CHUNK_LINE_BYTES { Ok(None) } else { Err(Broken::Malformed) };
+        return if input.len() < limits::CHUNK_LINE_BYTES { Ok(None) } else { Err(BAD_SIZE) };
     };
-    let line = input[..end].strip_suffix(b"\r").ok_or(Broken::Malformed)?;
+    let line = input[..end].strip_suffix(b"\r").ok_or(BAD_SIZE)?;
     let (digits, rest) = line.split_at(line.iter().take_while(|byte| byte.is_ascii_hexdigit()).count());
     let controls = rest.iter().any(|byte| byte.is_ascii_control() && *byte != b'\t');
     let plain = !controls && matches!(rest.trim_ascii_start().first(), None | Some(b';'));
     let size = str::from_utf8(digits).ok().and_then(|digits| u64::from_str_radix(digits, 16).ok());
-    let size = size.filter(|_| plain).ok_or(Broken::Malformed)?;
+    let size = size.filter(|_| plain).ok_or(BAD_SIZE)?;
     input.advance(end + 1);
     Ok(Some(size))
 }
@@ -117,9 +121,7 @@ pub(super) fn framing(fields: &mut HeaderMap, is_1_1: bool) -> Result<(Length, D
         (Some(coding), None) => {
             let chunked =
                 is_1_1 && coding.as_bytes().eq_ignore_ascii_case(b"chunked") && codings.next().is_none();
-            chunked
-                .then_some((Length::Unknown, Decoder::ChunkSize))
-                .ok_or("Transfer-Encoding can only be chunked")
+            chunked.then_some((Length::Unknown, Decoder::ChunkSize)).ok_or(ONLY_CHUNKED)
         }
     }
 }

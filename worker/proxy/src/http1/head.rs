@@ -5,7 +5,7 @@ use std::io::Write;
 use bytes::{Bytes, BytesMut};
 use http::{HeaderMap, HeaderName, HeaderValue, header};
 
-use crate::exchange::fields;
+use crate::exchange::{Spelling, fields};
 use crate::limits;
 
 /// Room for the fields that the proxy adds.
@@ -31,13 +31,32 @@ pub(super) fn take(input: &mut BytesMut, searched: &mut usize) -> Result<Option<
     }
 }
 
-pub(super) fn fields(text: &Bytes, parsed: &[httparse::Header<'_>]) -> Option<HeaderMap> {
-    let mut fields = HeaderMap::with_capacity(parsed.len() + ADDED_FIELDS);
+pub(super) fn fields(text: &Bytes, parsed: &[httparse::Header<'_>]) -> Option<(HeaderMap, Spelling)> {
+    let (mut fields, mut spelling) =
+        (HeaderMap::with_capacity(parsed.len() + ADDED_FIELDS), Spelling::default());
     for field in parsed {
         let name = HeaderName::from_bytes(field.name.as_bytes()).ok()?;
-        fields.append(name, HeaderValue::from_maybe_shared(text.slice_ref(field.value)).ok()?);
+        if !capitalized(&name).eq(field.name.bytes()) {
+            spelling.names.push(text.slice_ref(field.name.as_bytes()));
+        }
+        let value =
+            HeaderValue::from_maybe_shared(text.slice_ref(field.value)).or_else(|_| unfolded(field.value));
+        fields.append(name, value.ok()?);
     }
-    Some(fields)
+    Some((fields, spelling))
+}
+
+/// Only a response can have a value on several lines (RFC 9112, 5.2).
+fn unfolded(value: &[u8]) -> Result<HeaderValue, header::InvalidHeaderValue> {
+    let lines: Vec<&[u8]> = value.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii).collect();
+    HeaderValue::from_bytes(&lines.join(&b' '))
+}
+
+fn capitalized(name: &HeaderName) -> impl Iterator<Item = u8> {
+    let mut begins_word = true;
+    name.as_str().bytes().map(move |byte| {
+        if std::mem::replace(&mut begins_word, byte == b'-') { byte.to_ascii_uppercase() } else { byte }
+    })
 }
 
 pub(super) fn keeps_alive(fields: &HeaderMap, is_1_1: bool) -> bool {
@@ -45,13 +64,13 @@ pub(super) fn keeps_alive(fields: &HeaderMap, is_1_1: bool) -> bool {
     !says("close") && (is_1_1 || says("keep-alive"))
 }
 
-/// Names get their usual capitals, since some programs know no other spelling.
-pub(super) fn write_fields(output: &mut Vec<u8>, fields: &HeaderMap) {
+/// Names are written as they were received. The others get their usual capitals.
+pub(super) fn write_fields(output: &mut Vec<u8>, fields: &HeaderMap, spelling: &Spelling) {
     for (name, value) in fields {
-        let mut begins_word = true;
-        output.extend(name.as_str().bytes().map(|byte| {
-            if std::mem::replace(&mut begins_word, byte == b'-') { byte.to_ascii_uppercase() } else { byte }
-        }));
+        match spelling.names.iter().find(|written| written.eq_ignore_ascii_case(name.as_ref())) {
+            Some(written) => output.extend_from_slice(written),
+            None => output.extend(capitalized(name)),
+        }
         output.extend_from_slice(b": ");
         output.extend_from_slice(value.as_bytes());
         output.extend_from_slice(b"\r\n");

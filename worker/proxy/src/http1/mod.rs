@@ -7,5 +7,5 @@ mod head;
 mod task;
 mod wire;
 
-pub(crate) use client::serve;
+pub(crate) use client::{read_all, serve};
 pub(crate) use task::ToTask;

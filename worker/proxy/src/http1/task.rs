@@ -49,7 +49,7 @@ impl ToTask {
         }
         output.extend_from_slice(request.authority.as_bytes());
         output.extend_from_slice(b"\r\n");
-        head::write_fields(output, &request.fields);
+        head::write_fields(output, &request.fields, &request.spelling);
         if let Some(protocol) = &request.upgrade {
             output.extend([b"Connection: Upgrade\r\nUpgrade: ", protocol.as_bytes(), b"\r\n"].concat());
         }
@@ -74,15 +74,17 @@ impl ToTask {
 
     pub(crate) fn poll_head(&mut self, context: &mut Context<'_>) -> Poll<Result<Response, Broken>> {
         loop {
-            if let Some(text) =
-                head::take(&mut self.wire.input, &mut self.searched).map_err(|_| Broken::Malformed)?
+            if let Some(text) = head::take(&mut self.wire.input, &mut self.searched)
+                .map_err(|_| Broken::Malformed("its head is larger than 64 KiB"))?
             {
-                return Poll::Ready(self.parse(&text).ok_or(Broken::Malformed));
+                return Poll::Ready(self.parse(&text).map_err(Broken::Malformed));
             }
             // A task that speaks another protocol may never send an empty line.
             let speaks_http = self.wire.input.iter().zip(b"HTTP/").all(|(got, wanted)| got == wanted);
             if !speaks_http {
-                return Poll::Ready(Err(Broken::Malformed));
+                return Poll::Ready(Err(Broken::Malformed(
+                    "it does not begin with HTTP/; does the task expect TLS?",
+                )));
             }
             if !ready!(self.wire.poll_fill(context))? {
                 return Poll::Ready(Err(Broken::Closed));
@@ -90,22 +92,22 @@ impl ToTask {
         }
     }
 
-    fn parse(&mut self, text: &Bytes) -> Option<Response> {
-        let mut room = [const { MaybeUninit::uninit() }; limits::FIELDS];
-        let mut parsed = httparse::Response::new(&mut []);
-        let config = httparse::ParserConfig::default();
-        config
-            .parse_response_with_uninit_headers(&mut parsed, text, &mut room)
-            .ok()
-            .filter(|all| all.is_complete())?;
-        let (status, is_1_1) = (StatusCode::from_u16(parsed.code?).ok()?, parsed.version == Some(1));
-        let mut fields = head::fields(text, parsed.headers)?;
-        let (mut length, mut decoder) = framing(&mut fields, is_1_1).ok()?;
+    fn parse(&mut self, text: &Bytes) -> Result<Response, &'static str> {
+        let (Response { status, mut fields, spelling, .. }, is_1_1) = read_head(text)?;
+        let (mut length, mut decoder) = framing(&mut fields, is_1_1)?;
         self.keeps_alive = head::keeps_alive(&fields, is_1_1);
         let protocol = fields.get(header::UPGRADE).cloned();
         fields::remove_hop_by_hop(&mut fields);
+        if let Some(protocol) = protocol.clone().filter(|_| status == StatusCode::UPGRADE_REQUIRED) {
+            fields.insert(header::UPGRADE, protocol);
+        }
         if status == StatusCode::SWITCHING_PROTOCOLS {
-            fields.insert(header::UPGRADE, protocol.filter(|_| self.wants_upgrade)?);
+            fields.insert(
+                header::UPGRADE,
+                protocol
+                    .filter(|_| self.wants_upgrade)
+                    .ok_or("it changes to a protocol that was not asked for")?,
+            );
             (length, decoder, self.wire.encoder) =
                 (Length::Unknown, Decoder::UntilClose, Encoder::UntilClose);
         } else if status.is_informational() || status == StatusCode::NO_CONTENT {
@@ -121,6 +123,31 @@ impl ToTask {
         }
         self.keeps_alive &= decoder != Decoder::UntilClose;
         self.wire.decoder = decoder;
-        Some(Response { status, fields, length })
+        Ok(Response { status, fields, length, spelling })
     }
+}
+
+/// Also returns whether it is HTTP/1.1. A proxy must mend spaces before a colon and folded lines (RFC 9112, 5.1 and 5.2).
+fn read_head(text: &Bytes) -> Result<(Response, bool), &'static str> {
+    let mut room = [const { MaybeUninit::uninit() }; limits::RESPONSE_FIELDS];
+    let mut parsed = httparse::Response::new(&mut []);
+    let outcome = httparse::ParserConfig::default()
+        .allow_spaces_after_header_name_in_responses(true)
+        .allow_obsolete_multiline_headers_in_responses(true)
+        .allow_multiple_spaces_in_response_status_delimiters(true)
+        .parse_response_with_uninit_headers(&mut parsed, text, &mut room);
+    let (bad_line, bad_header) =
+        ("its status line is not valid", "a header has a character that is not allowed");
+    match outcome {
+        Ok(httparse::Status::Complete(_)) => {}
+        Err(httparse::Error::TooManyHeaders) => return Err("it has more than 1000 headers"),
+        Err(httparse::Error::HeaderName | httparse::Error::HeaderValue) => return Err(bad_header),
+        _ => return Err(bad_line),
+    }
+    let status = parsed.code.and_then(|code| StatusCode::from_u16(code).ok()).ok_or(bad_line)?;
+    let (fields, mut spelling) = head::fields(text, parsed.headers).ok_or(bad_header)?;
+    let reason =
+        parsed.reason.filter(|reason| !reason.is_empty() && Some(*reason) != status.canonical_reason());
+    spelling.reason = reason.map(|reason| text.slice_ref(reason.as_bytes()));
+    Ok((Response { status, fields, length: Length::Absent, spelling }, parsed.version == Some(1)))
 }

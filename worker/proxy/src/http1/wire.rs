@@ -10,11 +10,13 @@ use tokio::io::{AsyncReadExt, AsyncWrite};
 
 use super::decoder::Decoder;
 use super::head;
-use crate::exchange::{BodyChunk, Broken, Side, Transport};
+use crate::exchange::{BodyChunk, Broken, Side, Source, Spelling, Transport};
 use crate::limits;
 
 /// Up to this size, bytes are copied, so that they hold no large buffer and are written together.
 const SMALL: usize = 16 * 1024;
+
+const WRONG_LENGTH: Broken = Broken::Malformed("the body does not have its length");
 
 thread_local! {
     /// All reads of a thread go here first.
@@ -86,9 +88,9 @@ impl Http1Connection {
         let mut tail: &[u8] = b"";
         match &mut self.encoder {
             Encoder::Counted(left) => {
-                *left = left.checked_sub(bytes.len() as u64).ok_or(Broken::Malformed)?;
+                *left = left.checked_sub(bytes.len() as u64).ok_or(WRONG_LENGTH)?;
                 if last && *left > 0 {
-                    return Err(Broken::Malformed);
+                    return Err(WRONG_LENGTH);
                 }
             }
             Encoder::Chunked if bytes.is_empty() => tail = if last { b"0\r\n\r\n" } else { b"" },
@@ -116,7 +118,7 @@ impl Http1Connection {
     }
 }
 
-impl Side for Http1Connection {
+impl Source for Http1Connection {
     fn poll_piece(&mut self, context: &mut Context<'_>) -> Poll<Result<BodyChunk, Broken>> {
         loop {
             if let Some(piece) = self.decoder.next(&mut self.input)? {
@@ -130,7 +132,9 @@ impl Side for Http1Connection {
             }
         }
     }
+}
 
+impl Side for Http1Connection {
     fn poll_room(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Broken>> {
         if self.unflushed || !self.large.is_empty() || self.output.len() >= 4 * SMALL {
             return self.poll_flush(context);
@@ -144,7 +148,7 @@ impl Side for Http1Connection {
             BodyChunk::Last(bytes) => self.queue(bytes, true),
             BodyChunk::Trailers(trailers) if self.encoder == Encoder::Chunked => {
                 self.output.extend_from_slice(b"0\r\n");
-                head::write_fields(&mut self.output, &trailers);
+                head::write_fields(&mut self.output, &trailers, &Spelling::default());
                 self.output.extend_from_slice(b"\r\n");
                 Ok(())
             }

@@ -10,13 +10,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use h2::server::{Builder, SendResponse};
 use h2::{Reason, RecvStream};
-use http::{Version, header};
+use http::{Method, Version, header};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::cork::Cork;
 use super::stream::{self, Stream, broken};
 use crate::exchange::{
-    self, BodyChunk, Broken, Client, LocalResponse, Peer, Request, Response, Side, Transport, fields,
+    self, BodyChunk, Broken, Client, LocalResponse, Peer, Request, Response, Side, Source, Transport, fields,
 };
 use crate::limits;
 use crate::process::Phase;
@@ -72,6 +72,10 @@ async fn streams(peer: &Rc<Peer>, cork: &Cork) -> Duration {
             match connection.poll_accept(context) {
                 Poll::Ready(Some(Ok((request, respond)))) => {
                     start(peer, &activity, request, respond);
+                    if !leaving && peer.should_move() {
+                        connection.graceful_shutdown();
+                        leaving = true;
+                    }
                     continue;
                 }
                 Poll::Pending if cork.poll_release(context).is_pending() => {}
@@ -123,6 +127,7 @@ fn start(
         client.respond.send_reset(Reason::REFUSED_STREAM);
         return activity.count_reset();
     }
+    let head_only = request.method() == Method::HEAD;
     let mut request = client.read(request);
     let peer = Rc::clone(peer);
     tokio::task::spawn_local(async move {
@@ -132,7 +137,7 @@ fn start(
         }
         let outcome = match request {
             Ok(ref mut request) => exchange::serve(&peer, &mut client, request, timer).await,
-            Err(answer) => exchange::refuse(&peer, &mut client, answer, timer).await,
+            Err(answer) => exchange::refuse(&peer, &mut client, answer, head_only, timer).await,
         };
         if outcome.is_err() {
             if client.is_gone().await {
@@ -215,6 +220,9 @@ impl Drop for FromClient {
 
 fn head(mut response: Response) -> http::Response<()> {
     stream::put_length(&mut response.fields, response.length);
+    if response.status == http::StatusCode::UPGRADE_REQUIRED {
+        response.fields.remove(header::UPGRADE);
+    }
     let mut head = http::Response::new(());
     *head.status_mut() = response.status;
     *head.headers_mut() = response.fields;

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use h2::{Reason, RecvStream, SendStream};
 use http::{HeaderMap, header};
 
-use crate::exchange::{BodyChunk, Broken, Length, Side, fields};
+use crate::exchange::{BodyChunk, Broken, Length, Side, Source, fields};
 
 /// Each half is there once its head has passed.
 #[derive(Default)]
@@ -17,7 +17,7 @@ pub(crate) struct Stream {
     pushed: bool,
 }
 
-impl Side for Stream {
+impl Source for Stream {
     fn poll_piece(&mut self, context: &mut Context<'_>) -> Poll<Result<BodyChunk, Broken>> {
         let incoming = self.incoming.as_mut().ok_or(Broken::Closed)?;
         if let Some(bytes) = ready!(incoming.poll_data(context)).transpose().map_err(broken)? {
@@ -36,7 +36,9 @@ impl Side for Stream {
             None => BodyChunk::Last(Bytes::new()),
         }))
     }
+}
 
+impl Side for Stream {
     fn poll_room(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Broken>> {
         let outgoing = self.outgoing.as_mut().ok_or(Broken::Closed)?;
         if self.pushed {
@@ -73,7 +75,7 @@ pub(super) fn take_length(fields: &mut HeaderMap, body: &RecvStream) -> Result<L
     Ok(match (fields::take_length(fields)?, body.is_end_stream()) {
         (None, true) => Length::Absent,
         (Some(0), true) => Length::Known(0),
-        (Some(_), true) => return Err(Broken::Malformed),
+        (Some(_), true) => return Err(Broken::Malformed("Content-Length does not fit the body")),
         // Trailers may follow an empty body.
         (None | Some(0), false) => Length::Unknown,
         (Some(length), false) => Length::Known(length),
@@ -91,7 +93,7 @@ pub(super) fn broken(error: h2::Error) -> Broken {
     if error.is_remote() && (error.is_go_away() || error.reason() == Some(Reason::REFUSED_STREAM)) {
         Broken::Unprocessed
     } else if error.is_library() {
-        Broken::Malformed
+        Broken::Malformed("it breaks the rules of HTTP/2")
     } else {
         Broken::Closed
     }

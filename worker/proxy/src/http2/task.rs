@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use h2::client::{ResponseFuture, SendRequest};
+use http::uri::Scheme;
 use http::{HeaderValue, Method, StatusCode, Uri, header};
 
 use super::stream::{self, Stream, broken};
@@ -17,6 +18,7 @@ use crate::limits;
 /// It closes when it is dropped and its streams have ended.
 pub(crate) struct TaskConnection {
     sender: SendRequest<Bytes>,
+    scheme: Scheme,
     streams: Cell<usize>,
     last_used: Cell<Instant>,
 }
@@ -29,7 +31,7 @@ pub(crate) struct ToTask {
 }
 
 impl TaskConnection {
-    pub(crate) async fn open(transport: Box<dyn Transport>) -> Result<Rc<Self>, h2::Error> {
+    pub(crate) async fn open(transport: Box<dyn Transport>, tls: bool) -> Result<Rc<Self>, h2::Error> {
         let (sender, connection) = h2::client::Builder::new()
             .enable_push(false)
             .initial_max_send_streams(limits::TASK_STREAMS)
@@ -41,7 +43,8 @@ impl TaskConnection {
             .handshake(transport)
             .await?;
         tokio::task::spawn_local(connection);
-        Ok(Rc::new(Self { sender, streams: Cell::new(0), last_used: Cell::new(Instant::now()) }))
+        let scheme = if tls { Scheme::HTTPS } else { Scheme::HTTP };
+        Ok(Rc::new(Self { sender, scheme, streams: Cell::new(0), last_used: Cell::new(Instant::now()) }))
     }
 
     pub(crate) fn has_room(&self) -> bool {
@@ -67,10 +70,13 @@ impl ToTask {
     }
 
     pub(crate) fn send(&mut self, request: &Request) -> Result<(), Broken> {
-        let uri = Uri::builder().scheme("http").authority(request.authority.as_bytes());
+        let uri =
+            Uri::builder().scheme(self.connection.scheme.clone()).authority(request.authority.as_bytes());
         let mut head = http::Request::new(());
-        *head.uri_mut() =
-            uri.path_and_query(request.target().concat()).build().map_err(|_| Broken::Malformed)?;
+        *head.uri_mut() = uri
+            .path_and_query(escaped(&request.target().concat()))
+            .build()
+            .map_err(|_| Broken::Malformed("the path is not valid"))?;
         *head.method_mut() = request.method.clone();
         *head.headers_mut() = request.fields.clone();
         stream::put_length(head.headers_mut(), request.length);
@@ -96,7 +102,9 @@ impl ToTask {
         let (status, mut fields) = (head.status, head.headers);
         fields::remove_hop_by_hop(&mut fields);
         let length = match &body {
-            _ if status == StatusCode::SWITCHING_PROTOCOLS => return Poll::Ready(Err(Broken::Malformed)),
+            _ if status == StatusCode::SWITCHING_PROTOCOLS => {
+                return Poll::Ready(Err(Broken::Malformed("HTTP/2 has no status 101")));
+            }
             Some(_) if self.head_only || status == StatusCode::NOT_MODIFIED => Length::Absent,
             Some(body) if status != StatusCode::NO_CONTENT => match stream::take_length(&mut fields, body)? {
                 Length::Absent => Length::Known(0),
@@ -105,8 +113,14 @@ impl ToTask {
             _ => fields::take_length(&mut fields).map(|_| Length::Absent)?,
         };
         self.stream.incoming = body;
-        Poll::Ready(Ok(Response { status, fields, length }))
+        Poll::Ready(Ok(Response::new(status, fields, length)))
     }
+}
+
+/// Escapes the characters that clients of HTTP/1 get away with, and that `http` does not take.
+fn escaped(target: &str) -> String {
+    let (path, query) = target.split_at(target.find('?').unwrap_or(target.len()));
+    [path.replace('`', "%60"), query.replace('"', "%22")].concat().replace('<', "%3C").replace('>', "%3E")
 }
 
 impl Drop for ToTask {

@@ -41,7 +41,7 @@ pub(super) async fn accept(thread: Rc<Thread>, listener: TcpListener, tls: bool,
             continue;
         };
         let address = from.ip().to_canonical();
-        let trusted = thread.routing.borrow().trusts(address);
+        let trusted = thread.routing.borrow().is_load_balancer(address);
         let idlest = threads.iter().min_by_key(|thread| Arc::strong_count(&thread.load));
         if let Some((permit, idlest)) = thread.shared.limiter.admit(address, trusted).zip(idlest) {
             let places = (permit, Arc::clone(&idlest.load));

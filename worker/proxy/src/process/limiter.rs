@@ -1,12 +1,13 @@
 //! Counts the connections of clients, and decides whether there is room for another.
 
 use std::collections::HashMap;
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 
 use crate::limits;
+use crate::routing::subscriber;
 
 pub(super) struct ConnectionLimiter {
     room: usize,
@@ -31,11 +32,7 @@ impl ConnectionLimiter {
     }
 
     pub(super) fn admit(self: &Arc<Self>, address: IpAddr, trusted: bool) -> Option<ConnectionPermit> {
-        let address = match address {
-            // One subscriber has a whole /64.
-            IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-            IpAddr::V4(_) => address,
-        };
+        let address = subscriber(address);
         let mut counts = self.counts.lock();
         let own = counts.by_address.get(&address).copied().unwrap_or(0);
         let greedy = !trusted && own >= limits::CONNECTIONS_OF_ADDRESS && counts.all >= self.room / 4 * 3;

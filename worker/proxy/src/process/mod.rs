@@ -8,6 +8,7 @@ mod access_log;
 mod connection;
 mod limiter;
 mod orders;
+mod proxy_protocol;
 mod shared;
 mod start;
 mod system;

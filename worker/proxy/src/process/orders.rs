@@ -80,6 +80,7 @@ impl Orders {
                 return true;
             }
         };
+        *self.shared.daemon_heard.lock() = Instant::now();
         let reply = self.obey(&order);
         let listeners = self.listeners.iter().flatten().filter(|_| matches!(order, Order::Describe));
         let _ = channel::send(&stream, &reply, &listeners.map(AsFd::as_fd).collect::<Vec<_>>());
@@ -103,7 +104,7 @@ impl Orders {
             Order::Describe => {
                 return Reply::Described { identity: self.identity.clone(), pid: std::process::id() };
             }
-            Order::Apply(table) => return Reply::Applied(self.apply(table)),
+            Order::Apply(table) | Order::ApplyGuarded(table) => return Reply::Applied(self.apply(table)),
             Order::Open(task) => return Reply::Open(self.compiler.open_requests(*task)),
             Order::Stats => return Reply::Stats(self.stats()),
             Order::Watch => {}

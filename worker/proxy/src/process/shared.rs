@@ -1,11 +1,16 @@
 //! What all threads of the process share.
 
 use std::hash::{BuildHasher, RandomState};
+use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
+use std::time::Instant;
+
+use parking_lot::Mutex;
 
 use super::access_log::AccessLog;
 use super::limiter::ConnectionLimiter;
+use crate::exchange::BodyStore;
 
 pub(crate) struct ProcessState {
     pub(crate) https_port: u16,
@@ -16,10 +21,13 @@ pub(crate) struct ProcessState {
     pub(super) refused_connections: AtomicU64,
     pub(super) failed_handshakes: AtomicU64,
     pub(crate) unrouted: AtomicU64,
+    pub(crate) bodies: Arc<BodyStore>,
+    /// When the daemon last called.
+    pub(crate) daemon_heard: Mutex<Instant>,
 }
 
 impl ProcessState {
-    pub(crate) fn new(https_port: u16, connections: usize) -> Self {
+    pub(crate) fn new(https_port: u16, connections: usize, bodies: Option<OwnedFd>) -> Self {
         Self {
             https_port,
             limiter: Arc::new(ConnectionLimiter::new(connections)),
@@ -29,6 +37,8 @@ impl ProcessState {
             refused_connections: AtomicU64::new(0),
             failed_handshakes: AtomicU64::new(0),
             unrouted: AtomicU64::new(0),
+            bodies: Arc::new(BodyStore::new(bodies)),
+            daemon_heard: Mutex::new(Instant::now()),
         }
     }
 }

@@ -43,10 +43,11 @@ fn serve() -> io::Result<()> {
     Ok(())
 }
 
-fn prepare(start: Start, files: Vec<OwnedFd>) -> io::Result<(Orders, UnixListener)> {
+fn prepare(start: Start, mut files: Vec<OwnedFd>) -> io::Result<(Orders, UnixListener)> {
     let Start { identity, table } = start;
+    let bodies = files.split_off(files.len().min(5)).pop();
     let [http, https, control, log, earlier_log] =
-        files.try_into().map_err(|_| io::Error::other("the daemon did not send five files"))?;
+        files.try_into().map_err(|_| io::Error::other("the daemon sent too few files"))?;
     let listeners = [http, https].map(TcpListener::from);
     let owner = rustix::process::geteuid();
     let cpus = std::thread::available_parallelism().map_or(1, usize::from);
@@ -58,7 +59,7 @@ fn prepare(start: Start, files: Vec<OwnedFd>) -> io::Result<(Orders, UnixListene
     system::drop_privileges(user, group)
         .map_err(|error| io::Error::other(format!("changing to user {user} and group {group}: {error}")))?;
 
-    let shared = Arc::new(ProcessState::new(listeners[1].local_addr()?.port(), room));
+    let shared = Arc::new(ProcessState::new(listeners[1].local_addr()?.port(), room, bodies));
     let (writer, logs) = (Arc::clone(&shared), [log, earlier_log].map(File::from));
     std::thread::Builder::new().name("access-log".into()).spawn(move || writer.access_log.write_to(&logs))?;
     let mut compiler = Compiler::default();

@@ -50,12 +50,19 @@ fn config() -> Result<Arc<ServerConfig>, rustls::Error> {
     Ok(Arc::new(config))
 }
 
-/// A name without a certificate ends the handshake with an alert.
+/// A name without a certificate ends the handshake with an alert. So does no name, unless the swarm has a load balancer:
+/// those often send none, and check no certificate.
 #[derive(Debug)]
 struct ByName;
 
 impl ResolvesServerCert for ByName {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        ROUTING.with_borrow(|routing| routing.as_ref()?.certificate(hello.server_name()?).cloned())
+        ROUTING.with_borrow(|routing| {
+            let routing = routing.as_ref()?;
+            hello
+                .server_name()
+                .map_or(routing.default_certificate.as_ref(), |name| routing.certificate(name))
+                .cloned()
+        })
     }
 }

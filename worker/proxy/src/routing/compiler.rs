@@ -7,14 +7,16 @@ use std::time::Instant;
 
 use rustls::sign::CertifiedKey;
 
+use super::rate::RateLimiter;
 use super::users::Users;
 use super::{Balancer, ReadyRoute, RouteCounters, Routing, Task, certificate};
-use crate::{Action, Problem, RouteStats, Table, limits};
+use crate::{Action, Problem, RateLimit, RouteStats, Table, limits};
 
 #[derive(Default)]
 pub(crate) struct Compiler {
     tasks: BTreeMap<IpAddr, Arc<Task>>,
     tallies: BTreeMap<String, Arc<RouteCounters>>,
+    limiters: BTreeMap<String, Arc<RateLimiter>>,
     /// The lost tasks of the last table.
     lost: BTreeSet<IpAddr>,
     /// Until when each pool that awaits a task holds requests.
@@ -26,8 +28,13 @@ pub(crate) struct Compiler {
 
 impl Compiler {
     pub(crate) fn compile(&mut self, table: &Table) -> (Routing, Vec<Problem>) {
-        let (trusted, challenges) = (table.trusted_proxies.clone(), table.challenges.clone());
-        let mut routing = Routing { trusted, challenges, ..Routing::default() };
+        let mut routing = Routing {
+            trusted: table.trusted_proxies.clone(),
+            proxy_protocol_from: table.proxy_protocol_from.clone(),
+            challenges: table.challenges.clone(),
+            unhealthy: table.unhealthy.clone(),
+            ..Routing::default()
+        };
         let mut problems = Vec::new();
         let held = std::mem::take(&mut self.holds);
         for pool in &table.pools {
@@ -46,7 +53,10 @@ impl Compiler {
             let users = users.map(|text| cached(&mut self.users, &[&text.0], || Users::parse(&text.0)));
             let ready =
                 users.transpose().and_then(|users| ReadyRoute::new(route, users, Arc::clone(&counters)));
-            let ready = ready.map_err(&mut report).unwrap_or_else(|()| ReadyRoute::invalid(route, counters));
+            let mut ready =
+                ready.map_err(&mut report).unwrap_or_else(|()| ReadyRoute::invalid(route, counters));
+            ready.rate = route.rate_limit.map(|limit| self.limiter(&route.id, limit));
+            routing.has_guarded_paths |= ready.is_guarded() && !ready.prefix.is_empty();
             if !routing.hosts.entry(&route.host, Default::default).add(ready) {
                 report("an earlier route has the same host and path".into());
             }
@@ -56,6 +66,9 @@ impl Compiler {
                 certificate::load(&one.chain, &one.key.0)
             }) {
                 Ok(key) => {
+                    if !routing.trusted.is_empty() || !routing.proxy_protocol_from.is_empty() {
+                        routing.default_certificate.get_or_insert_with(|| Arc::clone(&key));
+                    }
                     for name in &one.names {
                         routing.certificates.entry(name, || Arc::clone(&key));
                     }
@@ -64,6 +77,14 @@ impl Compiler {
             }
         }
         (routing, problems)
+    }
+
+    /// It lasts as long as the route keeps its limit.
+    fn limiter(&mut self, route: &str, limit: RateLimit) -> Arc<RateLimiter> {
+        let known = self.limiters.get(route).filter(|known| known.limit == limit).cloned();
+        let limiter = known.unwrap_or_else(|| Arc::new(RateLimiter::new(limit)));
+        self.limiters.insert(route.to_owned(), Arc::clone(&limiter));
+        limiter
     }
 
     /// Ends the open requests to tasks that are newly lost. All threads must have the table, so that those go elsewhere.
@@ -76,6 +97,7 @@ impl Compiler {
     /// To be called when no thread uses an earlier table any more.
     pub(crate) fn forget_unused(&mut self, table: &Table) {
         self.tasks.retain(|_, task| Arc::strong_count(task) > 1);
+        self.limiters.retain(|_, limiter| Arc::strong_count(limiter) > 1);
         self.users.retain(|_, users| Arc::strong_count(users) > 1);
         self.keys.retain(|_, key| Arc::strong_count(key) > 1);
         let versions = versions_by_route(table);

@@ -8,7 +8,7 @@ use ipnet::IpNet;
 use rustls::sign::CertifiedKey;
 
 use super::names::Names;
-use super::{Balancer, ReadyRoute};
+use super::{Balancer, ReadyRoute, path};
 
 #[derive(Default)]
 pub(crate) struct Routing {
@@ -16,6 +16,12 @@ pub(crate) struct Routing {
     pub(super) certificates: Names<Arc<CertifiedKey>>,
     pub(super) tasks: HashSet<IpAddr>,
     pub(super) trusted: Vec<IpNet>,
+    pub(super) proxy_protocol_from: Vec<IpNet>,
+    /// Whether any route with a path keeps clients out.
+    pub(super) has_guarded_paths: bool,
+    /// For clients that name no server.
+    pub(crate) default_certificate: Option<Arc<CertifiedKey>>,
+    pub(crate) unhealthy: Option<String>,
     pub(crate) pools: HashMap<String, Balancer>,
     pub(crate) challenges: BTreeMap<String, String>,
 }
@@ -26,12 +32,48 @@ pub(super) struct Paths {
     by_prefix: HashMap<Box<str>, Arc<ReadyRoute>>,
     /// The length of the longest prefix. It bounds the work for a path with many segments.
     longest: usize,
+    /// The prefixes of those that keep clients out.
+    guarded: Vec<Box<str>>,
 }
 
 impl Routing {
     /// The host must be in lower case, and the path in its normal form.
     pub(crate) fn route(&self, host: &str, path: &str) -> Option<&Arc<ReadyRoute>> {
         self.hosts.find(host, |paths| paths.find(path))
+    }
+
+    /// Whether a task may take this normal path of `route` for one of another, guarded route. Many servers read `%2F` and
+    /// `\` as slashes, skip what follows `;`, or ignore case.
+    pub(crate) fn is_ambiguous(&self, host: &str, path: &str, route: &Arc<ReadyRoute>) -> bool {
+        let lenient = path::lenient(path);
+        let read = lenient.as_ref().map_or(Some(route), |lenient| self.route(host, lenient));
+        if read.is_some_and(|read| read.is_guarded() && !Arc::ptr_eq(read, route)) {
+            return true;
+        }
+        let (path, matched) = (lenient.as_deref().unwrap_or(path), read.map_or(0, |read| read.prefix.len()));
+        let covers = |prefix: &str| {
+            let start = path
+                .split_at_checked(prefix.len())
+                .filter(|(_, rest)| rest.is_empty() || rest.starts_with('/'));
+            start.is_some_and(|(start, _)| {
+                prefix.len() >= matched && start != prefix && start.eq_ignore_ascii_case(prefix)
+            })
+        };
+        let guards = |paths: &Paths| paths.guarded.iter().any(|prefix| covers(prefix)).then_some(());
+        self.has_guarded_paths && self.hosts.find(host, guards).is_some()
+    }
+
+    /// Whether no route of this host has a path.
+    pub(crate) fn is_undivided(&self, host: &str) -> bool {
+        self.hosts.find(host, |paths| (paths.longest > 0).then_some(())).is_none()
+    }
+
+    pub(crate) fn takes_proxy_protocol(&self, address: IpAddr) -> bool {
+        self.proxy_protocol_from.iter().any(|range| range.contains(&address))
+    }
+
+    pub(crate) fn is_load_balancer(&self, address: IpAddr) -> bool {
+        self.trusts(address) || self.takes_proxy_protocol(address)
     }
 
     pub(crate) fn certificate(&self, name: &str) -> Option<&Arc<CertifiedKey>> {
@@ -60,6 +102,7 @@ impl Paths {
         let free = !self.by_prefix.contains_key(route.prefix.as_str());
         if free {
             self.longest = self.longest.max(route.prefix.len());
+            self.guarded.extend(route.is_guarded().then(|| route.prefix.as_str().into()));
             self.by_prefix.insert(route.prefix.as_str().into(), Arc::new(route));
         }
         free

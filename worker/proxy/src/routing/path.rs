@@ -1,4 +1,4 @@
-//! The normal form of paths. A route is chosen by it and the task gets it, so that both see the same path.
+//! The normal form of paths. A route is chosen by it.
 
 use std::borrow::Cow;
 use std::fmt::Write;
@@ -34,9 +34,18 @@ pub(crate) fn lenient(path: &str) -> Option<String> {
     if !path.bytes().any(|byte| matches!(byte, b'%' | b'\\' | b';')) {
         return None;
     }
+    Some(without_dots(&bare_segments(path))).filter(|lenient| lenient != path)
+}
+
+/// Whether any server may find a segment `.` or `..` in a path.
+pub(crate) fn has_dots(path: &str) -> bool {
+    with_normal_escapes(path)
+        .is_none_or(|path| bare_segments(&path).split('/').any(|it| matches!(it, "." | "..")))
+}
+
+fn bare_segments(path: &str) -> String {
     let slashed = path.replace("%2F", "/").replace("%5C", "/").replace('\\', "/");
-    let bare: Vec<&str> = slashed.split('/').filter_map(|segment| segment.split(';').next()).collect();
-    Some(without_dots(&bare.join("/"))).filter(|lenient| lenient != path)
+    Vec::from_iter(slashed.split('/').filter_map(|segment| segment.split(';').next())).join("/")
 }
 
 fn with_normal_escapes(path: &str) -> Option<String> {

@@ -3,13 +3,15 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
+use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header};
 use ipnet::IpNet;
+use regex_lite::Regex;
 
+use super::rate::RateLimiter;
 use super::users::Users;
 use super::{RouteCounters, normal_prefix};
 use crate::exchange::fields;
-use crate::{Action, Forward, HeaderRules, Route, limits};
+use crate::{Action, Forward, ForwardAuth, HeaderRules, RedirectPattern, Route, limits};
 
 /// Checks all that the proxy would report about a route on its own.
 pub fn check_route(route: &Route) -> Result<(), String> {
@@ -23,7 +25,11 @@ pub(crate) struct ReadyRoute {
     pub(crate) tls: bool,
     pub(crate) action: RouteAction,
     pub(crate) allow: Vec<IpNet>,
+    pub(crate) rate: Option<Arc<RateLimiter>>,
     pub(crate) users: Option<Arc<Users>>,
+    pub(crate) auth: Option<Box<ReadyAuth>>,
+    pub(crate) patterns: Vec<ReadyPattern>,
+    pub(crate) internal: bool,
     pub(crate) request_rules: Rules,
     pub(crate) response_rules: Rules,
     pub(crate) access_log: bool,
@@ -36,9 +42,22 @@ pub(crate) enum RouteAction {
     Redirect {
         url: String,
         strip_prefix: bool,
+        status: StatusCode,
     },
+    Deny,
     Maintenance(Option<Bytes>),
     Invalid,
+}
+
+pub(crate) struct ReadyAuth {
+    pub(crate) settings: ForwardAuth,
+    pub(crate) headers: Vec<HeaderName>,
+}
+
+pub(crate) struct ReadyPattern {
+    pub(crate) from: Regex,
+    pub(crate) to: String,
+    pub(crate) status: StatusCode,
 }
 
 #[derive(Default)]
@@ -64,12 +83,25 @@ impl ReadyRoute {
         }
         let action = match &route.action {
             Action::Forward(forward) => RouteAction::Forward(forward.clone()),
-            Action::Redirect { url, strip_prefix } => {
-                RouteAction::Redirect { url: base_url(url)?, strip_prefix: *strip_prefix }
-            }
+            Action::Redirect { url, strip_prefix, status } => RouteAction::Redirect {
+                url: base_url(url)?,
+                strip_prefix: *strip_prefix,
+                status: redirect_status(*status)?,
+            },
+            Action::Deny => RouteAction::Deny,
             Action::Maintenance { html } => RouteAction::Maintenance(html.clone().map(Bytes::from)),
         };
+        let auth = |settings: &ForwardAuth| -> Result<_, String> {
+            let headers = settings.headers.iter().map(|name| field_name(name)).collect::<Result<_, _>>()?;
+            Ok(Box::new(ReadyAuth { settings: settings.clone(), headers }))
+        };
+        let pattern = |it: &RedirectPattern| -> Result<_, String> {
+            let from = skep_model::RedirectPattern::compile(&it.from)?;
+            Ok(ReadyPattern { from, to: it.to.clone(), status: redirect_status(it.status)? })
+        };
         Ok(Self {
+            auth: route.forward_auth.as_ref().map(auth).transpose()?,
+            patterns: route.redirect_patterns.iter().map(pattern).collect::<Result<_, _>>()?,
             prefix: normal_prefix(&route.path)?,
             action,
             users,
@@ -86,7 +118,11 @@ impl ReadyRoute {
             tls: route.tls,
             action: RouteAction::Invalid,
             allow: route.allow.clone(),
+            rate: None,
             users: None,
+            auth: None,
+            patterns: Vec::new(),
+            internal: route.internal,
             request_rules: Rules::default(),
             response_rules: Rules::default(),
             access_log: route.access_log,
@@ -96,9 +132,15 @@ impl ReadyRoute {
 
     /// Whether the route keeps some clients from its paths.
     pub(crate) fn is_guarded(&self) -> bool {
-        self.users.is_some()
+        self.asks_for_credentials()
             || !self.allow.is_empty()
-            || matches!(self.action, RouteAction::Maintenance(_) | RouteAction::Invalid)
+            || self.rate.is_some()
+            || self.internal
+            || matches!(self.action, RouteAction::Deny | RouteAction::Maintenance(_) | RouteAction::Invalid)
+    }
+
+    pub(crate) fn asks_for_credentials(&self) -> bool {
+        self.users.is_some() || self.auth.is_some()
     }
 }
 
@@ -137,6 +179,12 @@ fn field_name(text: &str) -> Result<HeaderName, String> {
         return Err(format!("the header {text} belongs to one connection, so a route cannot change it"));
     }
     Ok(name)
+}
+
+fn redirect_status(status: Option<u16>) -> Result<StatusCode, String> {
+    let number = status.unwrap_or(308);
+    let status = StatusCode::from_u16(number).ok().filter(StatusCode::is_redirection);
+    status.ok_or_else(|| format!("{number} is not the status of a redirect"))
 }
 
 fn base_url(url: &str) -> Result<String, String> {

@@ -13,7 +13,7 @@ use crate::limits;
 /// One hash at a time, so that guessing can never take more than one CPU.
 static HASHING: Semaphore = Semaphore::const_new(1);
 
-/// Checks a list of users: lines of `user:bcrypt-hash` or `user:password`, empty lines, and comments that
+/// Checks a list of users: lines of `user:hash` or `user:password`, empty lines, and comments that
 /// begin with `#`. The message names the line, but nothing in it.
 pub fn check_users(text: &str) -> Result<(), String> {
     Users::parse(text).map(drop)
@@ -22,7 +22,7 @@ pub fn check_users(text: &str) -> Result<(), String> {
 pub(crate) struct Users {
     /// The digests of `user:password`.
     plain: Vec<[u8; 32]>,
-    /// The digest of each name, and its bcrypt hash.
+    /// The digest of each name, and its hash.
     hashed: Vec<([u8; 32], String)>,
     /// The digests of `user:password` that were found to fit a hash.
     checked: Mutex<HashSet<[u8; 32]>>,
@@ -91,7 +91,7 @@ impl Users {
             .iter()
             .fold(None, |own, user| if user.0.ct_eq(&name).into() { Some(user) } else { own });
         let Some((_, hash)) = own.or(self.hashed.first()) else { return false };
-        bcrypt::verify(&pair[colon + 1..], hash).unwrap_or(false) & own.is_some()
+        super::password_hashes::verify(&pair[colon + 1..], hash) & own.is_some()
     }
 }
 

@@ -1,7 +1,7 @@
 //! Who may use a route, and what tasks are told about clients.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use skep_proxy::{Secret, check_users};
+use skep_proxy::{Action, RateLimit, Secret, check_users};
 
 use crate::door::Door;
 
@@ -34,10 +34,19 @@ fn no_spelling_of_a_path_gets_around_a_guard() {
     for path in ["/admin", "//admin/", "/x/../admin", "/%61dmin", "/x/%2e%2e/admin"] {
         assert_eq!(door.get(&format!("a.test{path}"), "").status(), 403, "{path}");
     }
-    for path in ["/admin%2fx", "/x/..%2Fadmin", "/admin;x", "/x/..;/admin", "/x\\..\\admin"] {
+    for path in
+        ["/admin%2fx", "/x/..%2Fadmin", "/admin;x", "/x/..;/admin", "/x\\..\\admin", "/ADMIN/x", "/Admin;"]
+    {
         assert_eq!(door.get(&format!("a.test{path}"), "").status(), 400, "{path}");
     }
     assert!(door.tasks.seen().is_empty());
+    door.route("a.test/admin/public", |_, _| {});
+    for path in ["/admin//public", "/admin/%70ublic", "/admin/x/../public"] {
+        door.get(&format!("a.test{path}"), "");
+        assert_eq!(door.tasks.last().second_word(), "/admin/public", "{path} as written is below /admin");
+    }
+    door.route("a.test/closed", |route, _| route.action = Action::Deny);
+    assert_eq!(["a.test/closed/x", "a.test/closed%2fx"].map(|url| door.get(url, "").status()), [403, 400]);
 }
 
 #[test]
@@ -70,4 +79,16 @@ fn a_challenge_is_answered_before_all_else() {
         assert_eq!(door.get(&format!("{host}/.well-known/acme-challenge/token"), "").body, "token.proof");
     }
     assert_eq!(door.get("a.test/.well-known/acme-challenge/other", "").status(), 308);
+}
+
+#[test]
+fn each_client_has_its_own_rate_limit_which_outlasts_tables() {
+    let mut door = Door::open(1);
+    door.table.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
+    let limit = RateLimit { interval: std::time::Duration::from_secs(3600), burst: 2 };
+    door.route("a.test", |route, _| route.rate_limit = Some(limit));
+    let get = |door: &Door, client| door.get("a.test/", &format!("X-Forwarded-For: 192.0.2.{client}\r\n"));
+    assert_eq!([1, 1, 1, 2].map(|client| get(&door, client).status()), [200, 200, 429, 200]);
+    door.route("b.test", |_, _| {});
+    assert!(get(&door, 1).field("retry-after").unwrap().parse::<u32>().unwrap() > 3000);
 }

@@ -105,10 +105,7 @@ fn a_task_with_http1_gets_one_cookie_field_and_a_host() {
     let door = Door::open(1);
     assert_eq!(run(&door, async { get(&connect(&door).await.0, "/").await }).unwrap(), 200);
     let seen = door.tasks.last();
-    assert_eq!(
-        ["host", "cookie", "via"].map(|name| seen.field(name).unwrap()),
-        ["a.test", "a=1; b=2", "2 skep"]
-    );
+    assert_eq!(["host", "cookie"].map(|name| seen.field(name).unwrap()), ["a.test", "a=1; b=2"]);
 }
 
 #[test]

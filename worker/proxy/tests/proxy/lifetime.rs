@@ -35,7 +35,8 @@ fn the_process_has_no_privileges_and_a_session_of_its_own() {
     }
     assert_eq!(rustix::process::getsid(Pid::from_raw(pid as i32)).unwrap().as_raw_pid(), pid as i32);
     for entry in fs::read_dir(&door.options.directory).unwrap() {
-        assert_eq!(entry.unwrap().metadata().unwrap().mode() & 0o777, 0o600);
+        let file = entry.unwrap().metadata().unwrap();
+        assert_eq!(file.mode() & 0o777, if file.is_dir() { 0o700 } else { 0o600 });
     }
 }
 

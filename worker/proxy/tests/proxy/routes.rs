@@ -1,6 +1,6 @@
 //! Which route a request gets, and what the route does.
 
-use skep_proxy::{Action, Problem, check_route};
+use skep_proxy::{Action, Problem, RedirectPattern, check_route};
 
 use crate::door::Door;
 use crate::wire::wait_until;
@@ -29,14 +29,20 @@ fn the_host_and_the_longest_prefix_of_whole_segments_choose_the_route() {
 }
 
 #[test]
-fn the_task_gets_the_path_that_was_matched() {
+fn the_task_gets_the_path_as_it_was_written_unless_that_could_be_another_route() {
     let mut door = Door::open(1);
+    let odd = "/a/%2e%2E/%7eb%2fc/ä?q=%2e/../";
+    door.get(&format!("a.test{odd}"), "");
+    assert_eq!(door.tasks.last().second_word(), odd);
     door.route("a.test/api", |_, forward| forward.strip_prefix = true);
     for (sent, got) in [
-        ("/a/%2e%2E/%7eb%2fc/ä?q=%2e/../", "/~b%2Fc/%C3%A4?q=%2e/../"),
+        ("/fit/https://example.org/a%2fb%7e", "/fit/https://example.org/a%2fb%7e"),
+        (odd, "/~b%2Fc/%C3%A4?q=%2e/../"),
         ("/../../x/.", "/x/"),
+        ("/x//..%2fy", "/x/..%2Fy"),
         ("/api?q", "/?q"),
-        ("/api//x/", "/x/"),
+        ("//%61pi//x", "/x"),
+        ("/api//x/%7e", "//x/%7e"),
     ] {
         door.get(&format!("a.test{sent}"), "");
         assert_eq!(door.tasks.last().second_word(), got);
@@ -48,13 +54,14 @@ fn the_task_gets_the_path_that_was_matched() {
 #[test]
 fn redirects_and_maintenance_need_no_task() {
     let mut door = Door::open(1);
-    let to = |url: &str, strip_prefix| Action::Redirect { url: url.into(), strip_prefix };
+    let to = |url: &str, strip_prefix| Action::Redirect { url: url.into(), strip_prefix, status: None };
     door.route("www.a.test", |route, _| route.action = to("https://a.test/", false));
     door.route("a.test/old", |route, _| route.action = to("https://a.test/new", true));
     door.route("b.test", |route, _| route.action = Action::Maintenance { html: Some("<p>soon".into()) });
     door.route("c.test", |_, forward| forward.pool = "none".into());
     assert_eq!(door.get("www.a.test/x?y", "").field("location"), Some("https://a.test/x?y"));
     assert_eq!(door.get("a.test/old/x?y", "").field("location"), Some("https://a.test/new/x?y"));
+    assert_eq!(door.get("a.test/old?y", "").field("location"), Some("https://a.test/new?y"));
     let page = door.get("b.test/", "");
     assert_eq!((page.status(), &*page.body), (503, "<p>soon"));
     assert_eq!(door.get("c.test/", "").body, "no task is ready\n");
@@ -101,4 +108,27 @@ fn the_access_log_is_escaped_and_bounded() {
     assert!(text.is_ascii() && line["user_agent"] == "\"\\\u{9b}", "{text}");
     assert!(line["path"] == "/x" && line["status"] == 200 && line["task"] == "127.0.0.1", "{text}");
     assert_eq!(path.with_extension("log.1").metadata().unwrap().len(), full);
+}
+
+#[test]
+fn the_first_pattern_that_matches_redirects_and_other_requests_go_on() {
+    let mut door = Door::open(1);
+    let pattern = |from: &str, to: &str, status| RedirectPattern { from: from.into(), to: to.into(), status };
+    let patterns = vec![
+        pattern(r"^http://a\.test/blog/(\d+)", "https://b.test/${1}x", Some(302)),
+        pattern("/(blog|old)", "/old", None),
+    ];
+    door.route("a.test", |route, _| route.redirect_patterns = patterns);
+    let temporary = Action::Redirect { url: "https://c.test".into(), strip_prefix: false, status: Some(307) };
+    door.route("b.test", |route, _| route.action = temporary);
+    for (url, status, location) in [
+        ("a.test/blog/7?q", 302, Some("https://b.test/7x?q")),
+        ("a.test/blog/x", 308, Some("http://a.test/old/x")),
+        ("a.test/old", 200, None),
+        ("b.test/", 307, Some("https://c.test/")),
+        (&format!("a.test/blog/{}", "7".repeat(5000)), 414, None),
+    ] {
+        let response = door.get(url, "");
+        assert_eq!((response.status(), response.field("location")), (status, location));
+    }
 }

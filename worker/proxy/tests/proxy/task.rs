@@ -37,6 +37,10 @@ impl Tasks {
         self.seen.lock().clone()
     }
 
+    pub(crate) fn take(&self) -> Option<Message> {
+        self.seen.lock().pop()
+    }
+
     pub(crate) fn last(&self) -> Message {
         self.seen().pop().unwrap()
     }
@@ -77,6 +81,8 @@ fn serve(stream: TcpStream, number: u8, seen: &Mutex<Vec<Message>>) -> Option<()
             "/last" => return last(wire, &usual(200)),
             "/fail" => wire.send(&usual(500)),
             "/missing" => wire.send(&usual(404)),
+            "/approve" => wire.send(&request.field("verdict")?.replace('|', "\r\n")),
+            _ if let Some(answer) = request.field("answer") => wire.send(&answer.replace('|', "\r\n")),
             "/raw" => wire.send(&request.body),
             "/raw-last" => return last(wire, &request.body),
             _ if request.head.starts_with("HEAD") => {

@@ -59,3 +59,21 @@ fn curl_sends_and_gets_large_bodies_in_both_versions() {
         assert!(output.stdout == format!("1{large}{version}").as_bytes(), "HTTP/{version}: {said}");
     }
 }
+
+#[test]
+fn tasks_can_be_reached_with_tls_in_both_versions() {
+    // The task is another proxy, whose certificate the first one does not know.
+    let (mut door, mut task) = (Door::open(1), Door::open(1));
+    task.certify(&["a.test"]);
+    task.route("a.test", |route, _| route.tls = true);
+    for http2 in [false, true] {
+        door.route("a.test", |_, forward| {
+            (forward.tls, forward.h2c, forward.port) = (true, http2, task.proxy.https_address().port())
+        });
+        let mut wire = door.connect();
+        assert_eq!(["a", "b"].map(|body| wire.post("/?q=\"", body).body), ["1a", "1b"]);
+        assert_eq!(task.tasks.last().field("x-forwarded-proto"), Some("https"));
+    }
+    door.route("a.test", |_, forward| (forward.tls, forward.port) = (true, task.proxy.http_address().port()));
+    assert!(door.get("a.test/", "").body.contains("the TLS handshake failed"));
+}

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use skep_manager::routes::{route_for, route_state};
-use skep_model::Route;
+use skep_model::units::compact_duration;
+use skep_model::{RateLimit, Route};
 use skep_rest::{Why, WhyLink, rfc3339};
 use skep_store::View;
 
@@ -48,30 +49,10 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
             !status.issuer.is_empty(),
             format!("from {}, valid until {}", status.issuer, status.expires_at.get(..10).unwrap_or("?")),
         ),
-        ("proxy", route.plain, "it is served on port 80 only, without TLS".to_owned()),
-        (
-            "proxy",
-            !route.allow.is_empty(),
-            format!("only {} may use it; others get 403", route.allow.join(", ")),
-        ),
-        ("proxy", route.basic_auth.is_some(), "it asks for a password".to_owned()),
-        (
-            "proxy",
-            route.internal,
-            "only the forward_auth of other routes reaches it; clients get 404".to_owned(),
-        ),
-        (
-            "proxy",
-            route.forward_auth.is_some(),
-            format!(
-                "{} decides about each request",
-                route.forward_auth.as_ref().map_or("", |auth| &auth.url)
-            ),
-        ),
-        ("proxy", route.strip, format!("{} is removed from the path", route.path)),
-        ("proxy", true, format!("in the last minute: {}", status.traffic())),
     ];
     let facts = facts.into_iter().filter(|fact| fact.1).map(|(by, _, what)| (by, what));
+    let of_proxy = settings(route).chain([format!("in the last minute: {}", status.traffic())]);
+    let facts = facts.chain(of_proxy.map(|what| ("proxy", what)));
     let problems =
         state.findings.iter().map(|finding| ("doctor", format!("{}: {}", finding.failed, finding.cause)));
     let chain = facts.chain(problems).map(|(by, what)| WhyLink { at: rfc3339(now), by: by.into(), what });
@@ -96,4 +77,35 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
         parts: parts.into_iter().collect(),
         ..Why::default()
     }))
+}
+
+/// What the route does to a request, in that order.
+fn settings(route: &Route) -> impl Iterator<Item = String> {
+    let rate = |limit: RateLimit| {
+        format!(
+            "a client may send {} requests in {}; more get 429",
+            limit.requests,
+            compact_duration(limit.period)
+        )
+    };
+    let first = [
+        route.plain.then(|| "it is served on port 80 only, without TLS".to_owned()),
+        route
+            .internal
+            .then(|| "only the forward_auth of other routes reaches it; clients get 404".to_owned()),
+        (!route.allow.is_empty())
+            .then(|| format!("only {} may use it; others get 403", route.allow.join(", "))),
+        route.rate_limit.map(rate),
+        route.basic_auth.as_ref().map(|_| "it asks for a password".to_owned()),
+        route.forward_auth.as_ref().map(|auth| format!("{} decides about each request", auth.url)),
+    ];
+    let patterns = route
+        .redirect_patterns
+        .iter()
+        .map(|it| format!("a URL that matches {} is redirected to {}", it.from, it.to));
+    first
+        .into_iter()
+        .flatten()
+        .chain(patterns)
+        .chain(route.strip.then(|| format!("{} is removed from the path", route.path)))
 }
