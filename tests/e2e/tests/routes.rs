@@ -4,6 +4,9 @@
 #[path = "routes/clients.rs"]
 mod clients;
 #[cfg(test)]
+#[path = "routes/front.rs"]
+mod front;
+#[cfg(test)]
 #[path = "routes/handover.rs"]
 mod handover;
 #[cfg(test)]
@@ -13,9 +16,8 @@ mod without_managers;
 #[cfg(test)]
 mod tests {
     use std::fs;
-    use std::process::Command;
 
-    use skep_harness::{Cluster, Host, eventually, example, skep_binary, until, workspace};
+    use skep_harness::{Cluster, Host, eventually, example, skep_binary, until};
 
     use super::clients::{Script, Visitor};
 
@@ -76,7 +78,7 @@ secrets: {users: {external: true}}";
         assert!(other("x-skep: {http: shop.internal/api/}").contains("already used by service 'shop_web'"));
         assert!(other("ports: ['443:80']").contains("need ports 80 and 443"));
         let rotated =
-            manager.skep_with_input(&["secret", "update", "--update-from", "-", "users"], "ann:$apr1$x");
+            manager.skep_with_input(&["secret", "update", "--update-from", "-", "users"], "ann:$6$x");
         assert!(rotated.failed().contains("other than bcrypt"));
 
         manager.skep(&["route", "pause", "shop.internal"]).ok();
@@ -298,19 +300,8 @@ secrets: {users: {external: true}}";
         let host = Host::started();
         let said = host.skep(&["up", &example("https").display().to_string()]).ok();
         assert!(said.contains("\nhttps://shop.localhost  https_web\n"), "{said}");
-        let (root, database) = (Visitor::of(&host, &host), host.path("home/.pki/nssdb"));
-        root.sees(&host, "https://shop.localhost/", "Hostname");
-        fs::create_dir_all(&database).unwrap();
-        let mut trust = Command::new("certutil");
-        trust
-            .args(["-d", &format!("sql:{}", database.display()), "-A", "-t", "C,,", "-n", "skep", "-i"])
-            .arg(&root.root);
-        assert!(trust.status().expect("tests/prepare gets certutil").success());
-        let mut node = Command::new("node");
-        node.arg(workspace().join("tests/browser/route.js"));
-        node.env("SKEP", skep_binary()).env("SKEP_HOST", format!("unix://{}", host.socket().display()));
-        host.enter(node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules")));
-        let output = node.output().unwrap();
-        assert!(String::from_utf8_lossy(&output.stdout).contains("all passed"), "{output:?}");
+        let visitor = Visitor::of(&host, &host);
+        visitor.sees(&host, "https://shop.localhost/", "Hostname");
+        visitor.browse("route.js");
     }
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
 use serde_json::Value;
-use skep_harness::{Host, until, workspace};
+use skep_harness::{Host, skep_binary, until, workspace};
 
 /// A script of `tests/clients` that ends with its input.
 pub(super) struct Script(Child);
@@ -99,6 +99,23 @@ impl<'h> Visitor<'h> {
         skep_harness::eventually(|| {
             Some(self.get(node, url, &[])).filter(|answer| !answer.contains(text)).map_or(Ok(()), Err)
         });
+    }
+
+    /// Runs a script of `tests/browser`, whose Chromium trusts the root certificate.
+    pub(super) fn browse(&self, script: &str) {
+        let (host, database) = (self.host, self.host.path("home/.pki/nssdb"));
+        fs::create_dir_all(&database).unwrap();
+        let mut trust = Command::new("certutil");
+        trust
+            .args(["-d", &format!("sql:{}", database.display()), "-A", "-t", "C,,", "-n", "skep", "-i"])
+            .arg(&self.root);
+        assert!(trust.status().expect("tests/prepare gets certutil").success());
+        let mut node = Command::new("node");
+        node.arg(workspace().join("tests/browser").join(script));
+        node.env("SKEP", skep_binary()).env("SKEP_HOST", format!("unix://{}", host.socket().display()));
+        host.enter(node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules")));
+        let output = node.output().unwrap();
+        assert!(String::from_utf8_lossy(&output.stdout).contains("all passed"), "{output:?}");
     }
 
     pub(super) fn load(&self, name: &str, nodes: &[&Host]) -> Script {

@@ -101,6 +101,7 @@ fn the_surviving_worker_serves_restarts_its_tasks_and_outlasts_a_reboot() {
     visitor.sees(worker, "https://shop.internal/", "Task: shop_web");
     until("the task is healthy", || worker.skep(&["ps"]).ok().contains("(healthy)").then_some(()));
     assert_serves(&visitor, worker);
+    assert_eq!(worker.get(80, "/.well-known/skep/health").unwrap().status, 200);
     until("the secret is missed", || {
         worker.daemon_log().contains("has not come from a manager").then_some(())
     });
