@@ -24,7 +24,7 @@ find_daemon() {
   if [ -n "$pid" ] && program=$(readlink "/proc/$pid/exe") && { [ -n "$service" ] || grep -qzx daemon "/proc/$pid/cmdline"; }; then
     program=${program% (deleted)}
   else
-    pid= program=$(command -v skep) || program=/usr/bin/skep
+    pid= program=${known:-$(command -v skep || echo /usr/bin/skep)}
   fi
   new=${program%/*}/.skep.new old=${program%/*}/.skep.old
 }

@@ -1,4 +1,4 @@
-# How replace.sh and revert.sh restart the daemon. It has $seconds to answer.
+# How replace.sh and revert.sh restart the daemon. It has $seconds to answer. $known is its program, which may not be in the PATH.
 lock
 find_daemon
 # How a daemon without systemd was started, and where it logs. Its environment may hold secrets.

@@ -79,11 +79,12 @@ impl<'a> Step<'a> {
     pub(super) async fn carry_out(&mut self, members: &Members, limit: Duration) -> Result<(), Failure> {
         let (member, seconds) = (self.member, limit.as_secs().max(1).to_string());
         let host = &member.host;
+        let older = if self.is_older() { "yes" } else { "" };
+        let variables =
+            [("seconds", seconds.as_str()), ("known", host.facts.get("program")), ("older", older)];
         if !self.runs_it {
             host.say(&format!("restarting the daemon with {}", self.version))?;
-            let older = if self.is_older() { "yes" } else { "" };
-            if let Err(failure) = host.run(scripts::REPLACE, &[("seconds", &seconds), ("older", older)]).await
-            {
+            if let Err(failure) = host.run(scripts::REPLACE, &variables).await {
                 // If only the connection has failed, the script has gone on.
                 self.has_changed = !self.is_back_as_before(members, limit).await;
                 return Err(failure);
@@ -95,7 +96,7 @@ impl<'a> Step<'a> {
             && let Err(reason) = members.until_back(member, Some(&self.version), limit).await
         {
             host.say(&format!("not healthy ({reason}); going back to the old binary"))?;
-            host.run(scripts::REVERT, &[("seconds", &seconds)]).await?;
+            host.run(scripts::REVERT, &variables).await?;
             self.has_changed = !self.is_back_as_before(members, limit).await;
             return Err(Failure::operation(
                 format!("{} did not come back with the new binary", member.name()),
