@@ -7,16 +7,19 @@ if [ "$firewall" = ufw ]; then
   done
   for port in $web; do quietly ufw allow "$port/tcp" comment skep; done
 else
+  zone=$(firewall-cmd --get-zone-of-interface "$link" 2>/dev/null) || zone=$(firewall-cmd --get-default-zone)
+  # A reload would drop the rules that were added only for now, maybe that for ssh. A call takes one kind of option.
+  add() {
+    [ $# != 0 ] || return 0
+    quietly firewall-cmd --zone "$zone" --permanent "$@"
+    quietly firewall-cmd --zone "$zone" "$@"
+  }
   set --
   for peer in $peers; do
     rule="--add-rich-rule=rule family=ipv4 source address=$peer port"
     for port in $tcp; do set -- "$@" "$rule port=$port protocol=tcp accept"; done
     for port in $udp; do set -- "$@" "$rule port=$port protocol=udp accept"; done
   done
-  for port in $web; do set -- "$@" "--add-port=$port/tcp"; done
-  [ $# != 0 ] || exit 0
-  zone=$(firewall-cmd --get-zone-of-interface "$link" 2>/dev/null) || zone=$(firewall-cmd --get-default-zone)
-  # A reload would drop the rules that were added only for now, maybe that for ssh.
-  quietly firewall-cmd --zone "$zone" --permanent "$@"
-  quietly firewall-cmd --zone "$zone" "$@"
+  add "$@"
+  add $(for port in $web; do echo "--add-port=$port/tcp"; done)
 fi
