@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use bytes::{Bytes, BytesMut};
+use bytes::{Buf, Bytes, BytesMut};
 use http::{HeaderMap, HeaderName, HeaderValue, header};
 
 use crate::exchange::{Spelling, fields};
@@ -21,7 +21,10 @@ pub(super) fn take(input: &mut BytesMut, searched: &mut usize) -> Result<Option<
     match line_ends.find(|at| matches!(window[..*at], [.., b'\n'] | [.., b'\n', b'\r'])) {
         Some(end) => {
             *searched = 0;
-            Ok(Some(input.split_to(end + 1).freeze()))
+            // A copy, because the tables of HTTP/2 keep its values, which would keep the whole input.
+            let head = Bytes::copy_from_slice(&input[..=end]);
+            input.advance(end + 1);
+            Ok(Some(head))
         }
         None if window.len() == limits::HEAD_BYTES => Err(TooLarge),
         None => {
