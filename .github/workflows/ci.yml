@@ -1,0 +1,68 @@
+name: CI
+on:
+  pull_request:
+  push:
+    branches: [main]
+    tags: ["v*"]
+  # New advisories come without a commit.
+  schedule:
+    - cron: "17 4 * * 1"
+permissions:
+  contents: read
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  advisories:
+    runs-on: ubuntu-24.04
+    container: rust:1.95-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/advisories
+
+  test:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    # The tests need root on Debian, and make namespaces and control groups. Containers need a /tmp that is no overlay.
+    container:
+      image: rust:1.95-bookworm
+      options: --privileged --cgroupns=host --init
+      volumes: ["/tmp"]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+      - run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          rustup component add clippy rustfmt
+          rustup target add aarch64-apple-darwin
+          cargo install --locked cargo-nextest
+      - run: .ci/run
+
+  release:
+    if: github.ref_type == 'tag'
+    needs: [advisories, test]
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    container: rust:1.95-bookworm
+    env:
+      SKEP_DOWNLOAD_URL: ${{ github.server_url }}/${{ github.repository }}/releases/download/${{ github.ref_name }}
+    steps:
+      - uses: actions/checkout@v4
+      - name: Check that the tag is the version
+        run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - name: Install the tools
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          apt-get update
+          apt-get install --yes gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user-static python3-pip gh
+          pip install --target /opt ziglang==0.17.1
+          echo /opt/ziglang >> "$GITHUB_PATH"
+          rustup target add aarch64-unknown-linux-gnu aarch64-apple-darwin x86_64-apple-darwin
+      - run: packaging/release
+      - name: Make a draft of the release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." target/release-files/*
