@@ -17,6 +17,8 @@ const OTHER_FLAGS: &[(&str, &str)] = &[
     ("Orchestration.RebalancePercent", "--rebalance"),
     ("HTTP.ACMEDirectory", "--acme-directory"),
     ("HTTP.ACMEEmail", "--acme-email"),
+    ("HTTP.ACMEDNS", "--acme-dns"),
+    ("HTTP.ACMEEAB", "--acme-eab"),
     ("HTTP.ACMERoots", "--acme-ca"),
     ("HTTP.TrustedProxies", "--trusted-proxy"),
 ];

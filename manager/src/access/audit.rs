@@ -211,6 +211,8 @@ fn difference(before: Option<&Object>, after: &Object) -> Option<String> {
                 if new.unlock_key == UnlockKey::default() { "autolock off" } else { "new unlock key" }.into()
             }),
             (old.root_rotation != new.root_rotation).then(|| "root CA rotation".into()),
+            (old.spec.acme_dns != new.spec.acme_dns).then(|| "DNS providers".into()),
+            (old.spec.acme_eab != new.spec.acme_eab).then(|| "external account binding".into()),
             new.quotas.iter().find(|it| !old.quotas.contains(it)).map(|it| format!("set {it}")),
             old.quotas.iter().find(|it| !new.quotas.contains(it)).map(|it| format!("removed {it}")),
         ],

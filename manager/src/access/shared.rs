@@ -129,9 +129,19 @@ fn of_route(view: &View, stack: &str, route: &Route) -> Option<(Grant, String)> 
         let (other, _) = routes.iter().find(|(service, _)| service.spec.stack() != Some(stack))?;
         Some(format!("service {} has a route for", other.spec.name))
     };
+    // The swarm would write to the operator's zone and prove a name that need not lead to it. A TXT record also hides its
+    // parents from a wildcard record (RFC 4592), and these may be the names of other stacks.
+    let is_proved_by_dns = || {
+        let settings = &view.cluster()?.spec;
+        let is_ordered = !route.plain && route.certificate.is_none() && settings.certified_name(host) == host;
+        settings.dns_provider(host).filter(|_| is_ordered).map(|_| "is certified by DNS-01".to_owned())
+    };
     let why = match host.starts_with('*') {
         true => "is a wildcard".into(),
-        false => used(host).or_else(|| used(&wildcard)).or_else(|| reserved(view, stack, &grant))?,
+        false => used(host)
+            .or_else(|| used(&wildcard))
+            .or_else(|| reserved(view, stack, &grant))
+            .or_else(is_proved_by_dns)?,
     };
     Some((grant, why))
 }

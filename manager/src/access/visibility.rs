@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use skep_model::{
-    BackupTarget, Cluster, Grant, GrantKind, JoinTokens, Node, Object, Rights, Role, RootCa, ServiceSpec,
-    StackAccess, UnlockKey,
+    BackupTarget, Cluster, Grant, GrantKind, JoinTokens, Node, Object, Rights, Role, RootCa, Route,
+    ServiceSpec, StackAccess, UnlockKey,
 };
 use skep_store::View;
 
@@ -15,6 +15,7 @@ use super::guard::labelled;
 use super::redact::{redacted, without_content};
 use super::stack_of;
 use super::volumes::{overlap, patterns};
+use crate::routes::{certified_name, serving};
 
 struct Visibility<'v> {
     view: &'v View,
@@ -86,8 +87,12 @@ impl Visibility<'_> {
                 false => configs.contains(&it.id).then(|| without_content(it)),
             }
         });
-        let certificates =
-            specs().flat_map(|it| &it.routes).filter_map(|route| view.certificate(&route.host));
+        let certificates = specs()
+            .flat_map(|it| &it.routes)
+            .flat_map(|Route { host, .. }| {
+                [view.certificate(certified_name(view, host)), serving(view, host)]
+            })
+            .flatten();
         configs
             .chain(networks.cloned().map(Object::Network))
             .chain(secrets.cloned().map(Object::Secret))
@@ -159,7 +164,7 @@ fn public(cluster: &Cluster) -> Cluster {
     Cluster {
         id,
         meta,
-        spec,
+        spec: spec.without_secrets(),
         root_ca,
         root_rotation: None,
         cross_certificates,

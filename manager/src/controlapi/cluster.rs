@@ -51,6 +51,10 @@ impl ControlApi {
                 if !cluster.meta.is_current(version) {
                     return Err(ControlError::OutOfSequence);
                 }
+                if spec.acme_dns != cluster.spec.acme_dns {
+                    view.routed_services()
+                        .try_for_each(|it| super::route::check_wildcards(&spec, &it.spec))?;
+                }
                 let join_tokens = rotated(cluster, &rotation, secrets)?;
                 let wanted = wanted_root(cluster, &spec, rotation.root.as_ref(), now)?;
                 let unlock_key = unlock_key(cluster, &spec, &rotation, &new_key);

@@ -4,14 +4,20 @@ use skep_model::{ServiceId, ServiceSpec};
 use skep_store::View;
 
 use super::ControlError;
-use super::route::check_secrets;
+use super::route::{check_secrets, check_wildcards};
 
-/// Returns an error if another service has a port or route of the spec, or a route's secret is unfit.
+/// Returns an error if another service has a port or route of the spec, or a route cannot get its certificate or
+/// its users.
 pub(super) fn check_ports(
     view: &View,
     own: Option<ServiceId>,
     spec: &ServiceSpec,
 ) -> Result<(), ControlError> {
     skep_plan::taken_port(view, own, spec).map_or(Ok(()), |text| Err(ControlError::Precondition(text)))?;
+    if !spec.routes.is_empty()
+        && let Some(cluster) = view.cluster()
+    {
+        check_wildcards(&cluster.spec, spec)?;
+    }
     check_secrets(spec, |secret| view.secret(secret.id?)?.content(secret.version))
 }

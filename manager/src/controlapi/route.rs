@@ -2,13 +2,13 @@
 
 use skep_identity::web;
 use skep_model::{
-    CanaryState, Certificate, Change, Content, Route, SecretReference, Service, ServiceSpec, Timestamp,
-    Transaction, host_matches, route_users,
+    CanaryState, Certificate, CertificateRequest, Change, ClusterSpec, Content, Route, SecretReference,
+    Service, ServiceSpec, Timestamp, Transaction, host_matches, route_users,
 };
 use skep_store::View;
 
 use super::{ControlApi, ControlError};
-use crate::routes::web_root;
+use crate::routes::{certified_name, issuer_for, web_root};
 
 impl ControlApi {
     /// Makes routes serve their maintenance page, or their tasks again. `reference` is a route's URL, or a service with
@@ -37,17 +37,22 @@ impl ControlApi {
         let host = Route::at(url).map_err(ControlError::NotFound)?.host;
         self.writer
             .change(|view| {
-                let known =
-                    view.certificate(&host).filter(|_| view.needs_certificate(&host)).ok_or_else(|| {
-                        ControlError::NotFound(format!(
-                            "the swarm orders no certificate for '{host}': see skep route ls"
-                        ))
-                    })?;
-                let mut next = Certificate { renew_at: Timestamp::NEVER, ..Certificate::clone(known) };
+                let name = certified_name(view, &host);
+                let known = view
+                    .certificate(name)
+                    .zip(issuer_for(view, name))
+                    .filter(|_| view.needs_certificate(&host));
+                let (known, server) = known.ok_or_else(|| {
+                    ControlError::NotFound(format!(
+                        "the swarm orders no certificate for '{host}': see skep route ls"
+                    ))
+                })?;
+                let mut next = Certificate::clone(known);
+                if next.request.server != server {
+                    next.request = CertificateRequest { server, ..CertificateRequest::default() };
+                }
                 next.request.retry_at = Timestamp::NEVER;
-                next.request.server =
-                    if next.request.server.is_empty() { next.issuer.clone() } else { next.request.server };
-                // An order without a URL is placed even if the server's renewal window is read first.
+                // An order without a URL is placed at once.
                 next.request.order.get_or_insert_default();
                 Ok((Transaction { changes: vec![Change::Update(next.into())] }, host.clone()))
             })
@@ -59,8 +64,9 @@ impl ControlApi {
     /// # Errors
     /// If there is none yet, and it cannot be stored.
     pub async fn route_authority(&self) -> Result<String, ControlError> {
-        let (_, bundle) =
-            web_root(&self.env, &self.writer.unchecked).await.map_err(ControlError::Precondition)?;
+        let (_, bundle) = web_root(&self.env, &self.writer.unchecked, "internal")
+            .await
+            .map_err(ControlError::Precondition)?;
         Ok(web::chain(&bundle).to_owned())
     }
 
@@ -107,6 +113,16 @@ fn find<'v>(view: &'v View, reference: &str) -> Result<(&'v Service, Vec<&'v Rou
         ))
     };
     found.filter(|(_, routes)| !routes.is_empty()).ok_or_else(unknown)
+}
+
+/// Checks that a swarm with these settings can get the certificates of a spec's routes.
+pub(super) fn check_wildcards(settings: &ClusterSpec, spec: &ServiceSpec) -> Result<(), ControlError> {
+    let mut ordered = spec.routes.iter().filter(|route| !route.plain && route.certificate.is_none());
+    ordered.find(|route| !settings.can_certify(&route.host)).map_or(Ok(()), |Route { host, .. }| {
+Err(ControlError::Precondition(format!(
+"service {} needs a wildcard certificate for {host}, which takes DNS-01: name its domain in skep swarm update --acme-dns, give the route a 'certificate', or list the names", spec.name
+)))
+})
 }
 
 /// Checks the secrets of a spec's routes, as far as `content` knows them.

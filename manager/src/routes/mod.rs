@@ -22,8 +22,8 @@ mod table;
 mod traffic;
 
 pub(crate) use canaries::judge_canaries;
-pub use certificates::{Acme, AcmeAccount, AcmeError, RenewalWindow};
-pub(crate) use certificates::{keep_certificates, web_root};
+pub use certificates::{Acme, AcmeAccount, AcmeError, Challenge, RenewalWindow};
+pub(crate) use certificates::{certified_name, issuer_for, keep_certificates, serving, web_root};
 pub use client::{follow, status};
 pub(crate) use feed::{Recipient, feed};
 pub(crate) use proxies::Proxies;

@@ -17,7 +17,7 @@ const TABLE_APPLIED: Duration = Duration::from_secs(2);
 #[derive(Debug)]
 pub(crate) struct Proxies {
     pub(super) table: Latest<Table>,
-    /// Changes with the services, certificates and settings of a swarm that has routes.
+    /// Changes with the services, secrets, certificates and settings of a swarm that has routes.
     pub(super) wishes: Latest<()>,
     /// Changes when a proxy confirms something, or goes away.
     pub(crate) confirmed: Latest<()>,
@@ -55,7 +55,9 @@ impl Proxies {
         if let Some(next) = self.table.get().after(view, *seen) {
             self.table.set(next);
         }
-        if [Kind::Service, Kind::Certificate, Kind::Cluster].iter().any(|kind| view.changed_at(*kind) > *seen)
+        if [Kind::Service, Kind::Secret, Kind::Certificate, Kind::Cluster]
+            .iter()
+            .any(|kind| view.changed_at(*kind) > *seen)
         {
             self.wishes.set(());
         }

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_identity::web;
-use skep_model::{Certificate, Check, Finding, NodeProblem, Route, Service, Timestamp, is_private_name};
+use skep_model::{Certificate, Check, Finding, NodeProblem, Route, Service, Timestamp};
 use skep_store::View;
 
+use super::certificates::{Rank, certified_name, issuer_for, own_secret, serving};
 use super::table::{backends, content};
 
 /// How long before a user's certificate expires there is a warning.
@@ -52,18 +53,20 @@ pub fn route_state(
 ) -> RouteState {
     let ports = backends(view, service, route).iter().map(|backend| backend.port).collect();
     let mut state = RouteState { ports, ..RouteState::default() };
-    let (name, of_host) = (route.name(), view.routes_of(&route.host));
-    let own = route
-        .certificate
-        .as_ref()
-        .or_else(|| of_host.iter().find_map(|(_, other)| other.certificate.as_ref()));
-    match (own, view.certificate(&route.host)) {
+    let name = route.name();
+    match route.certificate.as_ref().or_else(|| own_secret(view, &route.host)) {
         _ if route.plain => {}
-        (Some(secret), _) => {
+        Some(secret) => {
             state.of_secret(&secret.name, web::read(&content(view, Some(secret)).0), &route.host, now)
         }
-        (None, Some(certificate)) => state.of_certificate(view, certificate, now),
-        (None, None) => {}
+        None => {
+            if let Some(served) = serving(view, &route.host) {
+                state.of_served(view, served, &route.host, now);
+            }
+            if let Some(next) = view.certificate(certified_name(view, &route.host)) {
+                state.of_next(view, next, now);
+            }
+        }
     }
     for NodeProblem { node: id, problem } in
         problems.iter().filter(|it| ["", &name, &route.host].contains(&it.problem.route.as_str()))
@@ -105,37 +108,78 @@ impl RouteState {
         );
     }
 
-    fn of_certificate(&mut self, view: &View, certificate: &Certificate, now: Timestamp) {
-        let Certificate { name, request, expires_at, .. } = certificate;
-        if !certificate.bundle.0.is_empty() {
-            let server = certificate.issuer.split('/').nth(2);
-            (self.issuer, self.expires_at) =
-                (server.unwrap_or("the swarm's authority").to_owned(), *expires_at);
-        }
-        (self.addresses, self.failures) = (certificate.addresses.clone(), request.failures);
+    fn of_served(&mut self, view: &View, served: &Certificate, host: &str, now: Timestamp) {
+        let (rank, issuer) = (Rank::of(served), served.issuer.split('/').nth(2).unwrap_or(&served.issuer));
+        (self.issuer, self.expires_at) = (
+            if rank == Rank::Swarm { "the swarm's authority" } else { issuer }.to_owned(),
+            served.expires_at,
+        );
+        let is_trial = issuer_for(view, certified_name(view, host))
+            .is_some_and(|next| Rank::of_issuer(&next) == Rank::Staging);
+        let failed = if rank == Rank::Staging {
+            format!("clients do not trust the certificate of {host}")
+        } else if is_trial && served.renew_at <= now {
+            format!(
+                "the certificate of {host} is not renewed, and expires in {}",
+                left(served.expires_at.since(now))
+            )
+        } else {
+            return;
+        };
+        let cause = if rank == Rank::Staging {
+            "it is from a staging server"
+        } else {
+            "--acme-directory names a staging server"
+        };
+        let finding = Finding::warning(Check::Services, failed).cause(cause).at(host).about("issuer");
+        self.findings.push(finding.fix(
+            "when the trial is over, run: skep swarm update --acme-directory URL (\"\" for Let's Encrypt)",
+        ));
+    }
+
+    /// What keeps the next certificate from coming.
+    fn of_next(&mut self, view: &View, certificate: &Certificate, now: Timestamp) {
+        let Certificate { name, request, .. } = certificate;
+        // Failures with another issuer no longer matter.
+        let is_current = issuer_for(view, name).is_some_and(|issuer| issuer == request.server);
+        (self.addresses, self.failures) =
+            (certificate.addresses.clone(), if is_current { request.failures } else { 0 });
         let wrong = wrong_record(view, certificate);
         self.is_dns_wrong = wrong.is_some();
         self.findings.extend(wrong.map(|cause| {
             let fix = format!("point the A and AAAA records of {name} to nodes of the swarm, or to a load balancer in front of them");
             Finding::warning(Check::Services, format!("the DNS record of {name} looks wrong")).cause(cause).fix(fix).at(name).about("dns")
         }));
-        if request.failures > 0 {
-            let finding = match expires_at.since(now).as_secs() {
-                0 => Finding::fault(Check::Services, format!("{name} has no valid certificate")),
-                left => Finding::warning(
+        if self.failures > 0 {
+            let finding = match self.expires_at.since(now) {
+                Duration::ZERO => Finding::fault(Check::Services, format!("{name} has no valid certificate")),
+                time => Finding::warning(
                     Check::Services,
-                    format!(
-                        "the certificate of {name} is not renewed, and expires in {} days",
-                        left / 86_400
-                    ),
+                    format!("the certificate of {name} is not renewed, and expires in {}", left(time)),
                 ),
             };
             let minutes = request.retry_at.since(now).as_secs().div_ceil(60);
+            let needed = match view.cluster().and_then(|cluster| cluster.spec.dns_provider(name)) {
+                Some(_) => "the DNS provider of --acme-dns".to_owned(),
+                None => format!("that must reach port 80 of {name}"),
+            };
             let fix = format!(
-                "the leader must reach the ACME server, and that must reach port 80 of {name}; the next attempt is in {minutes} min, or run \"skep route renew {name}\""
+                "the leader must reach the ACME server, and {needed}; the next attempt is in {minutes} min, or run \"skep route renew {name}\""
             );
             self.findings.push(finding.cause(&request.error).fix(fix).at(name).about("certificate"));
+        } else if request.failures == 0 && !request.error.is_empty() {
+            let finding =
+                Finding::warning(Check::Services, format!("the certificate of {name} cannot be renewed"));
+            let fix = "correct --acme-email or --acme-eab with skep swarm update";
+            self.findings.push(finding.cause(&request.error).fix(fix).at(name).about("certificate"));
         }
+    }
+}
+
+fn left(time: Duration) -> String {
+    match time.as_secs() / 3_600 {
+        hours @ ..48 => format!("{hours} hours"),
+        hours => format!("{} days", hours / 24),
     }
 }
 
@@ -143,7 +187,7 @@ impl RouteState {
 /// authority has not reached the swarm either, or all nodes have public addresses and no proxy is trusted.
 fn wrong_record(view: &View, certificate: &Certificate) -> Option<String> {
     let Certificate { name, addresses, .. } = certificate;
-    if !certificate.looked_up || is_private_name(name) {
+    if !certificate.looked_up || view.cluster().is_some_and(|cluster| cluster.spec.signs_itself(name)) {
         return None;
     } else if addresses.is_empty() {
         return Some(format!("{name} does not resolve"));

@@ -12,6 +12,8 @@ use skep_model::{
 use skep_plan::{Staleness, should_restart};
 use skep_store::View;
 
+use super::serving;
+
 /// For a task that runs although its port is not known, as those of earlier versions may.
 const PORT_DEFAULT: u16 = 80;
 
@@ -163,14 +165,17 @@ impl Table {
 
     /// Nodes get only the keys that they serve.
     fn certify(&mut self, view: &View) {
-        let needed = view.certificates().filter(|certificate| view.needs_certificate(&certificate.name));
-        let served = needed.map(|certificate| {
-            let order = certificate.request.order.clone().unwrap_or_default();
-            let (name, bundle) = (certificate.name.clone(), certificate.bundle.clone());
-            (
-                name.clone(),
-                Arc::new(ServedCertificate { name, bundle, token: order.token, answer: order.answer }),
-            )
+        let hosts: BTreeSet<&String> = view.routes().map(|(_, route)| &route.host).collect();
+        let served = hosts.into_iter().filter(|host| view.needs_certificate(host)).filter_map(|host| {
+            let order = view
+                .certificate(host)
+                .and_then(|it| it.request.order.as_ref())
+                .filter(|it| !it.token.is_empty());
+            let (token, answer) = order.map(|it| (it.token.clone(), it.answer.clone())).unwrap_or_default();
+            let bundle = serving(view, host)
+                .map(|it| it.bundle.clone())
+                .or_else(|| order.map(|_| Content::default()))?;
+            Some((host.clone(), Arc::new(ServedCertificate { name: host.clone(), bundle, token, answer })))
         });
         let (changed, gone) = differences(&self.certificates, &served.collect());
         gone.iter().for_each(|name| drop(self.certificates.remove(name)));

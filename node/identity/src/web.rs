@@ -10,7 +10,7 @@ use rustls::crypto::ring::default_provider;
 use rustls::sign::CertifiedKey;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
-use skep_model::{ClusterId, Timestamp, limits};
+use skep_model::{ClusterId, RESERVED_DOMAINS, Timestamp, limits};
 use x509_parser::extensions::GeneralName;
 
 use crate::certificate::validity;
@@ -66,15 +66,28 @@ pub fn chain(bundle: &str) -> &str {
     bundle.find("-----BEGIN PRIVATE KEY").map_or("", |key| &bundle[..key])
 }
 
-/// Makes the bundle of an authority. People install it in their browsers, so it can certify only private names.
+/// Makes the bundle of an authority. People install it in their browsers, so it can certify only private names. It
+/// takes the key of the `old` bundle, unless that is empty.
 ///
 /// # Errors
 /// If the machine cannot make keys.
-pub fn new_root(cluster: ClusterId, now: Timestamp) -> Result<String, rcgen::Error> {
+pub fn new_root(cluster: ClusterId, old: &str, now: Timestamp) -> Result<String, rcgen::Error> {
     let mut params = root(cluster);
     (params.not_before, params.not_after) = validity(now, limits::ROOT_CERTIFICATE_VALIDITY);
-    let key = KeyPair::generate()?;
+    let key =
+        if old.is_empty() { KeyPair::generate()? } else { KeyPair::from_pem(&old[chain(old).len()..])? };
+    // By default it follows from the key, and browsers refuse two certificates with one issuer and number.
+    params.serial_number = Some(now.as_nanos().into());
     Ok(params.self_signed(&key)?.pem() + &key.serialize_pem())
+}
+
+/// Whether the name constraints of a root allow this name.
+pub fn permits(root_bundle: &str, name: &str) -> bool {
+    let Ok(root) = CertificateDer::from_pem_slice(root_bundle.as_bytes()) else { return false };
+    let Ok((_, root)) = x509_parser::parse_x509_certificate(&root) else { return false };
+    let constraints = root.name_constraints().ok().flatten();
+    let mut permitted = constraints.iter().flat_map(|it| it.value.permitted_subtrees.iter().flatten());
+    permitted.any(|it| matches!(it.base, GeneralName::DNSName(domain) if format!(".{name}").ends_with(&format!(".{domain}"))))
 }
 
 /// Makes a bundle for a private name.
@@ -129,7 +142,7 @@ fn root(cluster: ClusterId) -> CertificateParams {
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     let all_addresses = [CidrSubnet::from_v4_prefix([0; 4], 0), CidrSubnet::from_v6_prefix([0; 16], 0)];
     params.name_constraints = Some(NameConstraints {
-        permitted_subtrees: ["localhost", "internal"].map(|name| GeneralSubtree::DnsName(name.into())).into(),
+        permitted_subtrees: RESERVED_DOMAINS.map(|name| GeneralSubtree::DnsName(name.into())).into(),
         excluded_subtrees: all_addresses.map(GeneralSubtree::IpAddress).into(),
     });
     params
@@ -147,14 +160,24 @@ mod tests {
     #[test]
     fn the_root_is_trusted_for_private_names_only() {
         let (cluster, now) = (ClusterId::new(1), skep_runtime::Env::real().now());
-        let root = new_root(cluster, now).unwrap();
+        let (key, mut narrow) = (KeyPair::generate().unwrap(), root(cluster));
+        narrow.name_constraints.as_mut().unwrap().permitted_subtrees.truncate(2);
+        let old = narrow.self_signed(&key).unwrap().pem() + &key.serialize_pem();
+        let root = new_root(cluster, &old, now).unwrap();
+        assert!(permits(&old, "a.internal") && !permits(&old, "nas.lan") && permits(&root, "nas.lan"));
+        assert!(root.ends_with(&key.serialize_pem()), "the copies of the old root stay good");
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_slice(chain(&root).as_bytes()).unwrap()).unwrap();
         let verifier = WebPkiServerVerifier::builder_with_provider(roots.into(), default_provider().into())
             .build()
             .unwrap();
-        for (name, trusted) in [("shop.localhost", true), ("a.b.internal", true), ("bank.example.com", false)]
-        {
+        for (name, trusted) in [
+            ("shop.localhost", true),
+            ("a.b.internal", true),
+            ("nas.home.arpa", true),
+            ("a.arpa", false),
+            ("bank.example.com", false),
+        ] {
             let bundle = issue(cluster, &root, name, now).unwrap();
             assert_eq!(read(bundle.as_bytes()).unwrap().names, [name]);
             let leaf = CertificateDer::from_pem_slice(bundle.as_bytes()).unwrap();

@@ -19,4 +19,5 @@ mod resolver;
 mod settings;
 
 pub use error::LookupError;
+pub use query::exchange;
 pub use resolver::Resolver;

@@ -1,4 +1,4 @@
-//! Asks one DNS server for the addresses of one full name.
+//! Asks one DNS server for the addresses of one full name, or exchanges any message with it.
 
 use std::io::{self, Read, Write};
 use std::net::{IpAddr, SocketAddr, TcpStream};
@@ -58,6 +58,26 @@ pub(crate) fn ask(server: SocketAddr, name: &Name, settings: &Settings) -> Answe
         Answer::Silent
     } else {
         Answer::Refused
+    }
+}
+
+/// Sends any message and returns the reply, by TCP if that is too long for a datagram. Blocks meanwhile.
+///
+/// # Errors
+/// If the server does not answer in time.
+pub fn exchange(
+    server: SocketAddr,
+    message: &Message,
+    only_tcp: bool,
+    timeout: Duration,
+) -> io::Result<Message> {
+    let mut reply = [None];
+    if !only_tcp {
+        by_udp(server, std::slice::from_ref(message), &mut reply, timeout)?;
+    }
+    match reply {
+        [Some(reply)] if !reply.metadata.truncation => Ok(reply),
+        _ => by_tcp(server, message, timeout),
     }
 }
 

@@ -44,6 +44,12 @@ impl Resolver {
         Ok(found)
     }
 
+    /// The DNS servers in the order in which they are tried.
+    #[must_use]
+    pub fn servers(&self) -> Vec<SocketAddr> {
+        Settings::parse(&fs::read(&self.settings).unwrap_or_default()).tries(self.port)
+    }
+
     fn local(&self, name: &str) -> Vec<SocketAddr> {
         if let Some(address) = address::parse(name, 0) {
             return vec![address];

@@ -15,9 +15,9 @@ use skep_manager::routes::AcmeError;
 use skep_runtime::Env;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-const ANSWER_BYTES_MAX: usize = 1 << 20;
+pub(super) const ANSWER_BYTES_MAX: usize = 1 << 20;
 /// For a rate limit without `Retry-After`.
-const LIMIT_DEFAULT: Duration = Duration::from_secs(3_600);
+pub(super) const LIMIT_DEFAULT: Duration = Duration::from_secs(3_600);
 
 #[derive(Clone)]
 pub(super) struct Transport {
@@ -25,21 +25,27 @@ pub(super) struct Transport {
     client: reqwest::Client,
 }
 
+/// Trusts the host's root certificates, and these in PEM.
+pub(super) async fn client(env: &Env, roots: &str) -> Result<reqwest::Client, String> {
+    let system = env.spawn_blocking("certificates", || rustls_native_certs::load_native_certs().certs).await;
+    let mut store = RootCertStore::empty();
+    store.add_parsable_certificates(system.unwrap_or_default());
+    store.add_parsable_certificates(CertificateDer::pem_slice_iter(roots.as_bytes()).flatten());
+    let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let builder = builder.with_safe_default_protocol_versions().map_err(|error| innermost(&error))?;
+    let client = reqwest::Client::builder()
+        .tls_backend_preconfigured(builder.with_root_certificates(store).with_no_client_auth())
+        .timeout(REQUEST_TIMEOUT)
+        .user_agent(concat!("skep/", env!("CARGO_PKG_VERSION")));
+    client.build().map_err(|error| innermost(&error))
+}
+
 impl Transport {
-    /// Trusts the host's root certificates, and these in PEM.
     pub(super) async fn open(env: &Env, roots: &str) -> Result<Box<dyn HttpClient>, AcmeError> {
-        let system =
-            env.spawn_blocking("certificates", || rustls_native_certs::load_native_certs().certs).await;
-        let mut store = RootCertStore::empty();
-        store.add_parsable_certificates(system.unwrap_or_default());
-        store.add_parsable_certificates(CertificateDer::pem_slice_iter(roots.as_bytes()).flatten());
-        let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-        let builder = builder.with_safe_default_protocol_versions().map_err(|error| unavailable(&error))?;
-        let client = reqwest::Client::builder()
-            .tls_backend_preconfigured(builder.with_root_certificates(store).with_no_client_auth())
-            .timeout(REQUEST_TIMEOUT)
-            .user_agent(concat!("skep/", env!("CARGO_PKG_VERSION")));
-        Ok(Box::new(Self { env: env.clone(), client: client.build().map_err(|error| unavailable(&error))? }))
+        Ok(Box::new(Self {
+            env: env.clone(),
+            client: client(env, roots).await.map_err(AcmeError::Unavailable)?,
+        }))
     }
 
     async fn send(self, request: Request<BodyWrapper<Bytes>>) -> Result<BytesResponse, AcmeError> {
@@ -69,7 +75,7 @@ impl Transport {
         let wait = parts.headers.get(header::RETRY_AFTER).and_then(|value| self.wait(value.to_str().ok()?));
         Err(match wait {
             None if parts.status.is_server_error() => AcmeError::Unavailable(reason),
-            wait => AcmeError::Limited(reason, wait.unwrap_or(LIMIT_DEFAULT)),
+            wait => limit(reason, wait.unwrap_or(LIMIT_DEFAULT)),
         })
     }
 
@@ -91,7 +97,37 @@ impl HttpClient for Transport {
     }
 }
 
+/// Only its wording tells what a limit counts. Let's Encrypt's limits for a name or domain speak of certificates or of
+/// authorizations; those for an account or an address do not.
+pub(super) fn limit(reason: String, wait: Duration) -> AcmeError {
+    let text = reason.to_ascii_lowercase();
+    let for_all = !["certificate", "authorization", "validation"].iter().any(|word| text.contains(word));
+    AcmeError::Limited { reason, wait, for_all }
+}
+
 fn unavailable(error: &(dyn std::error::Error + 'static)) -> AcmeError {
-    let innermost = std::iter::successors(Some(error), |error| error.source()).last().unwrap_or(error);
-    AcmeError::Unavailable(format!("cannot reach the ACME server: {innermost}"))
+    AcmeError::Unavailable(format!("cannot reach the ACME server: {}", innermost(error)))
+}
+
+pub(super) fn innermost(error: &(dyn std::error::Error + 'static)) -> String {
+    std::iter::successors(Some(error), |error| error.source()).last().unwrap_or(error).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_limit_of_the_account_or_the_server_stops_all_names() {
+        for (detail, wanted) in [
+            ("too many new registrations (10) from this IP address", true),
+            ("too many new orders (300) from this account", true),
+            ("no reason", true),
+            ("too many failed authorizations (5) for a.example.com", false),
+            ("too many certificates (50) already issued for example.com", false),
+        ] {
+            let found = limit(detail.into(), LIMIT_DEFAULT);
+            assert!(matches!(found, AcmeError::Limited { for_all, .. } if for_all == wanted), "{detail}");
+        }
+    }
 }

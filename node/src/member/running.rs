@@ -361,7 +361,7 @@ pub(crate) async fn start_manager(
     });
     let mut manager = started.await?;
     manager.pass_on_clients(setup.clients.clone());
-    manager.look_after_routes(Arc::new(AcmeClient(env.clone())));
+    manager.look_after_routes(Arc::new(AcmeClient::new(env.clone())));
     manager.look_after_alerts(Arc::new(AlertCourier(env.clone())), setup.raft.join("quorum-alerts"));
     Ok(manager)
 }

@@ -17,7 +17,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1009,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1032,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );
@@ -104,6 +104,17 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         }
         Object::Cluster(own) if !own.spec.proxy_protocol_from.is_empty() => {
             (Cluster::FORMAT_IDENTITY.max(own.format), "the PROXY protocol")
+        }
+        Object::Cluster(own) if own.spec.has_acme_secrets() => {
+            (Cluster::FORMAT_IDENTITY.max(own.format), "DNS-01 or external account binding")
+        }
+        Object::Cluster(own)
+            if own.http_keys.as_ref().is_some_and(|keys| !keys.earlier_accounts.is_empty()) =>
+        {
+            (Cluster::FORMAT_IDENTITY.max(own.format), "an earlier ACME account")
+        }
+        Object::Certificate(own) if own.has_newer_fields() => {
+            (Cluster::FORMAT_IDENTITY, "the state of an order")
         }
         Object::Cluster(cluster) if cluster.spec.has_http_settings() || cluster.http_keys.is_some() => {
             (Cluster::FORMAT_RELEASES.max(cluster.format), "a setting for routes")

@@ -1,6 +1,9 @@
 //! Tests routes, their certificates and canaries with real containers and clients.
 
 #[cfg(test)]
+#[path = "routes/certificates.rs"]
+mod certificates;
+#[cfg(test)]
 #[path = "routes/clients.rs"]
 mod clients;
 #[cfg(test)]
@@ -17,7 +20,7 @@ mod tests {
 
     use skep_harness::{Cluster, Host, eventually, example, skep_binary, until, workspace};
 
-    use super::clients::{Script, Visitor};
+    use super::clients::{Authority, Visitor};
 
     const QUICK: &str = "update_config: {monitor: 1ms}";
 
@@ -187,21 +190,15 @@ secrets: {users: {external: true}}";
             .iter()
             .zip((0..3).cycle())
             .map(|(name, host)| format!("{name}={}", cluster.host(host).namespaces().address()));
-        let address = outside.namespaces().address().to_string();
-        let arguments: Vec<String> =
-            [outside.path("").display().to_string(), address.clone()].into_iter().chain(records).collect();
+        let records: Vec<String> = records.collect();
         // Lookups of the names then fail at once.
         let no_dns =
             "table inet dns { chain out { type filter hook output priority 0; udp dport 53 drop; }; }";
         (0..3).for_each(|host| cluster.nft(host, no_dns));
-        let _server = Script::start(&outside, "acme_server.py", &arguments);
-        let count = |event: &str| {
-            fs::read_to_string(outside.path("events")).unwrap_or_default().matches(event).count()
-        };
-        until("the ACME server", || (count("ready") == 1).then_some(()));
-        let (directory, ca) =
-            (format!("https://{address}:14443/dir"), outside.path("ca.pem").display().to_string());
-        cluster.host(0).skep(&["swarm", "update", "--acme-directory", &directory, "--acme-ca", &ca]).ok();
+        let authority = Authority::start(&outside, &records);
+        let count = |event: &str| authority.count(event);
+        authority.set("hold", true);
+        authority.serve(cluster.host(0), "dir");
         deploy(
             cluster.host(0),
             "shop",
@@ -234,7 +231,7 @@ secrets: {users: {external: true}}";
         let visitor = Visitor { host: &outside, root: outside.path("issuer.pem") };
         let mut load = visitor.load(&names[0], &[cluster.host(0), cluster.host(1), cluster.host(2)]);
         let before = listed(&cluster);
-        fs::write(outside.path("renew"), "").unwrap();
+        authority.renew(10);
         // A new leader asks at once when to renew.
         restart_leader(&mut cluster);
         until("all are renewed", || {

@@ -66,6 +66,7 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-macros",
             "skep-manager",
             "skep-model",
+            "skep-names",
             "skep-proxy",
             "skep-registry",
             "skep-rest",

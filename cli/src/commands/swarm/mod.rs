@@ -1,5 +1,6 @@
 //! `skep swarm`.
 
+mod acme_flags;
 mod backup;
 mod ca;
 mod command;

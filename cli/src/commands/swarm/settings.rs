@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use clap::Args;
 use skep_client::Failure;
-use skep_rest::{HttpSettings, SwarmSpec};
+use skep_rest::{DnsProviderSettings, ExternalAccountSettings, HttpSettings, SwarmSpec};
 
+use super::acme_flags::{self, WithSecret};
 use super::ca::refuse_external;
 use crate::commands::some_time;
 
@@ -36,9 +37,17 @@ pub(super) struct Settings {
     /// Contact address for the swarm's ACME account.
     #[arg(long, value_name = "ADDRESS")]
     acme_email: Option<String>,
-    /// File with root certificates (PEM) to trust for the ACME server.
+    /// File with root certificates (PEM) to trust for the ACME server and DNS providers.
     #[arg(long, value_name = "FILE")]
     acme_ca: Option<PathBuf>,
+    /// Validate the names of a domain by DNS-01, as wildcards and private names need:
+    /// provider=rfc2136|cloudflare|hook,domain=NAME,secret-file=FILE, with server=HOST,key=NAME for rfc2136 and url=URL for a
+    /// hook. Can be repeated, and replaces the earlier list; "" empties it.
+    #[arg(long, value_name = "FIELDS", value_parser = acme_flags::dns)]
+    acme_dns: Option<Vec<WithSecret<DnsProviderSettings>>>,
+    /// External account binding, for ACME servers that need it: key=ID,secret-file=FILE; "" removes it.
+    #[arg(long, value_name = "FIELDS", value_parser = acme_flags::eab)]
+    acme_eab: Option<WithSecret<ExternalAccountSettings>>,
     /// Address or range of a load balancer whose X-Forwarded-* headers routes believe. Can be repeated, and replaces the
     /// earlier list; "" empties it.
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
@@ -57,10 +66,12 @@ pub(super) struct Settings {
 
 impl Settings {
     /// The ids of these flags in clap.
-    pub(super) const FLAGS: [&str; 11] = [
+    pub(super) const FLAGS: [&str; 13] = [
         "acme_directory",
         "acme_email",
         "acme_ca",
+        "acme_dns",
+        "acme_eab",
         "trusted_proxy",
         "proxy_protocol_from",
         "task_history_limit",
@@ -92,8 +103,21 @@ impl Settings {
             (self.trusted_proxy.map(ranges), self.proxy_protocol_from.map(ranges));
         let (acme_directory, acme_email, acme_roots) =
             (self.acme_directory, self.acme_email, self.acme_ca.map(read).transpose()?);
-        let http =
-            HttpSettings { acme_directory, acme_email, acme_roots, trusted_proxies, proxy_protocol_from };
+        let providers = |all: Vec<WithSecret<DnsProviderSettings>>| {
+            let read = all.into_iter().map(|provider| provider.read(|it| &mut it.secret));
+            read.filter(|it| !it.as_ref().is_ok_and(|it| it.provider.is_empty())).collect()
+        };
+        let acme_dns = self.acme_dns.map(providers).transpose()?;
+        let acme_eab = self.acme_eab.map(|binding| binding.read(|it| &mut it.secret)).transpose()?;
+        let http = HttpSettings {
+            acme_directory,
+            acme_email,
+            acme_roots,
+            acme_dns,
+            acme_eab,
+            trusted_proxies,
+            proxy_protocol_from,
+        };
         spec.http = Some(http).filter(|http| *http != HttpSettings::default());
         Ok(())
     }

@@ -89,3 +89,35 @@ async fn a_stack_keeps_the_name_of_an_image_when_a_longer_stack_comes() {
     assert!(check("shop", "shop-eu-api").unwrap_err().contains("belong to stack shop-eu"));
     assert!(check("shop-eu", "shop-eu-web:1").unwrap_err().contains("a service outside stack shop-eu"));
 }
+
+#[tokio::test]
+async fn a_token_makes_the_swarm_write_to_dns_only_for_a_granted_name() {
+    let swarm = Swarm::new().await;
+    let (admin, ci) = (&swarm.admin, swarm.token(Role::Deploy, &["shop"]).await);
+    let routed = |url: &'static str| stack("shop", move |it| it.routes = vec![Route::at(url).unwrap()]);
+    let refused = admin.deploy_stack(routed("*.example.com"), true).await.unwrap_err().to_string();
+    assert!(refused.contains("--acme-dns"), "{refused}");
+    let settings = admin.view().cluster().unwrap().spec.clone();
+    let update =
+        |spec| admin.update_cluster(admin.view().cluster().unwrap().meta.version, spec, Default::default());
+    let provider = skep_model::DnsProvider {
+        kind: skep_model::DnsProviderKind::Cloudflare,
+        domains: vec!["example.com".into(), "*.apps.example.com".into()],
+        secret: skep_model::Content(b"hush".into()),
+        ..Default::default()
+    };
+    update(skep_model::ClusterSpec { acme_dns: vec![provider], ..settings.clone() }).await.unwrap();
+    assert_eq!(ci.view().cluster().unwrap().spec.acme_dns[0].secret.0, b"");
+
+    let refused = denial(ci.deploy_stack(routed("mail.example.com"), true).await);
+    assert!(refused.contains("host name mail.example.com, which is certified by DNS-01"), "{refused}");
+    denial(ci.deploy_stack(routed("*.apps.example.com"), true).await);
+    for free in ["http://mail.example.com", "shop.apps.example.com", "shop.example.org"] {
+        ci.deploy_stack(routed(free), true).await.unwrap();
+    }
+    admin.change_grants("shop", &[Grant::new(GrantKind::Host, "*.example.com")], &[]).await.unwrap();
+    ci.deploy_stack(routed("mail.example.com"), true).await.unwrap();
+    ci.deploy_stack(routed("*.example.com"), true).await.unwrap();
+    let refused = update(settings).await.unwrap_err().to_string();
+    assert!(refused.contains("service shop_web needs a wildcard certificate"), "{refused}");
+}

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use skep_model::{AcmeOrder, ClusterSpec, Content, Timestamp};
+use skep_model::{AcmeOrder, ChallengeRecord, ClusterSpec, Content, DnsProvider, Timestamp};
 
 #[async_trait]
 pub trait Acme: Send + Sync {
@@ -19,21 +19,50 @@ pub trait Acme: Send + Sync {
 
     /// The addresses of a name; empty if it has none.
     async fn look_up(&self, name: &str) -> Vec<IpAddr>;
+
+    /// Where the aliases of a name lead; the name itself if it has none.
+    async fn follow_aliases(&self, provider: &DnsProvider, name: &str) -> Result<String, AcmeError>;
+
+    /// Adds a TXT record beside others of its name, unless it is there, and waits for it to reach the name servers.
+    async fn publish(
+        &self,
+        spec: &ClusterSpec,
+        provider: &DnsProvider,
+        record: &ChallengeRecord,
+    ) -> Result<(), AcmeError>;
+
+    /// Removes this record, if it is there, and no other.
+    async fn withdraw(
+        &self,
+        spec: &ClusterSpec,
+        provider: &DnsProvider,
+        record: &ChallengeRecord,
+    ) -> Result<(), AcmeError>;
 }
 
 #[async_trait]
 pub trait AcmeAccount: Send + Sync {
+    /// Gives the account the contact of the settings that it was opened with.
+    async fn update_contact(&self) -> Result<(), AcmeError>;
+
     /// Places an order and returns its URL. `replaces` is the bundle that it renews.
     async fn order(&self, name: &str, replaces: Option<&Content>) -> Result<String, AcmeError>;
 
-    /// The token and the answer of the order's HTTP-01 challenge; none if the name is authorized already.
-    async fn challenge(&self, order: &str) -> Result<Option<(String, String)>, AcmeError>;
+    /// The order's DNS-01 or HTTP-01 challenge; none if the name is authorized already.
+    async fn challenge(&self, order: &str, by_dns: bool) -> Result<Option<Challenge>, AcmeError>;
 
     /// Takes the order from whatever state it has to its end, and returns the chain in PEM.
     async fn complete(&self, name: &str, order: &AcmeOrder) -> Result<String, AcmeError>;
 
     /// When the server wants a bundle renewed (ARI, RFC 9773); none if it does not say.
     async fn renewal_window(&self, bundle: &Content) -> Result<Option<RenewalWindow>, AcmeError>;
+}
+
+/// See [`AcmeOrder`].
+#[derive(Clone, Debug)]
+pub struct Challenge {
+    pub token: String,
+    pub answer: String,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -46,16 +75,22 @@ pub struct RenewalWindow {
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AcmeError {
-    /// The server was not reached, or had a fault of its own. An order can go on later.
+    /// The server or the DNS provider was not reached, or had a fault of its own. An order can go on later.
     #[error("{0}")]
     Unavailable(String),
-    /// A rate limit, with the time for which it holds.
-    #[error("{0}")]
-    Limited(String, Duration),
+    /// A rate limit. One of the account or the server holds for all names.
+    #[error("{reason}")]
+    Limited { reason: String, wait: Duration, for_all: bool },
     /// The order has failed, or cannot be placed.
     #[error("{0}")]
     Refused(String),
     /// The server no longer accepts the account.
     #[error("{0}")]
     NoAccount(String),
+}
+
+impl From<skep_store::WriteError> for AcmeError {
+    fn from(error: skep_store::WriteError) -> Self {
+        Self::Unavailable(error.to_string())
+    }
 }

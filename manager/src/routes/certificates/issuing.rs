@@ -1,47 +1,64 @@
-//! The steps for one name: check it, order its certificate, or remove that.
+//! The steps for one name: check it, get its certificate, or remove that.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_identity::web;
 use skep_model::{
-    AcmeOrder, Certificate, CertificateRequest, Change, Cluster, Content, HttpKeys, ObjectKey, Timestamp,
-    Transaction,
+    AcmeOrder, Certificate, CertificateRequest, ChallengeRecord, Change, Cluster, ClusterSpec, Content,
+    ObjectKey, Timestamp, Transaction, host_matches,
 };
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
 
-use super::schedule::{due_at, failed, renew_at, server_for, within};
-use super::{Acme, AcmeAccount, AcmeError};
+use super::accounts::Accounts;
+use super::schedule::{due_at, failed, patience, renew_at, request_at, stale_records, within};
+use super::source::{Rank, issuer_for, kept_until, own_secret, serving};
+use super::{Acme, AcmeError, Challenge, web_root};
 use crate::routes::Proxies;
+use crate::routes::table::content;
 
 /// The shortest and the longest time between two checks of a name.
 const CHECK_SOON: Duration = Duration::from_secs(60);
 const CHECK_LATE: Duration = Duration::from_secs(3_600);
+/// The longest time between two questions about the time of renewal.
+const WINDOW_LATE: Duration = Duration::from_secs(86_400);
+/// The pause after a TXT record could not be removed, and how many such records a name remembers.
+const CLEAN_AGAIN: Duration = Duration::from_secs(300);
+const RECORDS_MAX: usize = 16;
 /// How long a challenge waits for nodes that do not confirm it.
 const CONFIRMATION_WAIT: Duration = Duration::from_secs(15);
 /// The pause after the store could not be written.
 const WRITE_PAUSE: Duration = Duration::from_secs(1);
 
-/// An open account, with the settings that it was opened for.
-type Opened = (String, Arc<dyn AcmeAccount>);
-
 pub(super) struct Issuing<'a> {
-    pub(super) env: &'a Env,
-    pub(super) writer: &'a StoreWriter,
-    pub(super) proxies: &'a Proxies,
-    pub(super) acme: &'a dyn Acme,
-    /// It is locked while one is made, so that there is only one.
-    pub(super) account: tokio::sync::Mutex<Option<Opened>>,
+    env: &'a Env,
+    writer: &'a StoreWriter,
+    proxies: &'a Proxies,
+    acme: &'a dyn Acme,
+    accounts: Accounts<'a>,
+    /// When the server may next be asked about the renewal of each name.
+    windows: Mutex<BTreeMap<String, Timestamp>>,
 }
 
-impl From<WriteError> for AcmeError {
-    fn from(error: WriteError) -> Self {
-        Self::Unavailable(error.to_string())
+impl<'a> Issuing<'a> {
+    pub(super) fn new(
+        env: &'a Env,
+        writer: &'a StoreWriter,
+        proxies: &'a Proxies,
+        acme: &'a dyn Acme,
+    ) -> Self {
+        Self {
+            env,
+            writer,
+            proxies,
+            acme,
+            accounts: Accounts::new(env, writer, acme),
+            windows: Mutex::default(),
+        }
     }
-}
 
-impl Issuing<'_> {
     /// Does what is due for a name. If it was checked, returns the time until the next check.
     pub(super) async fn keep_valid(&self, name: &str, is_checked: bool) -> Option<Duration> {
         match self.steps(name, is_checked).await {
@@ -55,52 +72,55 @@ impl Issuing<'_> {
     }
 
     async fn steps(&self, name: &str, is_checked: bool) -> Result<Option<Duration>, WriteError> {
-        let (is_needed, server) = {
+        // All steps use these settings, so that a certificate never counts as one of another server.
+        let (cluster, issuer) = {
             let view = self.writer.view();
-            (view.needs_certificate(name), server_for(&view, name).to_owned())
+            (view.cluster().cloned(), issuer_for(&view, name))
         };
-        if !is_needed {
-            return self.writer.change(|view| Ok((removed(view, name), None))).await;
-        }
-        let again =
-            if is_checked || server.is_empty() { None } else { Some(self.check(name, &server).await?) };
-        let known = self.stored(name);
-        if due_at(&known, &server) > self.env.now() {
-            return Ok(again);
-        }
-        let issued = if server.is_empty() { self.sign(name).await } else { self.order(known, &server).await };
-        let read =
-            issued.and_then(|bundle| Ok((web::read(bundle.as_bytes()).map_err(AcmeError::Refused)?, bundle)));
-        let now = self.env.now();
-        match &read {
-            Ok(_) => tracing::info!(name, server, "got a certificate"),
-            Err(error) => tracing::warn!(name, server, %error, "cannot get a certificate"),
-        }
-        if matches!(read, Err(AcmeError::NoAccount(_))) {
-            *self.account.lock().await = None;
-            change_keys(self.writer, |keys| keys.account_of.clear()).await?;
-        }
-        self.change(name, |it| match &read {
-            Ok((leaf, bundle)) => {
-                (it.bundle, it.issuer) = (Content(bundle.clone().into_bytes()), server.clone());
-                (it.expires_at, it.renew_at, it.request) =
-                    (leaf.expires_at, renew_at(leaf, now), CertificateRequest::default());
+        let Some(Cluster { spec, .. }) = cluster.as_deref() else { return Ok(Some(CHECK_SOON)) };
+        let mut again = None;
+        if let Some(issuer) = &issuer {
+            if !is_checked && Rank::of_issuer(issuer).is_ordered() {
+                again = Some(self.check(spec, name).await?);
             }
-            Err(error) => it.request = failed(request_at(it, &server), error, now),
-        })
-        .await?;
-        Ok(Some(CHECK_SOON))
+            let known = self.stored(name);
+            if due_at(&self.writer.view(), &known, issuer).is_some_and(|at| at <= self.env.now()) {
+                self.renew(spec, known, issuer).await?;
+                again = Some(CHECK_SOON);
+            }
+        }
+        if !self.clean_up(spec, name, issuer.as_deref()).await? {
+            return Ok(Some(CLEAN_AGAIN));
+        }
+        if issuer.is_none() {
+            self.windows.lock().remove(name);
+            self.writer.change(|view| Ok::<_, WriteError>((removed(view, name, self.env.now()), ()))).await?;
+        }
+        Ok(again)
     }
 
     /// Looks the name up, and asks the server when to renew. Returns the time until the next check.
-    async fn check(&self, name: &str, server: &str) -> Result<Duration, WriteError> {
-        let mut addresses: Vec<String> =
-            self.acme.look_up(name).await.iter().map(ToString::to_string).collect();
+    async fn check(&self, spec: &ClusterSpec, name: &str) -> Result<Duration, WriteError> {
+        let by_http = spec.dns_provider(name).is_none() && !name.starts_with('*');
+        let found = if by_http { self.acme.look_up(name).await } else { Vec::new() };
+        let mut addresses: Vec<String> = found.iter().map(ToString::to_string).collect();
         addresses.sort();
         addresses.dedup();
-        let known = self.stored(name);
-        let asking = async { self.account().await?.renewal_window(&known.bundle).await };
-        let window = if known.issuer == server { asking.await.ok().flatten() } else { None };
+        let (known, now) = (self.stored(name), self.env.now());
+        let (mut window, mut refusal) = (None, String::new());
+        if known.issuer == spec.acme_server() && known.expires_at > now {
+            let is_due = self.windows.lock().get(name).is_none_or(|at| *at <= now);
+            match self.accounts.get(spec, Duration::MAX).await {
+                Ok(account) if is_due => {
+                    window = account.renewal_window(&known.bundle).await.ok().flatten();
+                    let again = window.map_or(CHECK_LATE, |it| it.again.clamp(CHECK_SOON, WINDOW_LATE));
+                    self.windows.lock().insert(name.to_owned(), now.plus(again));
+                }
+                // Such as that of a new contact, which would otherwise show only at the renewal.
+                Err(AcmeError::Refused(reason)) => refusal = reason,
+                _ => {}
+            }
+        }
         let lot = self.env.random().fraction();
         self.change(name, |it| {
             // A corrected record need not wait for the back-off. One that changes all the time must.
@@ -110,46 +130,145 @@ impl Issuing<'_> {
             if is_corrected && !it.request.is_limited && it.request.failures < 5 {
                 it.request.retry_at = Timestamp::NEVER;
             }
-            (it.looked_up, it.addresses) = (true, addresses.clone());
-            it.renew_at = window.as_ref().map_or(it.renew_at, |window| within(window, it.renew_at, lot));
+            if it.request.failures == 0 {
+                it.request.error.clone_from(&refusal);
+            }
+            (it.looked_up, it.addresses) = (by_http, addresses.clone());
+            if let Some(window) = window.filter(|window| window.end <= it.expires_at) {
+                it.renew_at = within(&window, it.renew_at, lot);
+            }
         })
         .await?;
-        let is_well = known.request.failures == 0 && !addresses.is_empty();
+        let is_well = known.request.failures == 0 && !(by_http && addresses.is_empty());
         Ok(if is_well {
-            window.map_or(CHECK_LATE, |window| window.again.clamp(CHECK_SOON, CHECK_LATE))
+            window.map_or(CHECK_LATE, |it| it.again.clamp(CHECK_SOON, CHECK_LATE))
         } else {
             CHECK_SOON
         })
     }
 
-    async fn sign(&self, name: &str) -> Result<String, AcmeError> {
-        let (cluster, root) = web_root(self.env, self.writer).await.map_err(AcmeError::Unavailable)?;
-        web::issue(cluster, &root, name, self.env.now())
-            .map_err(|error| AcmeError::Refused(error.to_string()))
+    /// Stores the next certificate, or why there is none.
+    async fn renew(&self, spec: &ClusterSpec, known: Certificate, issuer: &str) -> Result<(), WriteError> {
+        let name = &known.name;
+        let expires_at = serving(&self.writer.view(), name).map_or(Timestamp::NEVER, |it| it.expires_at);
+        let issued = match Rank::of_issuer(issuer) {
+            Rank::Swarm => self.sign(name).await,
+            Rank::Copy => {
+                let view = self.writer.view();
+                Ok(content(&view, own_secret(&view, name)))
+            }
+            _ => self.order(spec, &known, patience(expires_at, self.env.now())).await,
+        };
+        let read = issued.and_then(|bundle| match web::read(&bundle.0).map_err(AcmeError::Refused)? {
+            leaf if leaf.names.iter().any(|it| host_matches(it, name)) => Ok((leaf, bundle)),
+            leaf => {
+                Err(AcmeError::Refused(format!("the new certificate is for [{}]", leaf.names.join(", "))))
+            }
+        });
+        let now = self.env.now();
+        match &read {
+            Ok(_) => tracing::info!(name, issuer, "got a certificate"),
+            Err(error) => tracing::warn!(name, issuer, %error, "cannot get a certificate"),
+        }
+        self.windows.lock().remove(name);
+        self.change(name, |it| match &read {
+            Ok((leaf, bundle)) => {
+                (it.bundle, it.issuer) = (bundle.clone(), issuer.to_owned());
+                (it.expires_at, it.renew_at, it.request) =
+                    (leaf.expires_at, renew_at(leaf, now), CertificateRequest::default());
+            }
+            Err(error) => {
+                let request =
+                    CertificateRequest { settings: spec.acme_fingerprint(), ..request_at(it, issuer) };
+                it.request = failed(request, error, expires_at, now);
+            }
+        })
+        .await
+    }
+
+    async fn sign(&self, name: &str) -> Result<Content, AcmeError> {
+        let (cluster, root) = web_root(self.env, self.writer, name).await.map_err(AcmeError::Unavailable)?;
+        let bundle = web::issue(cluster, &root, name, self.env.now());
+        bundle.map(|it| Content(it.into_bytes())).map_err(|error| AcmeError::Refused(error.to_string()))
     }
 
     /// Places an order, or goes on with the stored one. Returns the bundle.
-    async fn order(&self, known: Certificate, server: &str) -> Result<String, AcmeError> {
-        let (name, account) = (&known.name, self.account().await?);
-        let store = |order: AcmeOrder| {
+    async fn order(
+        &self,
+        spec: &ClusterSpec,
+        known: &Certificate,
+        patience: Duration,
+    ) -> Result<Content, AcmeError> {
+        let (name, server, provider) = (&known.name, spec.acme_server(), spec.dns_provider(&known.name));
+        if !spec.can_certify(name) {
+            return Err(AcmeError::Refused(
+                "a wildcard needs DNS-01, and no --acme-dns has its domain".into(),
+            ));
+        }
+        let store = |order: AcmeOrder, record: Option<ChallengeRecord>| {
             self.change(name, move |it| {
-                it.request = CertificateRequest { order: Some(order.clone()), ..request_at(it, server) }
+                it.request = CertificateRequest { order: Some(order.clone()), ..request_at(it, server) };
+                let new = record.clone().filter(|record| !it.records.contains(record));
+                it.records.extend(new);
+                it.records.drain(..it.records.len().saturating_sub(RECORDS_MAX));
             })
         };
-        let mut order = request_at(&known, server).order.unwrap_or_default();
+        let stored = request_at(known, server).order;
+        // A user asks for an order at once by storing an empty one.
+        let patience =
+            if stored.as_ref().is_some_and(|order| order.url.is_empty()) { Duration::ZERO } else { patience };
+        let mut order = stored.unwrap_or_default();
         if order.url.is_empty() {
             let key = web::new_key().map_err(|error| AcmeError::Unavailable(error.to_string()))?;
-            let url = account.order(name, Some(&known.bundle).filter(|_| known.issuer == server)).await?;
+            let replaces = Some(&known.bundle).filter(|_| known.issuer == server);
+            let url = self.accounts.order(spec, patience, name, replaces).await?;
             order = AcmeOrder { url, key: Content(key.into_bytes()), ..order };
-            store(order.clone()).await?;
+            store(order.clone(), None).await?;
         }
-        if let Some(challenge) = account.challenge(&order.url).await? {
-            (order.token, order.answer) = challenge;
-            store(order.clone()).await?;
-            self.until_all_answer().await;
+        let account = self.accounts.get(spec, patience).await?;
+        if let Some(Challenge { token, answer }) = account.challenge(&order.url, provider.is_some()).await? {
+            (order.token, order.answer) = (token, answer);
+            if let Some(provider) = provider {
+                let own = format!("_acme-challenge.{}", name.trim_start_matches("*."));
+                let record = ChallengeRecord {
+                    name: self.acme.follow_aliases(provider, &own).await?,
+                    value: order.answer.clone(),
+                };
+                store(order.clone(), Some(record.clone())).await?;
+                self.acme.publish(spec, provider, &record).await?;
+            } else {
+                store(order.clone(), None).await?;
+                self.until_all_answer().await;
+            }
         }
         let chain = account.complete(name, &order).await?;
-        Ok(format!("{}\n{}", chain.trim_end(), String::from_utf8_lossy(&order.key.0)))
+        Ok(Content([chain.trim_end().as_bytes(), b"\n", &order.key.0].concat()))
+    }
+
+    /// Removes the TXT records that no order needs. Returns whether all are gone.
+    async fn clean_up(
+        &self,
+        spec: &ClusterSpec,
+        name: &str,
+        issuer: Option<&str>,
+    ) -> Result<bool, WriteError> {
+        let (known, mut is_clean) = (self.stored(name), true);
+        for record in stale_records(&known, issuer) {
+            if let Some(provider) = spec.dns_provider(name) {
+                if let Err(error) = self.acme.withdraw(spec, provider, record).await {
+                    tracing::warn!(record = record.name, %error, "cannot remove a TXT record");
+                    is_clean = false;
+                    continue;
+                }
+            } else {
+                tracing::warn!(
+                    record = record.name,
+                    "a TXT record stays, because its DNS provider is no longer set"
+                );
+            }
+            self.change(name, |it| it.records.retain(|other| other != record)).await?;
+        }
+        Ok(is_clean)
     }
 
     /// The authority may ask any node, and from several places.
@@ -167,27 +286,6 @@ impl Issuing<'_> {
         }
     }
 
-    async fn account(&self) -> Result<Arc<dyn AcmeAccount>, AcmeError> {
-        let mut opened = self.account.lock().await;
-        let cluster =
-            self.writer.view().cluster().cloned().ok_or_else(|| AcmeError::Unavailable(NO_SWARM.into()))?;
-        let (spec, mut keys) = (&cluster.spec, cluster.http_keys.clone().unwrap_or_default());
-        let wanted = format!("{} {}", spec.acme_server(), spec.acme_email);
-        let settings = format!("{wanted} {}", spec.acme_roots);
-        if let Some((_, account)) = opened.as_ref().filter(|opened| opened.0 == settings) {
-            return Ok(Arc::clone(account));
-        }
-        if keys.account_of != wanted {
-            keys.account = self.acme.register(spec).await?;
-            change_keys(self.writer, |new| {
-                (new.account, new.account_of) = (keys.account.clone(), wanted.clone())
-            })
-            .await?;
-        }
-        let account = Arc::from(self.acme.open(spec, &keys.account).await?);
-        Ok(Arc::clone(&opened.insert((settings, account)).1))
-    }
-
     fn stored(&self, name: &str) -> Certificate {
         self.writer
             .view()
@@ -200,6 +298,9 @@ impl Issuing<'_> {
             let known = view.certificate(name);
             let mut next = known.map_or_else(|| Certificate::new(name), |known| Certificate::clone(known));
             change(&mut next);
+            if !view.has_format(Cluster::FORMAT_IDENTITY) {
+                (next.request.outages, next.request.settings) = (0, 0);
+            }
             let changes = match known {
                 Some(known) if **known == next => Vec::new(),
                 Some(_) => vec![Change::Update(next.into())],
@@ -211,49 +312,9 @@ impl Issuing<'_> {
     }
 }
 
-const NO_SWARM: &str = "this manager has not read the swarm's state yet";
-
-/// The swarm's id, and the bundle of its authority for private names. That is made if there is none.
-pub(crate) async fn web_root(
-    env: &Env,
-    writer: &StoreWriter,
-) -> Result<(skep_model::ClusterId, String), String> {
-    loop {
-        let cluster = writer.view().cluster().cloned().ok_or(NO_SWARM)?;
-        if let Some(keys) = cluster.http_keys.as_ref().filter(|keys| !keys.root.0.is_empty()) {
-            return Ok((cluster.id, String::from_utf8_lossy(&keys.root.0).into_owned()));
-        }
-        let root = web::new_root(cluster.id, env.now()).map_err(|error| error.to_string())?;
-        let first = |keys: &mut HttpKeys| {
-            if keys.root.0.is_empty() {
-                keys.root = Content(root.clone().into_bytes());
-            }
-        };
-        change_keys(writer, first).await.map_err(|error| error.to_string())?;
-    }
-}
-
-async fn change_keys(writer: &StoreWriter, change: impl Fn(&mut HttpKeys) + Sync) -> Result<(), WriteError> {
-    let changed = |known: &Arc<Cluster>| {
-        let mut next = Cluster::clone(known);
-        change(next.http_keys.get_or_insert_default());
-        (next != **known).then(|| Change::Update(next.into()))
-    };
-    writer
-        .change(|view| {
-            Ok((Transaction { changes: view.cluster().and_then(changed).into_iter().collect() }, ()))
-        })
-        .await
-}
-
-/// The attempts at this server. Those at another one do not count.
-fn request_at(certificate: &Certificate, server: &str) -> CertificateRequest {
-    let own = Some(&certificate.request).filter(|request| request.server == server).cloned();
-    own.unwrap_or_else(|| CertificateRequest { server: server.to_owned(), ..CertificateRequest::default() })
-}
-
-fn removed(view: &View, name: &str) -> Transaction {
-    let unused = view.certificate(name).filter(|_| !view.needs_certificate(name));
+fn removed(view: &View, name: &str, now: Timestamp) -> Transaction {
+    let unused =
+        view.certificate(name).filter(|it| issuer_for(view, name).is_none() && kept_until(view, it) <= now);
     let change =
         unused.map(|it| Change::Remove { key: ObjectKey::Certificate(it.id), version: it.meta.version });
     Transaction { changes: change.into_iter().collect() }

@@ -11,7 +11,8 @@ use skep_store::{StoreWriter, View};
 
 use super::Acme;
 use super::issuing::Issuing;
-use super::schedule::{due_at, server_for};
+use super::schedule::{due_at, stale_records};
+use super::source::{Rank, certified_name, issuer_for, kept_until};
 use crate::routes::Proxies;
 
 const AT_ONCE: usize = 8;
@@ -22,16 +23,19 @@ const SLEEP_MAX: Duration = Duration::from_secs(600);
 
 /// Runs until it is dropped.
 pub(crate) async fn keep_certificates(env: &Env, writer: &StoreWriter, proxies: &Proxies, acme: &dyn Acme) {
-    let issuing = Issuing { env, writer, proxies, acme, account: tokio::sync::Mutex::default() };
+    let issuing = Issuing::new(env, writer, proxies, acme);
     let (mut running, mut busy, mut queue) = (FuturesUnordered::new(), BTreeSet::new(), Vec::new());
-    // When DNS and the server's renewal window are next looked at. A new leader looks at once.
+    // When DNS and the server's renewal window are next looked at. A new leader looks at once, and so does one
+    // with new settings.
     let mut checks = BTreeMap::<String, Timestamp>::new();
-    let mut wake = Duration::MAX;
+    let (mut wake, mut settings) = (Duration::MAX, None);
     loop {
         let (seen, now) = (proxies.wishes.get_versioned().0, env.now());
         if queue.is_empty() {
             let view = writer.view();
-            checks.retain(|name, _| view.certificate(name).is_some());
+            let before =
+                std::mem::replace(&mut settings, view.cluster().map(|it| it.spec.acme_fingerprint()));
+            checks.retain(|name, _| before == settings && view.certificate(name).is_some());
             let times = times(&view, &checks).into_iter().filter(|(_, name)| !busy.contains(name));
             let (due, later): (Vec<_>, Vec<_>) = times.partition(|(at, _)| *at <= now);
             wake = later.first().map_or(Duration::MAX, |(at, _)| at.since(now).min(SLEEP_MAX));
@@ -58,20 +62,22 @@ pub(crate) async fn keep_certificates(env: &Env, writer: &StoreWriter, proxies: 
 
 /// When each name needs something next, in that order. Names without a certificate come first.
 fn times(view: &View, checks: &BTreeMap<String, Timestamp>) -> BTreeSet<(Timestamp, String)> {
-    let hosts: BTreeSet<&String> = view.routes().map(|(_, route)| &route.host).collect();
+    let names: BTreeSet<&str> = view
+        .routes()
+        .flat_map(|(_, route)| [route.host.as_str(), certified_name(view, &route.host)])
+        .collect();
     let new =
-        hosts.into_iter().filter(|host| view.certificate(host).is_none() && view.needs_certificate(host));
-    let known = view.certificates().map(|certificate| {
-        let (name, server) = (&certificate.name, server_for(view, &certificate.name));
-        let check = || checks.get(name).copied().unwrap_or(certificate.meta.created_at);
-        let at = match view.needs_certificate(name) {
-            true if server.is_empty() => due_at(certificate, server),
-            true => due_at(certificate, server).min(check()),
-            // It is kept for a route that comes back, because authorities limit how often they issue the same one.
-            false if !server.is_empty() => certificate.expires_at,
-            false => Timestamp::NEVER,
+        names.into_iter().filter(|name| view.certificate(name).is_none() && issuer_for(view, name).is_some());
+    let known = view.certificates().filter_map(|certificate| {
+        let (name, issuer) = (&certificate.name, issuer_for(view, &certificate.name));
+        let step = match &issuer {
+            Some(issuer) => due_at(view, certificate, issuer),
+            None => certificate.records.is_empty().then(|| kept_until(view, certificate)),
         };
-        (at, name.clone())
+        let is_checked = issuer.as_deref().is_some_and(|it| Rank::of_issuer(it).is_ordered())
+            || !stale_records(certificate, issuer.as_deref()).is_empty();
+        let check = is_checked.then(|| checks.get(name).copied().unwrap_or(certificate.meta.created_at));
+        Some((step.into_iter().chain(check).min()?, name.clone()))
     });
-    new.map(|host| (Timestamp::NEVER, host.clone())).chain(known).collect()
+    new.map(|name| (Timestamp::NEVER, name.to_owned())).chain(known).collect()
 }

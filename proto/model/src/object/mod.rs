@@ -48,7 +48,9 @@ pub use network::Network;
 pub use node::{ClonedHost, ManagerStatus, Node, NodeDescription, NodeRole, NodeState, NodeStatus};
 pub use pre_start::PreStart;
 pub use quota::Quota;
-pub use route_certificate::{AcmeOrder, Certificate, CertificateRequest, HttpKeys};
+pub use route_certificate::{
+    AcmeOrder, Certificate, CertificateRequest, ChallengeRecord, EarlierAccount, HttpKeys,
+};
 pub use service::{JobRun, Service, ServiceEndpoint, ServiceRelease};
 pub use stack::{PreviousStackSpec, Stack};
 pub use stack_access::StackAccess;

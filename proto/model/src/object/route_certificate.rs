@@ -11,7 +11,8 @@ pub struct Certificate {
     pub name: String,
     /// The chain and its key in PEM; empty before the first one.
     pub bundle: Content,
-    /// The URL of the ACME server that has issued it; empty for the swarm's own authority.
+    /// The URL of the ACME server that has issued it; empty for the swarm's own authority; `secret NAME` for the copy of a
+    /// route's own.
     pub issuer: String,
     pub expires_at: Timestamp,
     pub renew_at: Timestamp,
@@ -20,6 +21,17 @@ pub struct Certificate {
     pub looked_up: bool,
     /// The addresses that were found there, sorted.
     pub addresses: Vec<String>,
+    /// The records that may be in DNS, and must be removed there when their order has ended.
+    pub records: Vec<ChallengeRecord>,
+}
+
+/// The TXT record of a DNS-01 challenge.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct ChallengeRecord {
+    /// `_acme-challenge.` and the host name, or where an alias leads from there.
+    pub name: String,
+    pub value: String,
 }
 
 /// The attempts to get the next certificate.
@@ -31,11 +43,15 @@ pub struct CertificateRequest {
     pub order: Option<AcmeOrder>,
     /// Number of failures in a row.
     pub failures: u32,
+    /// How many of them were not refusals.
+    pub outages: u32,
     /// The last of them.
     pub error: String,
     pub retry_at: Timestamp,
     /// True if the server has named that time, so that nothing but a user may bring it forward.
     pub is_limited: bool,
+    /// The [`crate::ClusterSpec::acme_fingerprint`] of the last failure; 0 if it is not known.
+    pub settings: u64,
 }
 
 /// An order that the ACME server has accepted.
@@ -47,7 +63,7 @@ pub struct AcmeOrder {
     pub key: Content,
     /// The token of the HTTP-01 challenge; empty if there is none to answer.
     pub token: String,
-    /// What nodes answer to it.
+    /// What nodes answer to it, or the value of the TXT record for DNS-01.
     pub answer: String,
 }
 
@@ -59,7 +75,17 @@ pub struct HttpKeys {
     pub root: Content,
     /// The credentials of the ACME account.
     pub account: Content,
-    /// The server and the contact that it was made for.
+    /// Its server, its contact, and the key id of its external account if it has one, with a space between them.
+    pub account_of: String,
+    /// The accounts at other servers, for a swarm that returns to one. The latest is last.
+    pub earlier_accounts: Vec<EarlierAccount>,
+}
+
+/// See [`HttpKeys`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct EarlierAccount {
+    pub account: Content,
     pub account_of: String,
 }
 
@@ -77,7 +103,13 @@ impl Certificate {
             request: CertificateRequest::default(),
             looked_up: false,
             addresses: Vec::new(),
+            records: Vec::new(),
         }
+    }
+
+    /// Whether it has a field that came with [`crate::Cluster::FORMAT_IDENTITY`].
+    pub fn has_newer_fields(&self) -> bool {
+        !self.records.is_empty() || self.request.outages != 0 || self.request.settings != 0
     }
 
     pub fn id_of(name: &str) -> CertificateId {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::{Subnet, limits};
+use crate::{DnsProvider, ExternalAccount, Subnet, limits};
 
 /// The settings of a swarm.
 #[derive(Clone, Debug, PartialEq)]
@@ -40,6 +40,9 @@ pub struct ClusterSpec {
     pub acme_email: String,
     /// Root certificates in PEM that are trusted for that server, besides the host's.
     pub acme_roots: String,
+    /// The names of their domains are validated by DNS-01.
+    pub acme_dns: Vec<DnsProvider>,
+    pub acme_eab: Option<ExternalAccount>,
     /// The addresses and ranges of proxies whose `X-Forwarded-*` headers are believed.
     pub trusted_proxies: Vec<String>,
     /// The addresses and ranges of load balancers that may name their client with the PROXY protocol.
@@ -65,7 +68,12 @@ impl ClusterSpec {
     /// Whether anything about routes is set.
     pub fn has_http_settings(&self) -> bool {
         let texts = [&self.acme_directory, &self.acme_email, &self.acme_roots];
-        texts.iter().any(|text| !text.is_empty()) || self.has_load_balancer()
+        texts.iter().any(|text| !text.is_empty()) || self.has_load_balancer() || self.has_acme_secrets()
+    }
+
+    /// Whether DNS-01 or external account binding is set.
+    pub fn has_acme_secrets(&self) -> bool {
+        !self.acme_dns.is_empty() || self.acme_eab.is_some()
     }
 
     /// Whether requests are said to come through another proxy.
@@ -97,6 +105,8 @@ impl Default for ClusterSpec {
             acme_directory: String::new(),
             acme_email: String::new(),
             acme_roots: String::new(),
+            acme_dns: Vec::new(),
+            acme_eab: None,
             trusted_proxies: Vec::new(),
             proxy_protocol_from: Vec::new(),
         }

@@ -1,5 +1,6 @@
 //! Specs: the settings that users give for services, networks and other objects.
 
+mod acme;
 mod balance;
 mod cluster;
 mod compose_rules;
@@ -40,6 +41,7 @@ mod step;
 mod update;
 mod volume_policy;
 
+pub use acme::{DnsProvider, DnsProviderKind, ExternalAccount};
 pub use balance::{BALANCE_LABEL, Balance, PREFER_LOCAL_LABEL};
 pub use cluster::ClusterSpec;
 pub use compose_rules::{ADDRESSES_LABEL, COMPOSE_LABEL};
@@ -72,7 +74,8 @@ pub use resources::{GenericCount, GenericResource, GenericValue, Limits, Reserva
 pub use restart::{RestartCondition, RestartPolicy};
 pub use rights::{Rights, Role, name_matches};
 pub use route::{
-    Canary, ForwardAuth, RateLimit, RedirectPattern, Route, address_range, host_matches, is_private_name,
+    Canary, ForwardAuth, RESERVED_DOMAINS, RateLimit, RedirectPattern, Route, address_range, host_matches,
+    is_private_name, is_reserved_name,
 };
 pub use schedule::{RunOverlap, Schedule};
 pub use service::{STOPPED_LABEL, SUSPENDED_LABEL, ServiceSpec, TaskSpec};

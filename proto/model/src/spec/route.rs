@@ -196,7 +196,34 @@ impl RedirectPattern {
     }
 }
 
-/// Whether no public authority certifies this name, so that the swarm's own does (RFC 6761, and ICANN's `.internal`).
+/// The domains that are not in the public DNS: those of RFC 6761, 6762 (with its appendix G), 8375 and 9476, ICANN's
+/// `.internal`, and the usual `.localdomain`.
+pub const RESERVED_DOMAINS: [&str; 14] = [
+    "localhost",
+    "internal",
+    "alt",
+    "corp",
+    "example",
+    "home",
+    "home.arpa",
+    "intranet",
+    "invalid",
+    "lan",
+    "local",
+    "localdomain",
+    "private",
+    "test",
+];
+
+/// Whether no public authority certifies this name.
+pub fn is_reserved_name(host: &str) -> bool {
+    RESERVED_DOMAINS
+        .iter()
+        .filter_map(|domain| host.strip_suffix(domain))
+        .any(|rest| rest.is_empty() || rest.ends_with('.'))
+}
+
+/// Whether the swarm's own authority certifies this name, whichever ACME server is set.
 pub fn is_private_name(host: &str) -> bool {
     matches!(host.rsplit('.').next(), Some("localhost" | "internal"))
 }

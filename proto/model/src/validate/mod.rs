@@ -1,5 +1,6 @@
 //! Validation of specs before they are stored.
 
+mod acme;
 mod cluster;
 mod container;
 mod content;

@@ -62,11 +62,7 @@ pub fn check_route(route: &Route) -> Result<(), String> {
     check_place(route)?;
     let host = &route.host;
     let is_public = !route.plain && route.certificate.is_none() && !is_private_name(host);
-    if is_public && host.starts_with("*.") {
-        return Err(format!(
-            "Skep cannot order a wildcard certificate for {host}: give the route a 'certificate', or list the names"
-        ));
-    } else if !route.plain && host.parse::<Ipv4Addr>().is_ok() {
+    if !route.plain && host.parse::<Ipv4Addr>().is_ok() {
         return Err(format!("HTTPS needs a host name: use one, or write http://{host}"));
     } else if is_public && !host.contains('.') {
         return Err(format!(
@@ -186,7 +182,7 @@ fn check_status(status: u16) -> Result<(), String> {
 }
 
 /// Only paths that are in the proxy's normal form are accepted, so that two routes conflict if their names are equal.
-fn check_place(route: &Route) -> Result<(), String> {
+pub(super) fn check_place(route: &Route) -> Result<(), String> {
     let Route { host, path, .. } = route;
     let is_label = |label: &str| {
         let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
@@ -271,7 +267,7 @@ pub(super) fn validate_http_settings(spec: &ClusterSpec) -> Result<(), Invalid> 
     {
         Err(Invalid::new("HTTP.ACMERoots", "it must be certificates in PEM form, without a key"))
     } else {
-        Ok(())
+        super::acme::validate_acme(spec)
     }
 }
 
@@ -291,7 +287,6 @@ mod tests {
         for (url, reason) in [
             ("shop.example.com:8080", "ports 80 and 443"),
             ("tcp://a.example.com", "not an HTTP address"),
-            ("*.example.com", "wildcard"),
             ("shop", "shop.internal"),
             ("192.0.2.1", "http://192.0.2.1"),
             ("a..example.com", "not a host name"),

@@ -80,13 +80,18 @@ impl SwarmSpec {
     /// Checks that this version supports the settings.
     ///
     /// # Errors
-    /// If it has labels or defaults for tasks, or old snapshots should be kept.
+    /// If it has labels, defaults for tasks or an unknown DNS provider, or old snapshots should be kept.
     pub fn supported(&self) -> Result<(), Unsupported> {
         if self.task_defaults.values().any(|value| !value.is_null()) {
             return Err(Unsupported::value("TaskDefaults", "give the log driver with each service"));
         }
         if !self.labels.is_empty() {
             return Err(Unsupported::value("Labels", "a swarm has no labels; nodes and services have some"));
+        }
+        let mut providers = self.http.iter().flat_map(|http| http.acme_dns.iter().flatten());
+        if let Some(unknown) = providers.find(|it| it.kind().is_none()) {
+            let reason = format!("'{}' is not a provider: use rfc2136, cloudflare or hook", unknown.provider);
+            return Err(Unsupported::value("HTTP.ACMEDNS", reason));
         }
         match self.raft.keep_old_snapshots {
             None | Some(0) => Ok(()),
@@ -125,6 +130,12 @@ impl SwarmSpec {
         spec.acme_directory = http.acme_directory.unwrap_or(spec.acme_directory);
         spec.acme_email = http.acme_email.unwrap_or(spec.acme_email);
         spec.acme_roots = http.acme_roots.unwrap_or(spec.acme_roots);
+        if let Some(providers) = http.acme_dns {
+            spec.acme_dns = providers.into_iter().map(|it| it.applied(&spec.acme_dns)).collect();
+        }
+        if let Some(binding) = http.acme_eab {
+            spec.acme_eab = binding.applied(spec.acme_eab.as_ref());
+        }
         spec.trusted_proxies = http.trusted_proxies.unwrap_or(spec.trusted_proxies);
         spec.proxy_protocol_from = http.proxy_protocol_from.unwrap_or(spec.proxy_protocol_from);
         spec.autolock = self.encryption_config.auto_lock_managers.unwrap_or(spec.autolock);

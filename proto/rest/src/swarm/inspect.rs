@@ -204,6 +204,8 @@ impl From<&Cluster> for ClusterInfo {
                     acme_directory: Some(cluster.spec.acme_directory.clone()),
                     acme_email: Some(cluster.spec.acme_email.clone()),
                     acme_roots: Some(cluster.spec.acme_roots.clone()),
+                    acme_dns: Some(cluster.spec.acme_dns.iter().map(Into::into).collect()),
+                    acme_eab: cluster.spec.acme_eab.as_ref().map(Into::into),
                     trusted_proxies: Some(cluster.spec.trusted_proxies.clone()),
                     proxy_protocol_from: Some(cluster.spec.proxy_protocol_from.clone()),
                 }),

@@ -1,6 +1,7 @@
 //! The swarm, its nodes, its users, and its secrets and configs.
 
 mod access;
+mod acme;
 mod content;
 mod init;
 mod inspect;
@@ -10,6 +11,7 @@ mod settings;
 mod tls;
 
 pub use access::{AuditEntry, Credential, CredentialCreate, Grant, GrantsChange, Quota, StackGrants, WhoAmI};
+pub use acme::{DnsProviderSettings, ExternalAccountSettings};
 pub use content::{
     ContentCreated, ContentObject, ContentPurged, ContentRotate, ContentRotated, ContentSpec, Templating,
 };

@@ -97,6 +97,12 @@ pub struct HttpSettings {
     /// Root certificates in PEM that are trusted for that server, besides the host's.
     #[serde(rename = "ACMERoots")]
     pub acme_roots: Option<String>,
+    /// The providers for DNS-01.
+    #[serde(rename = "ACMEDNS", skip_serializing_if = "Option::is_none")]
+    pub acme_dns: Option<Vec<super::DnsProviderSettings>>,
+    /// The external account binding.
+    #[serde(rename = "ACMEEAB", skip_serializing_if = "Option::is_none")]
+    pub acme_eab: Option<super::ExternalAccountSettings>,
     /// The addresses and ranges of proxies whose `X-Forwarded-*` headers are believed.
     pub trusted_proxies: Option<Vec<String>>,
     /// The addresses and ranges of load balancers that may name their client with the PROXY protocol.

@@ -37,10 +37,15 @@ message!(RedirectPattern { from, to, status });
 message!(Canary { share_ppm } nested { period });
 defaulted_words!(CanaryState { None, Trying, TooFewRequests, Promoted, Failed });
 
-message!(Certificate { id, name, bundle, issuer, expires_at, renew_at, looked_up, addresses } nested { meta, request });
-message!(CertificateRequest { server, order, failures, error, retry_at, is_limited });
+message!(Certificate { id, name, bundle, issuer, expires_at, renew_at, looked_up, addresses, records } nested { meta, request });
+message!(CertificateRequest { server, order, failures, error, retry_at, is_limited, outages, settings });
+message!(ChallengeRecord { name, value });
 message!(AcmeOrder { url, key, token, answer });
-message!(HttpKeys { root, account, account_of });
+message!(HttpKeys { root, account, account_of, earlier_accounts });
+message!(EarlierAccount { account, account_of });
+message!(DnsProvider { kind, domains, server, key, algorithm, secret, resolver, wait });
+defaulted_words!(DnsProviderKind { Rfc2136, Cloudflare, Hook });
+message!(ExternalAccount { key_id, secret });
 
 message!(ProxyUpdate {
     version,

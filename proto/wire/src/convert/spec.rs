@@ -101,7 +101,7 @@ message!(NetworkSpec {
 });
 message!(StackSpec { name, services, networks, secrets, configs, release });
 message!(NodeSpec { labels, role, availability });
-message!(ClusterSpec { task_history_per_slot, address_pools, pools_given, subnet_prefix_bits, force_rotate, autolock, snapshot_interval_entries, encrypt_networks, data_path_port, rebalance_percent, acme_directory, acme_email, acme_roots, trusted_proxies, proxy_protocol_from } nested {
+message!(ClusterSpec { task_history_per_slot, address_pools, pools_given, subnet_prefix_bits, force_rotate, autolock, snapshot_interval_entries, encrypt_networks, data_path_port, rebalance_percent, acme_directory, acme_email, acme_roots, acme_dns, acme_eab, trusted_proxies, proxy_protocol_from } nested {
     heartbeat_period, node_certificate_validity,
 });
 

@@ -23,7 +23,7 @@ impl Script {
         Self(command.spawn().unwrap())
     }
 
-    /// The counts of `route_load.py` so far.
+    /// The counts of `route_load.py` so far, or the records of `dns_server.py`.
     pub(super) fn counts(&mut self) -> Value {
         self.ask("")
     }
@@ -61,6 +61,42 @@ impl Drop for Script {
     fn drop(&mut self) {
         drop(self.0.stdin.take());
         drop(self.0.wait());
+    }
+}
+
+/// `acme_server.py` on a host.
+pub(super) struct Authority<'h> {
+    host: &'h Host,
+    _server: Script,
+}
+
+impl<'h> Authority<'h> {
+    pub(super) fn start(host: &'h Host, more: &[String]) -> Self {
+        let own = [host.path("").display().to_string(), host.namespaces().address().to_string()];
+        let authority = Self { host, _server: Script::start(host, "acme_server.py", &[&own, more].concat()) };
+        until("the ACME server", || (authority.count("ready") == 1).then_some(()));
+        authority
+    }
+
+    /// Makes it the ACME server of a swarm, with this path of its directory.
+    pub(super) fn serve(&self, manager: &Host, path: &str) {
+        let directory = format!("https://{}:14443/{path}", self.host.namespaces().address());
+        let roots = self.host.path("ca.pem").display().to_string();
+        manager.skep(&["swarm", "update", "--acme-directory", &directory, "--acme-ca", &roots]).ok();
+    }
+
+    pub(super) fn count(&self, event: &str) -> usize {
+        fs::read_to_string(self.host.path("events")).unwrap_or_default().matches(event).count()
+    }
+
+    /// Creates or removes one of the files that steer it.
+    pub(super) fn set(&self, file: &str, is_there: bool) {
+        let path = self.host.path(file);
+        if is_there { fs::write(path, "") } else { fs::remove_file(path) }.unwrap();
+    }
+
+    pub(super) fn renew(&self, count: usize) {
+        fs::write(self.host.path("renew"), count.to_string()).unwrap();
     }
 }
 
