@@ -66,7 +66,7 @@ pub(super) struct Settings {
 
 impl Settings {
     /// The ids of these flags in clap.
-    pub(super) const FLAGS: [&str; 13] = [
+    pub(super) const FLAGS: [&str; 14] = [
         "acme_directory",
         "acme_email",
         "acme_ca",

@@ -105,7 +105,7 @@ fn with_pebble_and_knot_a_wildcard_is_issued_and_renewed_although_the_leader_die
         [&["info", "--format", "json"][..], &["audit"], &["events", "--since", "1h", "--until", "0s"]];
     let mut shown: String = reads.iter().map(|read| manager.skep(read).ok()).collect();
     assert!(shown.contains("rfc2136") && shown.contains("DNS providers"), "{shown}");
-    shown.extend((0..3).map(|host| cluster.host(host).log()));
+    shown.extend((0..3).map(|host| cluster.host(host).daemon_log()));
     for file in ["secret", "eab"] {
         assert!(!shown.contains(fs::read_to_string(outside.path(file)).unwrap().trim()), "{file}");
     }
