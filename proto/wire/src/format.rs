@@ -99,31 +99,11 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         Object::Node(node) if node.description.ranges.is_some() => (FORMAT_RANGES, "a node's routes"),
         Object::Node(node) if node.status.unreachable => (FORMAT_RANGES, "an unreachable node"),
         Object::Node(node) if node.description.disk_full => (2, "a node's full disk"),
-        Object::Cluster(own) if !own.quotas.is_empty() => {
-            (Cluster::FORMAT_IDENTITY.max(own.format), "a quota")
-        }
-        Object::Cluster(own) if !own.spec.proxy_protocol_from.is_empty() => {
-            (Cluster::FORMAT_IDENTITY.max(own.format), "the PROXY protocol")
-        }
-        Object::Cluster(own) if own.spec.has_acme_secrets() => {
-            (Cluster::FORMAT_IDENTITY.max(own.format), "DNS-01 or external account binding")
-        }
-        Object::Cluster(own)
-            if own.http_keys.as_ref().is_some_and(|keys| !keys.earlier_accounts.is_empty()) =>
-        {
-            (Cluster::FORMAT_IDENTITY.max(own.format), "an earlier ACME account")
-        }
+        Object::Cluster(cluster) => of_cluster(cluster),
         Object::Certificate(own) if own.has_newer_fields() => {
             (Cluster::FORMAT_IDENTITY, "the state of an order")
         }
-        Object::Cluster(cluster) if cluster.spec.has_http_settings() || cluster.http_keys.is_some() => {
-            (Cluster::FORMAT_RELEASES.max(cluster.format), "a setting for routes")
-        }
         Object::Certificate(_) => (Cluster::FORMAT_RELEASES, "a certificate for a route"),
-        Object::Cluster(cluster) if cluster.spec.pools_given && cluster.format < FORMAT_RANGES => {
-            (FORMAT_RANGES, "a change of the address pools")
-        }
-        Object::Cluster(cluster) => (received_format(cluster.format), "the swarm's new format"),
         Object::Volume(_) => (Cluster::FORMAT_VOLUMES, "the record of a volume"),
         Object::StackRevision(_) => (Cluster::FORMAT_RELEASES, "the history of a stack"),
         Object::Stack(stack) if stack.spec.release.is_some() => {
@@ -140,6 +120,22 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         | Object::Config(_)
         | Object::TaskRecord(_) => (1, ""),
     }
+}
+
+fn of_cluster(cluster: &Cluster) -> (u32, &'static str) {
+    let Cluster { spec, http_keys, .. } = cluster;
+    let has_earlier_accounts = http_keys.as_ref().is_some_and(|keys| !keys.earlier_accounts.is_empty());
+    let parts = [
+        (!cluster.quotas.is_empty(), Cluster::FORMAT_IDENTITY, "a quota"),
+        (!spec.proxy_protocol_from.is_empty(), Cluster::FORMAT_IDENTITY, "the PROXY protocol"),
+        (spec.has_acme_secrets(), Cluster::FORMAT_IDENTITY, "DNS-01 or external account binding"),
+        (has_earlier_accounts, Cluster::FORMAT_IDENTITY, "an earlier ACME account"),
+        (spec.has_http_settings() || http_keys.is_some(), Cluster::FORMAT_RELEASES, "a setting for routes"),
+        (spec.pools_given && cluster.format < FORMAT_RANGES, FORMAT_RANGES, "a change of the address pools"),
+    ];
+    let (format, what) =
+        parts.into_iter().find(|it| it.0).map_or((1, "the swarm's new format"), |it| (it.1, it.2));
+    (format.max(cluster.format), what)
 }
 
 fn has_open_ports(status: &TaskStatus) -> bool {

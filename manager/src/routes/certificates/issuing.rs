@@ -1,6 +1,7 @@
 //! The steps for one name: check it, get its certificate, or remove that.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -71,21 +72,39 @@ impl<'a> Issuing<'a> {
         }
     }
 
+    /// Copies a host's own certificate, if that is due. If it fails, [`Self::keep_valid`] does it.
+    pub(super) async fn keep_copy(&self, host: &str) {
+        let (cluster, issuer) = self.settings(host);
+        if let Some((cluster, issuer)) = cluster.zip(issuer).filter(|it| Rank::of_issuer(&it.1) == Rank::Copy)
+        {
+            drop(self.renew_if_due(&cluster.spec, host, &issuer).await);
+        }
+    }
+
+    fn settings(&self, name: &str) -> (Option<Arc<Cluster>>, Option<String>) {
+        let view = self.writer.view();
+        (view.cluster().cloned(), issuer_for(&view, name))
+    }
+
+    async fn renew_if_due(&self, spec: &ClusterSpec, name: &str, issuer: &str) -> Result<bool, WriteError> {
+        let known = self.stored(name);
+        let is_due = due_at(&self.writer.view(), &known, issuer).is_some_and(|at| at <= self.env.now());
+        if is_due {
+            self.renew(spec, known, issuer).await?;
+        }
+        Ok(is_due)
+    }
+
     async fn steps(&self, name: &str, is_checked: bool) -> Result<Option<Duration>, WriteError> {
         // All steps use these settings, so that a certificate never counts as one of another server.
-        let (cluster, issuer) = {
-            let view = self.writer.view();
-            (view.cluster().cloned(), issuer_for(&view, name))
-        };
+        let (cluster, issuer) = self.settings(name);
         let Some(Cluster { spec, .. }) = cluster.as_deref() else { return Ok(Some(CHECK_SOON)) };
         let mut again = None;
         if let Some(issuer) = &issuer {
             if !is_checked && Rank::of_issuer(issuer).is_ordered() {
                 again = Some(self.check(spec, name).await?);
             }
-            let known = self.stored(name);
-            if due_at(&self.writer.view(), &known, issuer).is_some_and(|at| at <= self.env.now()) {
-                self.renew(spec, known, issuer).await?;
+            if self.renew_if_due(spec, name, issuer).await? {
                 again = Some(CHECK_SOON);
             }
         }
@@ -130,6 +149,10 @@ impl<'a> Issuing<'a> {
             if is_corrected && !it.request.is_limited && it.request.failures < 5 {
                 it.request.retry_at = Timestamp::NEVER;
             }
+            // An order that was given up at another server must not go on when the swarm returns there.
+            if it.request.server != spec.acme_server() {
+                it.request = CertificateRequest::default();
+            }
             if it.request.failures == 0 {
                 it.request.error.clone_from(&refusal);
             }
@@ -172,6 +195,10 @@ impl<'a> Issuing<'a> {
         }
         self.windows.lock().remove(name);
         self.change(name, |it| match &read {
+            // A copy has come meanwhile.
+            Ok(_) if Rank::of_issuer(issuer) == Rank::Staging && it.bundle != known.bundle => {
+                it.request = CertificateRequest::default()
+            }
             Ok((leaf, bundle)) => {
                 (it.bundle, it.issuer) = (bundle.clone(), issuer.to_owned());
                 (it.expires_at, it.renew_at, it.request) =

@@ -24,6 +24,30 @@ const SLEEP_MAX: Duration = Duration::from_secs(600);
 /// Runs until it is dropped.
 pub(crate) async fn keep_certificates(env: &Env, writer: &StoreWriter, proxies: &Proxies, acme: &dyn Acme) {
     let issuing = Issuing::new(env, writer, proxies, acme);
+    // A route may lose its certificate at any time, so copies do not wait in line behind orders.
+    let copying = async {
+        loop {
+            let seen = proxies.wishes.get_versioned().0;
+            let own: BTreeSet<String> = writer
+                .view()
+                .routes()
+                .filter(|(_, it)| it.certificate.is_some())
+                .map(|(_, it)| it.host.clone())
+                .collect();
+            for host in &own {
+                issuing.keep_copy(host).await;
+            }
+            proxies.wishes.changed(seen).await;
+        }
+    };
+    tokio::select! {
+    biased;
+    () = copying => {}
+    () = work_on_names(env, writer, proxies, &issuing) => {}
+    }
+}
+
+async fn work_on_names(env: &Env, writer: &StoreWriter, proxies: &Proxies, issuing: &Issuing<'_>) {
     let (mut running, mut busy, mut queue) = (FuturesUnordered::new(), BTreeSet::new(), Vec::new());
     // When DNS and the server's renewal window are next looked at. A new leader looks at once, and so does one
     // with new settings.
@@ -44,7 +68,7 @@ pub(crate) async fn keep_certificates(env: &Env, writer: &StoreWriter, proxies: 
         while running.len() < AT_ONCE
             && let Some(name) = queue.pop()
         {
-            let (issuing, is_checked) = (&issuing, checks.get(&name).is_some_and(|at| *at > now));
+            let is_checked = checks.get(&name).is_some_and(|at| *at > now);
             busy.insert(name.clone());
             running.push(async move { (issuing.keep_valid(&name, is_checked).await, name) });
         }

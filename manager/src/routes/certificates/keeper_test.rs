@@ -36,6 +36,8 @@ struct Outside {
     failing: Option<(&'static str, AcmeError)>,
     /// The accounts up to this number are deactivated.
     deactivated: usize,
+    /// How long a validation takes.
+    delay: Duration,
     /// Each bundle, and who has made it.
     issued: Vec<(Content, String)>,
     records: Vec<ChallengeRecord>,
@@ -126,6 +128,8 @@ impl AcmeAccount for Fake {
     }
 
     async fn complete(&self, name: &str, _: &AcmeOrder) -> Result<String, AcmeError> {
+        let delay = self.outside.lock().delay;
+        self.env.sleep(delay).await;
         // The first key of a bundle counts, so that of the order does not.
         self.call("complete".into()).map(|_| self.issue(name, &self.account.0))
     }
@@ -409,4 +413,21 @@ async fn a_reserved_name_is_signed_by_the_swarm_until_it_has_an_acme_server_of_i
     swarm.set(|it| it.acme_directory = FIRST.into()).await;
     swarm.pass(1).await;
     assert_eq!(swarm.served("nas.home.arpa"), FIRST);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_routes_own_certificate_is_kept_although_slow_orders_are_under_way() {
+    let swarm = Swarm::new().await;
+    let names: Vec<String> = (0..20).map(|number| format!("n{number}.example.com")).collect();
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    swarm.outside().delay = Duration::from_secs(60);
+    swarm.set(|it| it.acme_directory = STAGING.into()).await;
+    for own in [0, 20, 0] {
+        swarm.route(&names, own).await;
+        swarm.pass(1).await;
+    }
+    for _ in 0..2 {
+        assert!(names.iter().all(|name| swarm.served(name) == "own"));
+        swarm.pass(600).await;
+    }
 }

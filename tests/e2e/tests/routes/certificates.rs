@@ -181,7 +181,7 @@ fn with_pebble_no_change_of_server_contact_or_certificate_fails_a_handshake() {
     load.assert_flawless();
     real.set("down", false);
     real.serve(manager, "dir");
-    lists(manager, 2, &format!("ok {}", hosts[0].namespaces().address()));
+    lists(manager, 2, &format!("{}:14443", hosts[0].namespaces().address()));
     load.assert_flawless();
     real.set("down", true);
     staging.serve(manager, "staging/dir");
