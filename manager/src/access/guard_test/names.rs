@@ -107,7 +107,7 @@ async fn a_token_makes_the_swarm_write_to_dns_only_for_a_granted_name() {
         ..Default::default()
     };
     update(skep_model::ClusterSpec { acme_dns: vec![provider], ..settings.clone() }).await.unwrap();
-    assert_eq!(ci.view().cluster().unwrap().spec.acme_dns[0].secret.0, b"");
+    assert_eq!(ci.visible().cluster().unwrap().spec.acme_dns[0].secret.0, b"");
 
     let refused = denial(ci.deploy_stack(routed("mail.example.com"), true).await);
     assert!(refused.contains("host name mail.example.com, which is certified by DNS-01"), "{refused}");
