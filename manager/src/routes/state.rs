@@ -68,6 +68,7 @@ pub fn route_state(
             }
         }
     }
+    state.findings.extend(super::forward_auth::problem(view, route));
     for NodeProblem { node: id, problem } in
         problems.iter().filter(|it| ["", &name, &route.host].contains(&it.problem.route.as_str()))
     {
