@@ -105,8 +105,6 @@ class Front(http.server.BaseHTTPRequestHandler):
             note("account")
         elif self.path.startswith("/my-account/"):
             note(f"contact {' '.join(part(body, 'payload')['contact'])}")
-        elif self.path.startswith("/certZ/"):
-            note("downloaded")
         elif self.path == "/order-plz":
             order = part(body, "payload")
             name, added = order["identifiers"][0]["value"], {"replaces": order["replaces"]} if order.get("replaces") else {}

@@ -65,6 +65,7 @@ mod tests {
         jobs: "jobs",
         logs: "logs",
         routes: "routes",
+        certificates: "certificates",
         volumes: "volumes",
         database: "database",
         backups: "backups",

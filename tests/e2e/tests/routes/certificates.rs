@@ -74,21 +74,26 @@ fn with_pebble_and_knot_a_wildcard_is_issued_and_renewed_although_the_leader_die
     lists(manager, 4, "check the key's name, algorithm and secret");
     authority.set("hold", true);
     manager.skep(&["swarm", "update", &provider("secret")]).ok();
+    let mut before = String::new();
     for round in [1, 2] {
-        until("a finalization is held", || (authority.count("held") == round).then_some(()));
-        assert_ne!(dns.counts(), json!([FOREIGN]));
-        restart_leader(&mut cluster);
-        lists(cluster.host(0), 4, &format!("ok {address}:14443"));
-        until("the TXT records are removed", || (dns.counts() == json!([FOREIGN])).then_some(()));
-        if round == 1 {
+        if round == 2 {
             // A new leader asks at once when to renew.
             authority.set("hold", true);
             authority.renew(3);
             restart_leader(&mut cluster);
         }
+        until("all are ordered, and one finalization is held", || {
+            (authority.count("example.com") == 3 * round && authority.count("held") == round).then_some(())
+        });
+        assert_ne!(dns.counts(), json!([FOREIGN]));
+        restart_leader(&mut cluster);
+        before = until("all have a new certificate", || {
+            let now = listed(cluster.host(0));
+            let is_new = now.lines().zip(before.lines()).all(|(now, before)| now != before);
+            (is_new && now.matches(&format!("ok {address}:14443")).count() == 4).then_some(now)
+        });
+        until("the TXT records are removed", || (dns.counts() == json!([FOREIGN])).then_some(()));
     }
-    until("all are renewed", || (authority.count("downloaded") == 6).then_some(()));
-    until("the TXT records are removed", || (dns.counts() == json!([FOREIGN])).then_some(()));
     assert_eq!(
         ["order ", "renewal ", "renewal *.example.com"].map(|event| authority.count(event)),
         [3, 3, 1]
