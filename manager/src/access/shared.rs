@@ -143,11 +143,20 @@ fn of_route(view: &View, stack: &str, route: &Route) -> Option<(Grant, String)> 
         let (other, _) = view.routes_of(host).is_empty().then(|| view.routes().find(is_asking))??;
         Some(format!("service {} names in its forward_auth", other.spec.name))
     };
+    // The swarm would write to the operator's zone and prove a name that need not lead to it. A TXT record also hides its
+    // parents from a wildcard record (RFC 4592), and these may be the names of other stacks.
+    let is_proved_by_dns = || {
+        let settings = &view.cluster()?.spec;
+        let is_ordered = !route.plain && route.certificate.is_none() && settings.certified_name(host) == host;
+        settings.dns_provider(host).filter(|_| is_ordered).map(|_| "is certified by DNS-01".to_owned())
+    };
     let why = match host.starts_with('*') {
         true => "is a wildcard".into(),
-        false => {
-            used(host).or_else(|| used(&wildcard)).or_else(asked).or_else(|| reserved(view, stack, &grant))?
-        }
+        false => used(host)
+            .or_else(|| used(&wildcard))
+            .or_else(asked)
+            .or_else(|| reserved(view, stack, &grant))
+            .or_else(is_proved_by_dns)?,
     };
     Some((grant, why))
 }
