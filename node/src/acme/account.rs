@@ -15,8 +15,8 @@ use skep_manager::routes::{Acme, AcmeAccount, AcmeError, Challenge, RenewalWindo
 use skep_model::{AcmeOrder, ChallengeRecord, ClusterSpec, Content, DnsProvider, Timestamp};
 use skep_runtime::Env;
 
-use super::decoded;
 use super::dns::{self, Edit, Lookup};
+use super::secret::decoded;
 use super::transport::{LIMIT_DEFAULT, Transport, limit};
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);

@@ -4,7 +4,7 @@ use http::Method;
 use serde_json::{Value, json};
 use skep_model::{ChallengeRecord, DnsProvider};
 
-use super::{Edit, and_parents, send, with_json};
+use super::provider::{Edit, and_parents, send, with_json};
 
 const API: &str = "https://api.cloudflare.com/client/v4";
 /// The shortest that all plans allow.

@@ -3,7 +3,7 @@
 use serde_json::json;
 use skep_model::{ChallengeRecord, DnsProvider};
 
-use super::{Edit, send, with_json};
+use super::provider::{Edit, send, with_json};
 
 pub(super) async fn edit(
     client: &reqwest::Client,

@@ -9,7 +9,7 @@ use hickory_proto::rr::{Name, RData, RecordType};
 use skep_model::{ChallengeRecord, DnsProvider, DnsProviderKind};
 use skep_runtime::Env;
 
-use super::and_parents;
+use super::provider::and_parents;
 
 const PORT: u16 = 53;
 const QUERY_TIMEOUT: Duration = Duration::from_secs(5);

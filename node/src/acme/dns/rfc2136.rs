@@ -12,7 +12,7 @@ use skep_runtime::Env;
 
 use super::Edit;
 use super::lookup::{Lookup, full_name};
-use crate::acme::decoded;
+use crate::acme::secret::decoded;
 
 /// The authority must not see the records of an earlier order in its cache.
 const TTL_SECONDS: u32 = 1;
