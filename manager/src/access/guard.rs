@@ -126,6 +126,7 @@ pub(super) fn admit(before: &View, changes: &[Change], call: &Call) -> Result<Ve
         // All of them: services of a stack share networks and volumes, so each is as powerful as the strongest.
         let services = if runs_other_specs { after.stack_services(&stack) } else { Vec::new() };
         of_specs(&after, &access, services.iter().map(|service| &*service.spec), &mut needs);
+        shared::of_forward_auth(before, &after, &stack, &mut needs);
         for service in services {
             needs.add(&service.spec.name, images::needed(before, &stack, &service.spec, call));
         }
@@ -151,8 +152,7 @@ fn of_specs<'s>(
     needs: &mut Needs,
 ) {
     let with_options = volumes::with_options(view, access);
-    let specs = Vec::from_iter(specs);
-    shared::of_forward_auth(view, &access.stack, &specs, needs);
+
     for spec in specs {
         needs.add(&spec.name, spec.needed_grants());
         needs.add(&spec.name, volumes::needed(access, &with_options, spec));

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::sync::Arc;
 
 use skep_model::{
-    Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Protocol, Route, Service, ServiceSpec,
+    ForwardAuth, Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Protocol, Route, Service,
+    ServiceSpec,
 };
 use skep_store::View;
 
@@ -134,15 +134,7 @@ fn of_route(view: &View, stack: &str, route: &Route) -> Option<(Grant, String)> 
         let (other, _) = routes.iter().find(|(service, _)| service.spec.stack() != Some(stack))?;
         Some(format!("service {} has a route for", other.spec.name))
     };
-    // Whoever has that name decides about the other service's requests, and sees their cookies.
-    let asked = || {
-        let is_asking = |(service, route): &(&Arc<Service>, &Route)| {
-            service.spec.stack() != Some(stack)
-                && route.forward_auth.as_ref().is_some_and(|auth| auth.place().0 == host)
-        };
-        let (other, _) = view.routes_of(host).is_empty().then(|| view.routes().find(is_asking))??;
-        Some(format!("service {} names in its forward_auth", other.spec.name))
-    };
+
     // The swarm would write to the operator's zone and prove a name that need not lead to it. A TXT record also hides its
     // parents from a wildcard record (RFC 4592), and these may be the names of other stacks.
     let is_proved_by_dns = || {
@@ -154,28 +146,46 @@ fn of_route(view: &View, stack: &str, route: &Route) -> Option<(Grant, String)> 
         true => "is a wildcard".into(),
         false => used(host)
             .or_else(|| used(&wildcard))
-            .or_else(asked)
             .or_else(|| reserved(view, stack, &grant))
             .or_else(is_proved_by_dns)?,
     };
     Some((grant, why))
 }
 
-/// A stack may ask its own routes, and those that every client can reach. A name without a route could become either.
-pub(super) fn of_forward_auth(view: &View, stack: &str, specs: &[&ServiceSpec], needs: &mut Needs) {
-    let routes = || specs.iter().flat_map(|spec| &spec.routes);
-    let own: BTreeSet<&str> = routes().map(|route| route.host.as_str()).collect();
-    for auth in routes().filter_map(|route| route.forward_auth.as_ref()) {
-        let (host, target) = auth.place();
-        let is_allowed = match route_for(view, &host, target.split('?').next().unwrap_or_default()) {
-            Some((service, route)) => !route.internal || service.spec.stack() == Some(stack),
-            None => own.contains(host.as_str()),
+/// What a change needs that makes a stack ask a new URL, or answer at a new name.
+pub(super) fn of_forward_auth(before: &View, after: &View, stack: &str, needs: &mut Needs) {
+    let is_own = |service: &Service| service.spec.stack() == Some(stack);
+    let own_routes =
+        |view: &View| {
+            let services = view.stack_services(stack).into_iter();
+            services
+                .flat_map(|service| {
+                    service.spec.routes.iter().map(|route| {
+                        (route.host.clone(), route.forward_auth.as_ref().map(ForwardAuth::place))
+                    })
+                })
+                .unzip()
         };
-        if !is_allowed {
+    let [(old_hosts, old_asked), (hosts, asked)]: [(BTreeSet<_>, BTreeSet<_>); 2] =
+        [before, after].map(own_routes);
+    // A name without a route could become an internal one.
+    for (host, target) in asked.difference(&old_asked).flatten() {
+        let found = route_for(after, host, target.split('?').next().unwrap_or_default());
+        if found.is_none_or(|(service, route)| route.internal && !is_own(service)) {
             needs.refuse(format!(
-                "forward_auth cannot ask {}: that is neither a route of stack {stack}, nor one that clients can reach", auth.url
+                "forward_auth cannot ask {host}{target}: that is neither a route of stack {stack}, nor one that clients can reach"
             ));
         }
+    }
+    // Whoever has such a name decides about the other service's requests, and sees their cookies.
+    let new_hosts: BTreeSet<&String> = hosts.difference(&old_hosts).collect();
+    for (service, route) in
+        new_hosts.first().into_iter().flat_map(|_| before.routes()).filter(|it| !is_own(it.0))
+    {
+        let taken =
+            route.forward_auth.as_ref().map(|auth| auth.place().0).filter(|host| new_hosts.contains(host));
+        let why = || format!("service {} names in its forward_auth", service.spec.name);
+        needs.add_with_reasons(stack, taken.map(|host| (Grant::new(GrantKind::Host, &host), why())));
     }
 }
 

@@ -118,6 +118,10 @@ async fn forward_auth_reaches_no_hidden_route_and_its_name_cannot_be_taken() {
     assert!(
         denial(ci.deploy_stack(taking, true).await).contains("service sso_web names in its forward_auth")
     );
+    // Neither stack can lock the other's deployers out.
+    let wiki = |url: &str| stack("wiki", |it| it.routes = vec![asking("wiki.example.com", url)]);
+    ci.deploy_stack(wiki("shop.example.com/auth"), true).await.unwrap();
+    ci.deploy_stack(shop("http://own.internal"), true).await.unwrap();
 }
 
 #[tokio::test]
