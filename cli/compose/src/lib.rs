@@ -34,7 +34,7 @@ mod yaml;
 pub use caller::{Caller, Dialect, Source};
 pub use convert::StackBuild;
 pub use dotenv::{VariableFile, read_variables};
-pub use import::{StackFile, SwarmObjects, stack_files};
+pub use import::{StackFile, SwarmObjects, TraefikOptions, is_traefik_file, stack_files};
 pub use keys::nearest;
 pub use load::{Loaded, Outline, builds, config, declared_name, load, normalise_project, outline};
 pub use order::keep_order;

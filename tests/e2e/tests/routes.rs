@@ -7,6 +7,9 @@ mod clients;
 #[path = "routes/handover.rs"]
 mod handover;
 #[cfg(test)]
+#[path = "routes/traefik.rs"]
+mod traefik;
+#[cfg(test)]
 #[path = "routes/without_managers.rs"]
 mod without_managers;
 

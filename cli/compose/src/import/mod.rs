@@ -16,6 +16,7 @@ mod stack_file;
 mod swarm;
 mod traefik;
 
-pub use objects::SwarmObjects;
+pub use objects::{SwarmObjects, TraefikOptions};
 pub use stack_file::StackFile;
 pub use swarm::stack_files;
+pub use traefik::is_traefik_file;

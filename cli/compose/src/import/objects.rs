@@ -15,8 +15,20 @@ pub struct SwarmObjects {
     pub networks: Vec<Value>,
     /// The configs (`GET /configs`).
     pub configs: Vec<Value>,
-    /// Whether Traefik's labels become routes even if a service has ports 80 or 443, which routes need.
-    pub replaces_traefik: bool,
+    pub traefik: TraefikOptions,
+}
+
+/// What the user says about Traefik.
+#[derive(Clone, Debug, Default)]
+pub struct TraefikOptions {
+    /// Whether its labels become routes even if a service has ports 80 or 443, which routes need.
+    pub is_replaced: bool,
+    /// Its service, if there are several.
+    pub service: Option<String>,
+    /// The names and texts of all its files that are not configs; none if the user has not said which there are.
+    pub files: Option<Vec<(String, String)>>,
+    /// Entry points that count as public, whatever their ports.
+    pub public_entry_points: Vec<String>,
 }
 
 impl SwarmObjects {

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use skep_model::StackSpec;
 
 use super::World;
-use crate::{StackFile, SwarmObjects, stack_files};
+use crate::{StackFile, SwarmObjects, TraefikOptions, stack_files};
 
 /// A stack that uses most of what a service can have.
 const STACK: &str = r#"
@@ -105,7 +105,7 @@ fn swarm(spec: &StackSpec) -> SwarmObjects {
     };
     let configs = spec.configs.iter().map(|own| json!({"Spec": skep_rest::ContentSpec::from(&own.spec)}));
     SwarmObjects {
-        replaces_traefik: false,
+        traefik: TraefikOptions::default(),
         cluster: Value::Null,
         services: services.collect(),
         networks: spec.networks.iter().map(network).collect(),
@@ -166,7 +166,7 @@ fn what_skep_refuses_is_left_out() {
 #[test]
 fn what_belongs_to_no_stack_is_named() {
     let swarm = SwarmObjects {
-        replaces_traefik: false,
+        traefik: TraefikOptions::default(),
         cluster: json!({"DefaultAddrPool": ["10.0.0.0/8"], "SubnetSize": 24}),
         services: vec![json!({"Spec": {
             "Name": "lone",

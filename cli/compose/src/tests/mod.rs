@@ -12,6 +12,7 @@ mod node_access_test;
 mod release_test;
 mod route_test;
 mod services_test;
+mod traefik_test;
 mod volume_policy_test;
 mod volumes_from_test;
 mod whole_file_test;

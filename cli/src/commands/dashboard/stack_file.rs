@@ -5,7 +5,7 @@ use axum::extract::{Path, State};
 use http::StatusCode;
 use serde_json::Value;
 use skep_client::{Client, Failure, Filters, Query};
-use skep_compose::{SwarmObjects, stack_files};
+use skep_compose::{SwarmObjects, TraefikOptions, stack_files};
 
 use super::answer::Refusal;
 
@@ -15,7 +15,7 @@ pub(super) async fn file(
     Path(name): Path<String>,
 ) -> Result<Json<String>, Refusal> {
     let swarm = SwarmObjects {
-        replaces_traefik: false,
+        traefik: TraefikOptions::default(),
         cluster: client.get("/swarm").await?,
         services: stack_services(&client, &name).await?,
         networks: client.get("/networks").await?,

@@ -57,7 +57,7 @@ pub(super) struct Settings {
 
 impl Settings {
     /// The ids of these flags in clap.
-    pub(super) const FLAGS: [&str; 11] = [
+    pub(super) const FLAGS: [&str; 12] = [
         "acme_directory",
         "acme_email",
         "acme_ca",

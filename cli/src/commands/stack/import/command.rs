@@ -1,11 +1,12 @@
 //! The command: asks an engine for its swarm and writes stack files.
 
-use std::path::PathBuf;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde_json::Value;
 use skep_client::Failure;
-use skep_compose::{StackFile, SwarmObjects, stack_files};
+use skep_compose::{StackFile, SwarmObjects, TraefikOptions, is_traefik_file, stack_files};
 
 use super::dir;
 use super::engine::Engine;
@@ -24,6 +25,16 @@ pub(crate) struct Import {
     /// routes.
     #[arg(long)]
     routes: bool,
+    /// A file of Traefik's static or dynamic configuration, in YAML or TOML, or a directory with such files. Name all that
+    /// are not configs of the swarm. Can be repeated.
+    #[arg(long, value_name = "PATH")]
+    traefik_config: Vec<PathBuf>,
+    /// Serve the routers of this entry point on ports 80 and 443, although Traefik does not. Can be repeated.
+    #[arg(long, value_name = "NAME")]
+    traefik_entrypoint: Vec<String>,
+    /// The service of the Traefik that routes replace, if there are several.
+    #[arg(long, value_name = "SERVICE")]
+    traefik_service: Option<String>,
     /// Directory for the files; created if it does not exist.
     #[arg(default_value = ".")]
     directory: PathBuf,
@@ -32,12 +43,20 @@ pub(crate) struct Import {
 impl Import {
     pub(crate) async fn run(self) -> Result<(), Failure> {
         let engine = Engine::new(&self.from, "--from ")?;
+        let mut given = Vec::new();
+        self.traefik_config.iter().try_for_each(|path| read_traefik_files(path, &mut given))?;
+        let traefik = TraefikOptions {
+            is_replaced: self.routes,
+            service: self.traefik_service,
+            files: (!self.traefik_config.is_empty()).then_some(given),
+            public_entry_points: self.traefik_entrypoint,
+        };
         let mut swarm = SwarmObjects {
             cluster: engine.get("/swarm").await?,
             services: engine.list("/services").await?,
             networks: engine.list("/networks").await?,
             configs: engine.list("/configs").await?,
-            replaces_traefik: self.routes,
+            traefik,
         };
         for id in swarm.missing_networks() {
             // Skep names such a network instead, and does not know it by an id.
@@ -56,6 +75,22 @@ impl Import {
         files.iter().for_each(tell);
         Ok(())
     }
+}
+
+/// Adds the name and text of a file, or of the files below a directory that Traefik would read.
+fn read_traefik_files(path: &Path, all: &mut Vec<(String, String)>) -> Result<(), Failure> {
+    let failed = |error| Failure::file(path, error);
+    if !path.is_dir() {
+        all.push((path.display().to_string(), std::fs::read_to_string(path).map_err(failed)?));
+        return Ok(());
+    }
+    let entries = path.read_dir().and_then(Iterator::collect::<Result<Vec<_>, _>>).map_err(failed)?;
+    let is_read = |entry: &&std::fs::DirEntry| {
+        entry.file_type().is_ok_and(|kind| kind.is_dir())
+            || is_traefik_file(&entry.file_name().to_string_lossy())
+    };
+    let paths: BTreeSet<PathBuf> = entries.iter().filter(is_read).map(std::fs::DirEntry::path).collect();
+    paths.iter().try_for_each(|path| read_traefik_files(path, all))
 }
 
 /// The contents of the configs that the files need, by their names.
