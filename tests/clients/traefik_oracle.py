@@ -39,7 +39,8 @@ SPELLINGS = [str] * 6 + [
     lambda path: path + "%2Fx",
     lambda path: path + "?k=v",
 ]
-REQUESTS = 60
+# On each connection.
+REQUESTS = 12
 
 
 def line(user):
@@ -77,7 +78,7 @@ clientAuthType = "RequireAnyClientCert"
 [tls.options.modern]
 minVersion = "VersionTLS12"
 """
-REFERENCES = [*MIDDLEWARES, "ann", "near", "yes", "zip", "frame", "lan@file", "lan@file", "near@swarm", "lan", "ann@docker", "twice", "of-off"]
+REFERENCES = [*MIDDLEWARES, *["ann", "bob", "near@swarm", "wide", "yes", "zip", "strip", "lan@file"] * 3, "lan", "ann@docker", "twice", "of-off"]
 
 
 class Swarm:
@@ -120,6 +121,7 @@ class Swarm:
             "--entrypoints.websecure.http.tls=true",
             "--providers.swarm.exposedByDefault=false",
             "--entrypoints.web.http.middlewares=far@swarm",
+            "--entrypoints.web.http.middlewares=zip@swarm",
             "--entrypoints.websecure.http.middlewares=wide@swarm",
             "--entrypoints.web.http.redirections.entrypoint.to=websecure",
             self.chance.choice(["--entrypoints.vpn.asDefault=true", "--entrypoints.websecure.asDefault=true"]),
@@ -133,11 +135,15 @@ class Swarm:
 
     def add_site(self, site):
         pick, roll = self.chance.choice, self.chance.random
-        self.hosts.append([site, site, site, "www." + site, "other." + site])
-        for _ in range(self.chance.randint(1, 4)):
+        self.hosts.append([site] * 8 + ["www." + site, "other." + site])
+        # An open router for the whole host gets whatever the import overlooks.
+        if roll() < 0.8:
+            tls = {"tls": "true"} if roll() < 0.85 else {}
+            self.add(pick(["one_a", "two_c"]), {"rule": f"Host(`{site}`)", "entrypoints": "web,websecure", **tls})
+        for _ in range(self.chance.randint(1, 3)):
             settings = {"rule": self.rule(site)}
             for key, share, values in [
-                ("entrypoints", 0.6, ["websecure"] * 5 + ["web", "web", "vpn", "web,websecure", "vpn,websecure", "typo"]),
+                ("entrypoints", 0.6, ["websecure"] * 5 + ["web", "web", "vpn", "web,websecure", "vpn,websecure", "webSecure"]),
                 ("tls", 0.8, ["true"] * 12 + ["false"]),
                 ("tls.options", 0.06, ["mtls@file", "modern@file", "default", "mtls"]),
                 ("priority", 0.2, ["1", "45", "45", "100", "-1"]),
@@ -157,7 +163,7 @@ class Swarm:
             + [f"HostRegexp(`{{name}}.{site}`)" if self.is_old else rf"HostRegexp(`^.+\.{escaped}$`)"]
             + [f"HostRegexp(`{{name:w+}}.{site}`)" if self.is_old else rf"HostRegexp(`^(www\.)?{escaped}$`)"]
         )
-        return pick([host] * 4 + [f"{host} && {self.condition()}"] * 5 + [f"{host} && {self.condition()} && {self.condition()}"])
+        return pick([host] * 2 + [f"{host} && {self.condition()}"] * 5 + [f"{host} && {self.condition()} && {self.condition()}"])
 
     def condition(self):
         pick = self.chance.choice
@@ -243,7 +249,9 @@ class Proxy:
                 # skep/whoami knows only a few paths. A refusal of forward authentication is passed on, too.
                 return body.startswith((b"Hostname: ", b"nothing is at ")) and b"/refuse" not in body
             except (OSError, http.client.HTTPException):
-                self.connections.pop((scheme, host, client), None)
+                # Only a kept connection may have ended for a reason that has nothing to do with this request.
+                if not self.connections.pop((scheme, host, client), None):
+                    break
         return False
 
 
@@ -254,12 +262,13 @@ def skep(*arguments, text=None):
 
 
 def requests(chance, hosts):
-    for _ in range(REQUESTS):
-        headers = {"Key": "1"} if chance.random() < 0.3 else {}
-        if user := chance.choice([None, None, *USERS]):
-            headers["Authorization"] = "Basic " + base64.b64encode(f"{user}:{USERS[user]}".encode()).decode()
-        scheme, method = chance.choice(["https"] * 3 + ["http"]), chance.choice(["GET"] * 3 + ["POST"])
-        yield scheme, chance.choice(hosts), chance.choice(CLIENTS), method, chance.choice(SPELLINGS)(chance.choice(PATHS)), headers
+    for scheme in ["https", "https", "https", "http"]:
+        host, client = chance.choice(hosts), chance.choice(CLIENTS)
+        for _ in range(REQUESTS):
+            headers = {"Key": "1"} if chance.random() < 0.3 else {}
+            if user := chance.choice([None, None, *USERS]):
+                headers["Authorization"] = "Basic " + base64.b64encode(f"{user}:{USERS[user]}".encode()).decode()
+            yield scheme, host, client, chance.choice(["GET"] * 3 + ["POST"]), chance.choice(SPELLINGS)(chance.choice(PATHS)), headers
 
 
 def wait_for(ports, hosts):

@@ -39,9 +39,11 @@ fn stack_file(stack: &str, all: Vec<RoutedService>, swarm: &SwarmObjects) -> Sta
         declared.commands.extend(command);
         let is_shield = |spec: &&Value| spec["Name"].as_str().is_some_and(|name| shields.contains(name));
         let first = swarm.services.iter().map(|it| &it["Spec"]).filter(is_shield).map(stack_of);
-        declared.commands.extend(first.filter(|first| *first != stack).map(|first| {
-            format!("skep stack deploy -c {first}.yml {first}  # its routes keep requests from this stack")
-        }));
+        declared.commands.extend(
+            first.filter(|first| *first != stack).map(|first| {
+                format!("skep stack deploy -c {first}.yml {first}  # its routes guard this stack")
+            }),
+        );
         written.extend([service(&mut JsonFields::new(&spec), &mut declared)]);
     }
     let mut services = Section::default();

@@ -165,6 +165,7 @@ fn what_cannot_be_translated_is_denied_and_named() {
             "ipStrategy",
         ),
         ("middlewares.m.forwardauth.address=http://elsewhere:9091/verify", "elsewhere is not the name"),
+        ("middlewares.m.forwardauth.address=https://sso.example/verify", "no open route serves"),
         ("middlewares.m.compress=true\nrouters.admin.service=api@internal", "Traefik itself"),
     ] {
         let done = Imported::labels(&format!("{SITE}{admin}{labels}"));
@@ -180,6 +181,7 @@ fn what_cannot_be_translated_is_denied_and_named() {
         ("routers.site.entrypoints=vpn", "--traefik-entrypoint vpn"),
         ("routers.site.tls.options=mtls@file", "mtls@file is not defined"),
         ("traefik.enable=false", "traefik.enable"),
+        ("traefik.docker.network=a\ntraefik.swarm.network=a", "labels of both"),
         ("routers.site.midlewares=auth", "wrong label traefik.http.routers.site.midlewares"),
         ("routers.site.rule=Host(`a.example`, `b.example`)", "no rule of Traefik 3"),
         ("routers.site.rule=Host(`a.example`) && Header(`Key`, `secret`)", "host and path prefix alone"),
@@ -202,6 +204,8 @@ fn traefiks_own_settings_apply_to_all_routers() {
         summary("--entryPoints.websecure.http.middlewares auth@swarm"),
         ["https://a.example auth_users"]
     );
+    let twice = "--entrypoints.websecure.http.middlewares=missing@file --entrypoints.websecure.http.middlewares=auth@swarm";
+    assert_eq!(summary(twice), [""; 0]);
     assert_eq!(summary("--entrypoints.web.asDefault"), ["http://a.example"]);
     for flags in [
         "--providers.swarm.exposedByDefault=false",
@@ -272,6 +276,14 @@ fn a_stack_that_is_deployed_alone_opens_nothing() {
     };
     assert!(admin("missing").routes.iter().any(|(service, route)| service == "web" && route.deny));
     assert!(admin("auth").files[1].before[0].starts_with("skep stack deploy -c tools.yml tools"));
+
+    let guarded = format!(
+        "{SITE}routers.site.middlewares=m\nmiddlewares.m.forwardauth.address=https://sso.example/verify"
+    );
+    let both = [service("shop_web", &guarded), service("sso_gate", "routers.gate.rule=Host(`sso.example`)")];
+    let done = Imported::from(&swarm("", &both));
+    assert_eq!(done.summary(), ["https://a.example https://sso.example/verify", "https://sso.example"]);
+    assert!(done.files[1].before[0].starts_with("skep stack deploy -c sso.yml sso"));
 
     let wildcard = r"routers.all.rule=HostRegexp(`^.+\.a\.internal$`)
         routers.all.priority=1

@@ -120,7 +120,7 @@ impl<'s> Chain<'s> {
 
     fn basic_auth(&mut self, name: &str, options: &Settings) -> Result<Route, String> {
         Self::refuse_any(options, &["headerField"])?;
-        if !options.is_used("users") && !options.is_used("usersfile") {
+        if options.get("users").or(options.get("usersfile")).is_none() {
             return Err("it has no users".into());
         } else if options.is_on("removeheader") {
             set(&mut self.route.request_headers, "Authorization", "");

@@ -9,8 +9,8 @@ use super::services::{items, name, variables};
 use super::settings::Settings;
 use crate::import::objects::SwarmObjects;
 
-/// The providers whose routers are in labels.
-const LABEL_PROVIDERS: [&str; 2] = ["docker", "swarm"];
+/// The keys of `providers` that read labels, or are no provider.
+const WITHOUT_FILES: [&str; 4] = ["docker", "swarm", "precedence", "providersthrottleduration"];
 
 pub(super) struct Installation<'s> {
     /// The spec of its service; null if it runs outside the swarm.
@@ -36,23 +36,39 @@ impl<'s> Installation<'s> {
     pub(super) fn find(swarm: &'s SwarmObjects) -> Result<Self, String> {
         let spec = service(swarm)?;
         let variables = variables(spec);
-        let given = swarm.traefik.files.iter().flatten().cloned();
-        let files = given.chain(configs(spec, swarm)).map(|(name, text)| read(&name, &text, &variables));
-        let is_static = |file: &Settings| file.get("entrypoints").or(file.get("providers")).is_some();
-        let (statics, files): (Vec<_>, Vec<_>) =
-            files.collect::<Result<Vec<_>, _>>()?.into_iter().partition(is_static);
-        let settings = statics.into_iter().next().map_or_else(|| own_settings(spec), Ok)?;
-        let providers = settings.at("providers");
-        let is_missing = |provider: &&str| match provider.to_ascii_lowercase().as_str() {
-            "providersthrottleduration" | "precedence" => false,
-            "file" if !files.is_empty() && mounts(spec).all(|it| !overlap(it, providers.at("file"))) => false,
-            other => !LABEL_PROVIDERS.contains(&other) && swarm.traefik.files.is_none(),
+        let given = swarm
+            .traefik
+            .files
+            .iter()
+            .flatten()
+            .map(|(name, text)| Ok((None, read(name, text, &variables)?)));
+        let configs = configs(spec, swarm);
+        let of_configs = configs.iter().map(|(path, text)| Ok((Some(path), read(path, text, &variables)?)));
+        let is_static =
+            |(_, file): &(_, Settings)| file.get("entrypoints").or(file.get("providers")).is_some();
+        let (statics, mut files): (Vec<_>, Vec<_>) =
+            given.chain(of_configs).collect::<Result<Vec<_>, String>>()?.into_iter().partition(is_static);
+        let is_told = swarm.traefik.files.is_some();
+        let settings = match &statics[..] {
+            [] => own_settings(spec, is_told)?,
+            [(_, only)] | [(None, only), (Some(_), _), ..] => only.clone(),
+            _ => {
+                return Err("several files have a static configuration: name one with --traefik-config".into());
+            }
         };
-        if let Some(provider) = providers.entries().map(|(name, _)| name).find(is_missing) {
+        let providers = settings.at("providers");
+        let is_read = |path: &str| providers.get("file").is_some_and(|it| overlap(path, it));
+        let others = providers.entries().map(|(name, _)| name.to_ascii_lowercase());
+        let others: Vec<String> = others.filter(|name| !WITHOUT_FILES.contains(&name.as_str())).collect();
+        files.retain(|(path, _)| path.map_or(!others.is_empty(), |path| is_read(path)));
+        let is_in_configs =
+            |provider: &str| provider == "file" && !files.is_empty() && !mounts(spec).any(is_read);
+        if let Some(provider) = others.iter().find(|it| !is_told && !is_in_configs(it)) {
             return Err(format!(
                 "what its provider '{provider}' defines is not known: name those files with --traefik-config"
             ));
         }
+        let files = files.into_iter().map(|(_, file)| file).collect();
         let entry_points = entry_points(&settings, spec, &swarm.traefik.public_entry_points)?;
         Ok(Self { spec, settings, files, entry_points })
     }
@@ -114,22 +130,24 @@ fn mounts(spec: &Value) -> impl Iterator<Item = &str> {
     items(&container["Mounts"]).map(|mount| &mount["Target"]).chain(secrets).filter_map(Value::as_str)
 }
 
-/// Whether a mount may hold a file of the file provider.
-fn overlap(mount: &str, provider: &Settings) -> bool {
+/// Whether the file provider may read something at this path.
+fn overlap(place: &str, provider: &Settings) -> bool {
     let path = [provider.text("directory"), provider.text("filename")].concat();
-    path.starts_with(mount) || mount.starts_with(&path)
+    path.starts_with(place) || place.starts_with(&path)
 }
 
 /// The static configuration from flags or else from variables. A file would take their place.
-fn own_settings(spec: &Value) -> Result<Settings, String> {
+/// `is_told` if the user has named all files.
+fn own_settings(spec: &Value, is_told: bool) -> Result<Settings, String> {
     let flags = flags(spec);
     let is_file = |path: &&str| {
         let stem = path.rsplit_once('.').map_or("", |(stem, _)| stem);
-        is_traefik_file(path) && ["/etc/traefik/traefik", "/traefik"].contains(&stem)
+        (is_traefik_file(path) && ["/etc/traefik/traefik", "/traefik"].contains(&stem))
+            || (!is_told && path.trim_end_matches('/') == "/etc/traefik")
     };
     let named = Some(flags.text("configfile")).filter(|path| !path.is_empty());
     if let Some(path) = named.or_else(|| mounts(spec).find(is_file)) {
-        return Err(format!("its file {path} is not known: name a copy with --traefik-config"));
+        return Err(format!("its {path} is not known: name a copy with --traefik-config"));
     }
     let variables = Settings::from_pairs(variables(spec).into_iter().filter_map(|(name, value)| {
         Some((name.strip_prefix("TRAEFIK_")?.replace('_', ".").to_ascii_lowercase(), value))

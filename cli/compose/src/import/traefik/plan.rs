@@ -10,8 +10,9 @@ use super::places::Site;
 use super::report::Report;
 use super::router::{Action, Router};
 
-pub(super) fn routes<'s>(routers: &[Router<'s>], report: &mut Report<'s>) -> Vec<Backend<'s>> {
-    for router in routers {
+pub(super) fn routes<'s>(mut routers: Vec<Router<'s>>, report: &mut Report<'s>) -> Vec<Backend<'s>> {
+    while give_up_unanswered(&mut routers) {}
+    for router in &routers {
         match &router.action {
             Action::Untranslatable(reason) => report.lose(&router.id, reason),
             Action::Serve(..) if router.rule.has_unnamed_hosts() => {
@@ -23,13 +24,22 @@ pub(super) fn routes<'s>(routers: &[Router<'s>], report: &mut Report<'s>) -> Vec
             _ => {}
         }
     }
+    let all = of_all_hosts(&routers, report);
+    for router in routers.iter().filter(|it| it.chain().is_some()) {
+        if !report.used.contains(&router.id) && !is_served_with_tls(router, &all) {
+            report.lose(&router.id, "other routers come first for all of its requests");
+        }
+    }
+    all
+}
+
+fn of_all_hosts<'s>(routers: &[Router<'s>], report: &mut Report<'s>) -> Vec<Backend<'s>> {
     // Wildcards come first in this order.
     let hosts: BTreeSet<&str> = routers.iter().flat_map(|router| router.rule.hosts()).collect();
+    let is_no_name =
+        |name: &str| check_route(&Route { host: name.to_owned(), plain: true, ..Route::default() }).is_err();
     let mut all = Vec::new();
     for &host in &hosts {
-        let is_no_name = |name: &str| {
-            check_route(&Route { host: name.to_owned(), plain: true, ..Route::default() }).is_err()
-        };
         match hosts.iter().find(|&&name| name != host && host_matches(host, name) && is_no_name(name)) {
             None => Site::new(host, routers).add_routes(&mut all, report),
             Some(name) => routers.iter().filter(|it| it.rule.hosts().any(|own| own == host)).for_each(|it| {
@@ -40,20 +50,27 @@ pub(super) fn routes<'s>(routers: &[Router<'s>], report: &mut Report<'s>) -> Vec
             }),
         }
     }
-    for router in routers {
-        let Some(chain) = router.chain() else { continue };
-        if !report.used.contains(&router.id) && !is_served_with_tls(router, &all) {
-            report.lose(&router.id, "other routers come first for all of its requests");
-        }
-        let Some(auth) = &chain.route.forward_auth else { continue };
-        let is_asked = all.iter().any(|it| it.route.forward_auth.as_ref() == Some(auth));
+    for chain in routers.iter().filter_map(Router::chain) {
+        let is_asked = all.iter().any(|it| it.route.forward_auth == chain.route.forward_auth);
         all.extend(chain.auth_route.clone().filter(|it| is_asked && !all.contains(it)));
-        if is_asked && !is_answered(auth, &all) {
-            report
-                .lose(&router.id, format!("it refuses all requests until an open route serves {}", auth.url));
-        }
     }
     all
+}
+
+/// Marks the routers whose forward authentication asks a URL that is not the swarm's. False if there is none.
+fn give_up_unanswered(routers: &mut [Router<'_>]) -> bool {
+    let all = of_all_hosts(routers, &mut Report::default());
+    let mut has_changed = false;
+    for router in routers {
+        let by_url = router.chain().filter(|chain| chain.auth_route.is_none());
+        let auth = by_url.and_then(|chain| chain.route.forward_auth.as_ref());
+        if let Some(ForwardAuth { url, .. }) = auth.filter(|auth| answering(auth, &all).is_none()) {
+            router.action =
+                Action::Untranslatable(format!("its forwardAuth asks {url}, which no open route serves"));
+            has_changed = true;
+        }
+    }
+    has_changed
 }
 
 /// Whether a router without TLS has the same tasks as the routes to which its requests are redirected.
@@ -64,15 +81,15 @@ fn is_served_with_tls(router: &Router<'_>, all: &[Backend<'_>]) -> bool {
     !router.has_tls && router.rule.hosts().all(is_served)
 }
 
-fn is_answered(auth: &ForwardAuth, all: &[Backend<'_>]) -> bool {
+/// The service that is asked. A wildcard does not count: the name may lead out of the swarm.
+fn answering<'s>(auth: &ForwardAuth, all: &[Backend<'s>]) -> Option<&'s str> {
     let (host, target) = auth.place();
     let path = target.split('?').next().unwrap_or_default();
-    let mut routes = all.iter().map(|it| &it.route);
-    let found = routes.rfind(|route| host_matches(&route.host, &host) && route.covers(path));
-    found.is_some_and(|route| route.forwards() && !route.asks_for_credentials())
+    let found = all.iter().rfind(|it| it.route.host == host && it.route.covers(path))?;
+    (found.route.forwards() && !found.route.asks_for_credentials()).then_some(found.service)
 }
 
-/// Pairs of services. Until the first is deployed, the second would get requests that the first refuses.
+/// Pairs of services. The second is not guarded as it was until the first is deployed.
 pub(super) fn shields<'s>(all: &[Backend<'s>]) -> BTreeSet<(&'s str, &'s str)> {
     let mut pairs = BTreeSet::new();
     for Backend { service, route } in all.iter().filter(|it| !it.route.internal) {
@@ -83,6 +100,7 @@ pub(super) fn shields<'s>(all: &[Backend<'s>]) -> BTreeSet<(&'s str, &'s str)> {
             let is_laxer = outer.route.plain != route.plain || !is_as_strict(&unfenced, route);
             (is_wildcard || is_outer) && outer.route.forwards() && is_laxer
         };
+        pairs.extend(route.forward_auth.as_ref().and_then(|auth| Some((answering(auth, all)?, *service))));
         pairs.extend(all.iter().filter(is_around).map(|outer| (*service, outer.service)));
     }
     pairs

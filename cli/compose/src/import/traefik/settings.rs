@@ -15,8 +15,15 @@ pub(super) struct Settings {
 impl Settings {
     pub(super) fn from_pairs<'p>(pairs: impl IntoIterator<Item = (impl AsRef<str>, &'p str)>) -> Self {
         let mut root = Self::default();
+        // Of the spellings of a name, Traefik keeps the first in this order.
+        let mut pairs = Vec::from_iter(pairs);
+        pairs.sort_by(|first, second| first.0.as_ref().cmp(second.0.as_ref()));
         for (path, text) in pairs {
-            path.as_ref().splitn(DEPTH_MAX, '.').fold(&mut root, Self::child).text = text.to_owned();
+            let (path, lists) = (path.as_ref(), ["middlewares", "trustedips"]);
+            let own = &mut path.splitn(DEPTH_MAX, '.').fold(&mut root, Self::child).text;
+            // A flag for a list can be repeated.
+            let is_more = !own.is_empty() && lists.iter().any(|key| path.to_ascii_lowercase().ends_with(key));
+            *own = if is_more { format!("{own},{text}") } else { text.to_owned() };
         }
         root
     }

@@ -115,6 +115,9 @@ fn labels<'s>(spec: &'s Value, of_service: bool, traefik: &Installation<'_>) -> 
         let is_complete = !services.children.is_empty() && services.entries().all(has_port);
         (of_service && !is_complete).then(|| "has no label for its port, so Traefik ignores it".to_owned())
     });
+    let has_both = provider == "swarm" && settings.get("docker").and(settings.get("swarm")).is_some();
+    let fault =
+        fault.or_else(|| has_both.then(|| "has labels of both traefik.docker and traefik.swarm".to_owned()));
     let fault = fault.map(|fault| format!("the service {} {fault}", name(spec)));
     Source { provider, spec, settings, unseen: unseen.map(str::to_owned), fault }
 }

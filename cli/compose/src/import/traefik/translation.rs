@@ -20,7 +20,7 @@ pub(in crate::import) struct RoutedService {
     pub(in crate::import) lost: Vec<String>,
     /// What sets up the swarm for its routes.
     pub(in crate::import) command: Option<String>,
-    /// The services that must be deployed first, because their routes keep requests from this one.
+    /// The services that must be deployed first, because their routes guard this one.
     pub(in crate::import) shields: BTreeSet<String>,
 }
 
@@ -60,7 +60,7 @@ pub(in crate::import) fn translate(swarm: &SwarmObjects) -> Vec<RoutedService> {
 
 fn add_routes(all: &mut [RoutedService], swarm: &SwarmObjects, traefik: &Installation<'_>) {
     let (sources, mut report) = (Sources::new(swarm, traefik), Report::default());
-    let routes = plan::routes(&public_routers(&sources, &mut report), &mut report);
+    let routes = plan::routes(public_routers(&sources, &mut report), &mut report);
     let (shields, command) = (plan::shields(&routes), swarm_settings::command(&sources));
     let own = swarm_settings::lost(traefik).into_iter().map(|text| (name(traefik.spec), text));
     for (service, text) in report.lines().chain(own) {
