@@ -30,7 +30,7 @@ TRAEFIK_PORTS, SKEP_PORTS = {"http": 8080, "https": 8443}, {"http": 80, "https":
 CLIENTS = ["127.1.1.1", "127.1.2.1", "127.2.0.1"]
 USERS = {"ann": "one", "bob": "two"}
 PREFIXES = ["/", "/a", "/a/", "/a/b", "/ab", "/a/b/", "/a-c", "/b"]
-PATHS = PREFIXES + ["/x", "/a/x", "/a.php", "/abc", "/ab/x", "/a/bc", "/a/b/x", "/a-c/x", "/b/", "/b/7", "/A", "/old/x"]
+PATHS = PREFIXES + ["/x", "/a/x", "/a.php", "/abc", "/ab/x", "/a/bc", "/a/b/x", "/a-c/x", "/b/", "/b/7", "/A", "/x/old"]
 SPELLINGS = [str] * 6 + [
     lambda path: "/" + path,
     lambda path: "/x/.." + path,
@@ -59,7 +59,7 @@ MIDDLEWARES = {
     "digest": {"digestauth.users": "ann:realm:0"},
     "both": {"chain.middlewares": "wide,ann"},
     "secure": {"redirectscheme.scheme": "https"},
-    "old": {"redirectregex.regex": "^https?://([^/]+)/old/(.*)", "redirectregex.replacement": "https://${1}/new/${2}"},
+    "old": {"redirectregex.regex": "^(https?://.*)/old", "redirectregex.replacement": "${1}/new"},
     "strip": {"stripprefix.prefixes": "/a/"},
     "prefix": {"addprefix.prefix": "/p"},
     "zip": {"compress": "true"},

@@ -150,6 +150,18 @@ fn routers_that_compete_keep_all_their_guards() {
 }
 
 #[test]
+fn a_prefix_is_guarded_beyond_its_segment_in_every_spelling() {
+    let admin =
+        "routers.admin.middlewares=auth\nrouters.admin.rule=Host(`a.example`) && PathPrefix(`/admin`)";
+    let done = Imported::labels(&format!("{SITE}{admin}"));
+    let fence = skep_model::RedirectPattern::compile(&done.routes[0].1.redirect_patterns[0].from).unwrap();
+    let is_fenced = |path: &str| fence.is_match(&format!("https://a.example{path}"));
+    assert!(["/admin.php", "//admins?a", "/%61d%6Din%2F", "/ad%6din;"].into_iter().all(is_fenced));
+    assert!(!["/", "/adm", "/blog/admin.php", "/?/admins"].into_iter().any(is_fenced));
+    assert!(done.lost.contains("router site has redirect_patterns at a.example"), "{}", done.lost);
+}
+
+#[test]
 fn what_cannot_be_translated_is_denied_and_named() {
     let admin =
         "routers.admin.rule=Host(`a.example`) && PathPrefix(`/admin/`)\nrouters.admin.middlewares=m\n";

@@ -53,7 +53,9 @@ impl<'s> Installation<'s> {
             [] => own_settings(spec, is_told)?,
             [(_, only)] | [(None, only), (Some(_), _), ..] => only.clone(),
             _ => {
-                return Err("several files have a static configuration: name one with --traefik-config".into());
+                return Err(
+                    "several files have a static configuration: name one with --traefik-config".into()
+                );
             }
         };
         let providers = settings.at("providers");
@@ -118,7 +120,7 @@ fn configs(spec: &Value, swarm: &SwarmObjects) -> Vec<(String, String)> {
         let path = used["File"]["Name"].as_str().filter(|path| is_traefik_file(path))?;
         let config = swarm.configs.iter().find(|config| config["Spec"]["Name"] == used["ConfigName"])?;
         let content = STANDARD.decode(config["Spec"]["Data"].as_str()?).ok()?;
-        Some((path.to_owned(), String::from_utf8_lossy(&content).into_owned()))
+        Some((format!("/{}", path.trim_start_matches('/')), String::from_utf8_lossy(&content).into_owned()))
     };
     items(&spec["TaskTemplate"]["ContainerSpec"]["Configs"]).filter_map(file).collect()
 }
