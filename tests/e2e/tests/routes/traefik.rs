@@ -4,7 +4,7 @@ use std::process::Command;
 
 use skep_harness::{Host, skep_binary, workspace};
 
-/// `SKEP_TEST_ROUNDS=50` makes it a long run, and `SKEP_TEST_SEED` another one.
+/// `SKEP_TEST_ROUNDS=30` makes it a long run, and `SKEP_TEST_SEED` another one.
 #[test]
 fn no_request_that_traefik_refuses_passes_the_imported_routes() {
     let host = Host::started();
