@@ -273,6 +273,10 @@ fn files_and_configs_define_middlewares_routers_and_tls_options() {
         done.lost
     );
 
+    let own = "entryPoints: {web: {address: ':80'}}\nproviders: {swarm: {defaultRule: 'Host(`{{ normalize .Name }}.example`)'}}";
+    all.traefik.files = Some(vec![("traefik.yml".into(), own.into())]);
+    assert_eq!(Imported::from(&all).summary(), ["http://c.example", "http://sso-gate.example"]);
+
     all.traefik.files = Some(vec![("loop.yml".into(), "{{ range $i }}".into())]);
     let done = Imported::from(&all);
     assert!(done.routes.is_empty() && done.lost.contains("loop.yml cannot be read"), "{}", done.lost);

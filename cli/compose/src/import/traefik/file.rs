@@ -11,19 +11,24 @@ pub fn is_traefik_file(name: &str) -> bool {
     [".yml", ".yaml", ".toml"].iter().any(|ending| name.to_ascii_lowercase().ends_with(ending))
 }
 
+pub(super) fn is_static(file: &Settings) -> bool {
+    file.get("entrypoints").or(file.get("providers")).is_some()
+}
+
 /// `variables` are those of Traefik's service.
 pub(super) fn read(name: &str, text: &str, variables: &[(&str, &str)]) -> Result<Settings, String> {
-    let parsed = fill_in(text, variables).and_then(|text| {
+    let parse = |text: &str| {
         if name.to_ascii_lowercase().ends_with(".toml") {
-            return DeTable::parse(&text).map(|it| table(it.get_ref())).map_err(|it| it.message().to_owned());
+            return DeTable::parse(text).map(|it| table(it.get_ref())).map_err(|it| it.message().to_owned());
         }
-        let trees = documents(&text, 0, &Budget::default()).map_err(|_| "it is not valid YAML")?;
+        let trees = documents(text, 0, &Budget::default()).map_err(|_| "it is not valid YAML")?;
         Ok(trees.first().map(yaml).unwrap_or_default())
-    });
+    };
+    let parsed = parse(text).ok().filter(is_static).map_or_else(|| parse(&fill_in(text, variables)?), Ok);
     parsed.map_err(|reason| format!("{name} cannot be read: {reason}"))
 }
 
-/// These files are templates of Go. Only `{{ env "NAME" }}` is understood.
+/// Dynamic files are templates of Go. Only `{{ env "NAME" }}` is understood.
 fn fill_in(text: &str, variables: &[(&str, &str)]) -> Result<String, String> {
     let mut filled = String::new();
     for mut line in text.split_inclusive('\n') {

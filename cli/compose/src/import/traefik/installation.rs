@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use super::file::{is_traefik_file, read};
+use super::file::{is_static, is_traefik_file, read};
 use super::services::{items, name, variables};
 use super::settings::Settings;
 use crate::import::objects::SwarmObjects;
@@ -44,10 +44,12 @@ impl<'s> Installation<'s> {
             .map(|(name, text)| Ok((None, read(name, text, &variables)?)));
         let configs = configs(spec, swarm);
         let of_configs = configs.iter().map(|(path, text)| Ok((Some(path), read(path, text, &variables)?)));
-        let is_static =
-            |(_, file): &(_, Settings)| file.get("entrypoints").or(file.get("providers")).is_some();
-        let (statics, mut files): (Vec<_>, Vec<_>) =
-            given.chain(of_configs).collect::<Result<Vec<_>, String>>()?.into_iter().partition(is_static);
+
+        let (statics, mut files): (Vec<_>, Vec<_>) = given
+            .chain(of_configs)
+            .collect::<Result<Vec<_>, String>>()?
+            .into_iter()
+            .partition(|it| is_static(&it.1));
         let is_told = swarm.traefik.files.is_some();
         let settings = match &statics[..] {
             [] => own_settings(spec, is_told)?,
