@@ -171,6 +171,10 @@ fn what_cannot_be_translated_is_denied_and_named() {
         ("routers.admin.middlewares=Auth", "Auth@swarm is not defined"),
         ("middlewares.m.plugin.geo.allow=DE", "no plugins"),
         ("middlewares.m.chain.middlewares=m", "contains itself"),
+        (
+            "middlewares.m.chain.middlewares=auth,auth\nmiddlewares.auth.basicauth.removeheader=true",
+            "Authorization",
+        ),
         ("middlewares.m.digestauth.users=a", "nothing like digestauth"),
         (
             "middlewares.m.ipallowlist.sourcerange=10.0.0.1\nmiddlewares.m.ipallowlist.ipstrategy.depth=1",

@@ -119,6 +119,7 @@ impl<'s> Chain<'s> {
     }
 
     fn basic_auth(&mut self, name: &str, options: &Settings) -> Result<Route, String> {
+        self.needs_credentials()?;
         Self::refuse_any(options, &["headerField"])?;
         if options.get("users").or(options.get("usersfile")).is_none() {
             return Err("it has no users".into());
@@ -133,6 +134,7 @@ impl<'s> Chain<'s> {
 
     fn forward_auth(&mut self, options: &Settings, sources: &Sources<'s>) -> Result<Route, String> {
         self.needs_whole_path()?;
+        self.needs_credentials()?;
         let others = [
             "authResponseHeadersRegex",
             "authRequestHeaders",
@@ -160,6 +162,17 @@ impl<'s> Chain<'s> {
         let headers = options.list("authresponseheaders").into_iter().map(str::to_owned).collect();
         let sign_in = options.get("authsigninurl").map_or(&self.sign_in, |it| &it.text).clone();
         Ok(Route { forward_auth: Some(ForwardAuth { url, headers, sign_in }), ..Route::default() })
+    }
+
+    /// A route's guards see the client's own headers.
+    fn needs_credentials(&self) -> Result<(), String> {
+        let is_changed =
+            self.route.request_headers.keys().any(|name| name.eq_ignore_ascii_case("authorization"));
+        if is_changed {
+            Err("an earlier one removes or replaces the header Authorization".into())
+        } else {
+            Ok(())
+        }
     }
 
     /// A route strips its prefix last.
