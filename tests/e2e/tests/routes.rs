@@ -13,6 +13,9 @@ mod front;
 #[path = "routes/handover.rs"]
 mod handover;
 #[cfg(test)]
+#[path = "routes/traefik.rs"]
+mod traefik;
+#[cfg(test)]
 #[path = "routes/without_managers.rs"]
 mod without_managers;
 
