@@ -19,5 +19,6 @@ mod settings;
 mod unlock;
 mod unlock_key;
 mod update;
+mod upgrade;
 
 pub(crate) use command::Command;
