@@ -197,11 +197,19 @@ impl<'a> RequestContext<'a> {
                 "the URL is too long for this route's redirect patterns",
             ));
         }
-        let Some(pattern) = route.patterns.iter().find(|pattern| pattern.from.is_match(&url)) else {
-            return Ok(());
-        };
-        let location = pattern.from.replace(&url, &pattern.to);
-        if location == url { Ok(()) } else { Err(LocalResponse::redirect(pattern.status, &location)) }
+        // A pattern may keep clients from a path, so another spelling must not get past it.
+        let normal = self
+            .request
+            .is_respelled()
+            .then(|| format!("{}://{}{}", self.scheme(), self.request.host, self.request.normal_target()));
+        let urls = [Some(&url), normal.as_ref()];
+        let found = route
+            .patterns
+            .iter()
+            .find_map(|it| Some((it, urls.into_iter().flatten().find(|url| it.from.is_match(url))?)));
+        let Some((pattern, url)) = found else { return Ok(()) };
+        let location = pattern.from.replace(url, &pattern.to);
+        if location == *url { Ok(()) } else { Err(LocalResponse::redirect(pattern.status, &location)) }
     }
 
     /// RFC 9110, 7.6.2.

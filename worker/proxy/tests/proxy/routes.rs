@@ -124,6 +124,7 @@ fn the_first_pattern_that_matches_redirects_and_other_requests_go_on() {
     for (url, status, location) in [
         ("a.test/blog/7?q", 302, Some("https://b.test/7x?q")),
         ("a.test/blog/x", 308, Some("http://a.test/old/x")),
+        ("a.test//%62log/7", 302, Some("https://b.test/7x")),
         ("a.test/old", 200, None),
         ("b.test/", 307, Some("https://c.test/")),
         (&format!("a.test/blog/{}", "7".repeat(5000)), 414, None),

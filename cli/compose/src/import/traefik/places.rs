@@ -243,19 +243,8 @@ fn choose<'r, 's>(contenders: &Contenders<'r, 's>) -> Result<Choice<'r, 's>, Str
 
 /// Redirects `path` with what `rest` matches to `path` with `instead`.
 fn fence(path: &str, rest: &str, instead: &str) -> RedirectPattern {
-    let from = format!("^(https?://[^/]+){}{rest}", String::from_iter(path.chars().map(spellings)));
+    let from = format!("^(https?://[^/]+){}{rest}", regex_lite::escape(path));
     RedirectPattern { from, to: format!("${{1}}{path}{instead}"), status: 307 }
-}
-
-/// Patterns see a path as the client wrote it, but for dot segments.
-fn spellings(character: char) -> String {
-    let (plain, code) = (regex_lite::escape(&character.to_string()), u32::from(character));
-    let (upper, lower) = (format!("|%{code:02X}"), format!("|%{code:02x}"));
-    if character == '/' {
-        "/+".into()
-    } else {
-        format!("(?:{plain}{upper}{})", if lower == upper { "" } else { &lower })
-    }
 }
 
 fn covers(place: &str, path: &str) -> bool {
