@@ -3,7 +3,7 @@
 use std::fs::OpenOptions;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use http_body_util::BodyExt;
@@ -24,22 +24,8 @@ pub(crate) struct Backup {
 }
 
 impl Backup {
-    pub(super) fn to(file: PathBuf) -> Self {
-        Self { images: None, file }
-    }
-
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let failed = |error| Failure::file(&self.file, error);
-        if self.file.exists() {
-            let text = format!("{} exists already: name another file, or remove it", self.file.display());
-            return Err(Failure::Invalid(text));
-        }
-        let body = client.stream("/swarm/backup").await?.collect().await;
-        let bytes = body.map_err(|error| Failure::operation("reading the backup", error))?.to_bytes();
-        let mut file =
-            OpenOptions::new().write(true).create_new(true).mode(0o600).open(&self.file).map_err(failed)?;
-        file.write_all(&bytes).and_then(|()| file.sync_all()).map_err(failed)?;
-        output::line(format!("Saved the swarm ({} bytes) to {}", bytes.len(), self.file.display()))?;
+        save_state(client, &self.file).await?;
         match self.save_images(client).await {
             // Nobody asked for the images, and the backup itself is complete.
             Err(failure) if self.images.is_none() => {
@@ -72,4 +58,17 @@ impl Backup {
         write_archive(client.stream(query.as_str()).await?, Some(path)).await?;
         output::line(format!("Saved these images to {}:\n  {}", path.display(), names.join("\n  ")))
     }
+}
+
+pub(super) async fn save_state(client: &Client, path: &Path) -> Result<(), Failure> {
+    let failed = |error| Failure::file(path, error);
+    if path.exists() {
+        let text = format!("{} exists already: name another file, or remove it", path.display());
+        return Err(Failure::Invalid(text));
+    }
+    let body = client.stream("/swarm/backup").await?.collect().await;
+    let bytes = body.map_err(|error| Failure::operation("reading the backup", error))?.to_bytes();
+    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path).map_err(failed)?;
+    file.write_all(&bytes).and_then(|()| file.sync_all()).map_err(failed)?;
+    output::line(format!("Saved the swarm ({} bytes) to {}", bytes.len(), path.display()))
 }

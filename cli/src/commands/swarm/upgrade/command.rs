@@ -13,7 +13,7 @@ use super::hold;
 use super::step::Step;
 use crate::commands::hosts::{BinaryFlags, Consent, Logins, Members, SshFlags, refuse, scripts};
 use crate::commands::some_time;
-use crate::commands::swarm::backup::Backup;
+use crate::commands::swarm::backup::save_state;
 use crate::output;
 
 /// Upgrade Skep on all nodes over ssh, one at a time. Containers keep running.
@@ -87,9 +87,7 @@ impl Upgrade {
     ) -> Result<(), Failure> {
         let whole = members.until_whole(members.all.first(), self.timeout).await;
         whole.map_err(|reason| refuse(&[format!("The swarm is not healthy: {reason}")]))?;
-        Backup::to(self.backup.clone().map_or_else(usual_backup, Ok)?)
-            .run(members.manager().await?.0)
-            .await?;
+        save_state(members.manager().await?.0, &self.backup.clone().map_or_else(usual_backup, Ok)?).await?;
         let staged = join_all(steps.iter_mut().map(|step| step.stage(was_held))).await;
         let problems: Vec<String> =
             staged.iter().filter_map(|it| Some(it.as_ref().err()?.to_string())).collect();
