@@ -11,7 +11,8 @@ note_start() {
 }
 
 is_alive() { [ -e "/proc/$1/exe" ]; }
-answers() { timeout 5 "$program" --context default version >/dev/null 2>&1 9<&-; }
+# answers [SECONDS]
+answers() { timeout "${1:-$seconds}" "$program" --context default version >/dev/null 2>&1 9<&-; }
 
 # within SECONDS COMMAND...
 within() {
@@ -29,9 +30,9 @@ is_replaced() { has_ended "$asked" || has_ended "$pid" || { [ "/proc/$pid/exe" -
 restart_in_place() {
   "$old" --context default system restart >/dev/null 2>&1 9<&- &
   asked=$!
-  within "$seconds" is_replaced || true
+  within "$seconds" is_replaced && late= || late=yes
   kill "$asked" 2>/dev/null || true
-  [ "/proc/$pid/exe" -ef "$program" ] && answers
+  [ -z "$late" ] && [ "/proc/$pid/exe" -ef "$program" ] && answers
 }
 
 start_anew() {
@@ -57,6 +58,6 @@ go_back() {
   find_daemon
   [ -z "$pid" ] || [ ! "/proc/$pid/exe" -ef "$program" ] || return 0
   # One that hangs would hold up its successor.
-  [ -z "$pid" ] || answers || kill -9 "$pid" 2>/dev/null || true
+  [ -z "$pid" ] || answers 5 || kill -9 "$pid" 2>/dev/null || true
   if [ -e "$start" ]; then start_anew; else restart_service; fi
 }
