@@ -40,7 +40,9 @@ impl StackFile {
         escape(&mut tree);
         let mut lost = declared.lost;
         let body = deployable(stack, tree, &mut lost);
-        let before: Vec<String> = declared.commands.into_iter().collect();
+        let mut before: Vec<String> = declared.commands.into_iter().collect();
+        // Other stacks need the swarm's settings too.
+        before.sort_by_key(|command| command.starts_with("skep stack deploy"));
         let text = format!("{}{body}", head(stack, &before, &lost));
         Self { stack: stack.to_owned(), text, before, lost, configs: declared.saved }
     }

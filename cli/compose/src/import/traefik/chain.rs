@@ -159,7 +159,20 @@ impl<'s> Chain<'s> {
             }
             Err(reason) => return Err(reason),
         };
-        let headers = options.list("authresponseheaders").into_iter().map(str::to_owned).collect();
+        let headers: Vec<String> =
+            options.list("authresponseheaders").into_iter().map(str::to_owned).collect();
+        // A route sets its request headers last, so the service would see the client's. It never sees those of these kinds.
+        self.route
+            .request_headers
+            .retain(|name, _| !headers.iter().any(|listed| listed.eq_ignore_ascii_case(name)));
+        if let Some(name) = self
+            .route
+            .request_headers
+            .keys()
+            .find(|name| !name.to_ascii_lowercase().starts_with("x-forwarded-"))
+        {
+            return Err(format!("an earlier one removes or replaces the header {name}"));
+        }
         let sign_in = options.get("authsigninurl").map_or(&self.sign_in, |it| &it.text).clone();
         Ok(Route { forward_auth: Some(ForwardAuth { url, headers, sign_in }), ..Route::default() })
     }

@@ -67,9 +67,17 @@ impl<'s> Installation<'s> {
         files.retain(|(path, _)| path.map_or(!others.is_empty(), |path| is_read(path)));
         let is_in_configs =
             |provider: &str| provider == "file" && !files.is_empty() && !mounts(spec).any(is_read);
-        if let Some(provider) = others.iter().find(|it| !is_told && !is_in_configs(it)) {
+        // The static file alone, or a wrong directory, must not pass for all of it.
+        let is_dynamic =
+            |file: &Settings| file.entries().any(|(key, _)| ["http", "tcp", "udp", "tls"].contains(&key));
+        let is_given = files.iter().any(|(path, file)| path.is_none() && is_dynamic(file));
+        if let Some(provider) = others.iter().find(|it| !is_given && !is_in_configs(it)) {
+            let place = providers.at(provider);
+            let place = [place.text("directory"), place.text("filename")].concat();
+            let place = if place.is_empty() { place } else { format!(" in {place}") };
             return Err(format!(
-                "what its provider '{provider}' defines is not known: name those files with --traefik-config"
+                "what its provider '{provider}' defines{place} is not known: name those files with --traefik-config, \
+                 or a file with \"http: {{routers: {{}}}}\" if it defines nothing"
             ));
         }
         let files = files.into_iter().map(|(_, file)| file).collect();

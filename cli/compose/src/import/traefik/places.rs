@@ -152,12 +152,15 @@ impl<'r, 's> Site<'r, 's> {
                 (_, Err(reason)) => report.lose(&router.id, format!("{name} is denied, because {reason}")),
                 (_, Ok(choice)) if choice.is_like(router, &matched) => {}
                 (_, Ok(choice)) if choice.router.id == router.id => {
-                    report.lose(&router.id, format!("{name} also has the guards of its other routers"));
+                    report.alter(
+                        &router.id,
+                        &format!("all of {name} also has the guards of its other routers"),
+                    );
                 }
                 (_, Ok(choice)) => {
-                    report.lose(
+                    report.alter(
                         &router.id,
-                        format!("{name} is served as by the router {}", choice.router.id.name),
+                        &format!("{name} is served as by the router {}", choice.router.id.name),
                     );
                 }
             }

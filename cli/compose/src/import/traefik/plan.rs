@@ -53,6 +53,15 @@ fn of_all_hosts<'s>(routers: &[Router<'s>], report: &mut Report<'s>) -> Vec<Back
     for chain in routers.iter().filter_map(Router::chain) {
         let is_asked = all.iter().any(|it| it.route.forward_auth == chain.route.forward_auth);
         all.extend(chain.auth_route.clone().filter(|it| is_asked && !all.contains(it)));
+        // A public route is asked only at just its URL.
+        let auth = chain.route.forward_auth.as_ref().filter(|_| is_asked);
+        let exact = auth.and_then(|auth| covering(auth, &all)).filter(|(it, path)| {
+            !it.route.internal && !it.route.strip && it.route.forwards() && it.route.path != *path
+        });
+        all.extend(
+            exact
+                .map(|(it, path)| Backend { service: it.service, route: Route { path, ..it.route.clone() } }),
+        );
     }
     all
 }
@@ -83,10 +92,17 @@ fn is_served_with_tls(router: &Router<'_>, all: &[Backend<'_>]) -> bool {
 
 /// The service that is asked. A wildcard does not count: the name may lead out of the swarm.
 fn answering<'s>(auth: &ForwardAuth, all: &[Backend<'s>]) -> Option<&'s str> {
+    let (Backend { service, route }, path) = covering(auth, all)?;
+    ((route.internal || route.path == path) && route.forwards() && !route.asks_for_credentials())
+        .then_some(service)
+}
+
+/// The route to which the URL belongs, and the URL's path.
+fn covering<'a, 's>(auth: &ForwardAuth, all: &'a [Backend<'s>]) -> Option<(&'a Backend<'s>, String)> {
     let (host, target) = auth.place();
-    let path = target.split('?').next().unwrap_or_default();
-    let found = all.iter().rfind(|it| it.route.host == host && it.route.covers(path))?;
-    (found.route.forwards() && !found.route.asks_for_credentials()).then_some(found.service)
+    let path = target.split('?').next()?.trim_end_matches('/');
+    let found = all.iter().filter(|it| it.route.host == host && it.route.covers(path));
+    Some((found.max_by_key(|it| it.route.path.len())?, path.to_owned()))
 }
 
 /// Pairs of services. The second is not guarded as it was until the first is deployed.

@@ -16,7 +16,12 @@ pub(super) struct Report<'s> {
 
 impl<'s> Report<'s> {
     pub(super) fn lose(&mut self, router: &RouterId<'s>, reason: impl Into<String>) {
-        self.lost.entry(router.clone()).or_insert_with(|| reason.into());
+        self.lost.entry(router.clone()).or_insert_with(|| format!("is not translated: {}", reason.into()));
+    }
+
+    /// For a router whose place is served, but not as it served it.
+    pub(super) fn alter(&mut self, router: &RouterId<'s>, how: &str) {
+        self.lost.entry(router.clone()).or_insert_with(|| format!("works differently: {how}"));
     }
 
     pub(super) fn remark(&mut self, router: &RouterId<'s>, text: String) {
@@ -29,7 +34,7 @@ impl<'s> Report<'s> {
 
     /// Sentences, each with the service that it is about.
     pub(super) fn lines(&self) -> impl Iterator<Item = (&'s str, String)> {
-        let lost = self.lost.iter().map(|(id, reason)| (id, format!("is not translated: {reason}")));
+        let lost = self.lost.iter().map(|(id, reason)| (id, reason.clone()));
         let remarks =
             self.remarks.iter().flat_map(|(id, all)| all.iter().map(move |text| (id, text.clone())));
         lost.chain(remarks).map(|(id, text)| (id.service, format!("Traefik's router {} {text}", id.name)))

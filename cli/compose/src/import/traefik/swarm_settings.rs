@@ -72,10 +72,15 @@ fn dns(resolver: &str, challenge: &Settings, sources: &Sources<'_>) -> String {
     let of_entry_points = public(sources.traefik).map(|it| it.settings.at("http.tls"));
     let users = routers.map(|(_, router)| router.at("tls")).chain(of_entry_points);
     let settings = users.filter(|tls| tls.text("certresolver") == resolver).flat_map(Settings::leaves);
-    let names = settings.filter(|(keys, _)| keys.last().is_some_and(|key| key == "main"));
-    let mut domains: BTreeSet<&str> =
-        names.map(|(_, name)| word(name.trim_start_matches("*."), "DOMAIN")).collect();
-    domains.extend(domains.is_empty().then_some("DOMAIN"));
+    let names = settings.filter(|(keys, _)| keys.iter().any(|key| key == "main" || key.starts_with("sans")));
+    let names = names.flat_map(|(_, names)| names.split(',')).map(str::trim);
+    // The shell must not see the star.
+    let domain = |name: &str| match name.strip_prefix("*.") {
+        Some(parent) => format!("'*.{}'", word(parent, "YOUR_DOMAIN")),
+        None => word(name, "YOUR_DOMAIN").to_owned(),
+    };
+    let mut domains: BTreeSet<String> = names.map(domain).collect();
+    domains.extend(domains.is_empty().then(|| "YOUR_DOMAIN".into()));
     let variables = variables(sources.traefik.spec);
     let variable =
         |name, unknown| word(variables.iter().find(|it| it.0 == name).map_or("", |it| it.1), unknown);
