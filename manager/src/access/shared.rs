@@ -10,7 +10,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::guard::{Needs, is_own_name, labelled};
-use crate::routes::route_for;
+use crate::routes::asked_route;
 
 /// A port below this may be one of a host's own services, such as ssh.
 const FIRST_FREE_PORT: u16 = 1024;
@@ -170,10 +170,10 @@ pub(super) fn of_forward_auth(before: &View, after: &View, stack: &str, needs: &
         [before, after].map(own_routes);
     // A name without a route could become an internal one.
     for (host, target) in asked.difference(&old_asked).flatten() {
-        let found = route_for(after, host, target.split('?').next().unwrap_or_default());
+        let found = asked_route(after, host, target);
         if found.is_none_or(|(service, route)| route.internal && !is_own(service)) {
             needs.refuse(format!(
-                "forward_auth cannot ask {host}{target}: that is neither a route of stack {stack}, nor one that clients can reach"
+                "forward_auth cannot ask {host}{target}: it must be the URL of a public route, or belong to an internal route of stack {stack}"
             ));
         }
     }

@@ -8,7 +8,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::{ControlApi, ControlError};
-use crate::routes::{certified_name, issuer_for, web_root};
+use crate::routes::{Rank, certified_name, issuer_for, web_root};
 
 impl ControlApi {
     /// Makes routes serve their maintenance page, or their tasks again. `reference` is a route's URL, or a service with
@@ -47,6 +47,12 @@ impl ControlApi {
                         "the swarm orders no certificate for '{host}': see skep route ls"
                     ))
                 })?;
+                let is_trusted = Rank::of(known) > Rank::Staging && known.expires_at > self.env.now();
+                if is_trusted && Rank::of_issuer(&server) == Rank::Staging {
+                    return Err(ControlError::Precondition(format!(
+                        "a staging server would replace the valid certificate of {host} with one that no client trusts: try it with a new name"
+                    )));
+                }
                 let mut next = Certificate::clone(known);
                 if next.request.server != server {
                     next.request = CertificateRequest { server, ..CertificateRequest::default() };

@@ -24,9 +24,11 @@ mod traffic;
 
 pub(crate) use canaries::judge_canaries;
 pub use certificates::{Acme, AcmeAccount, AcmeError, Challenge, RenewalWindow};
-pub(crate) use certificates::{certified_name, issuer_for, keep_certificates, serving, web_root};
+pub(crate) use certificates::{Rank, certified_name, issuer_for, keep_certificates, serving, web_root};
 pub use client::{follow, status};
 pub(crate) use feed::{Recipient, feed};
+pub(crate) use forward_auth::asked_route;
+pub use forward_auth::forward_auth_problem;
 pub(crate) use proxies::Proxies;
 pub(crate) use state::findings;
 pub use state::{RouteState, route_for, route_state};

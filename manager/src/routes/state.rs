@@ -40,7 +40,12 @@ pub fn route_for<'v>(view: &'v View, host: &str, path: &str) -> Option<(&'v Arc<
 /// The problems of all routes.
 pub(crate) fn findings(view: &View, problems: &[NodeProblem], now: Timestamp) -> Vec<Finding> {
     view.routes()
-        .flat_map(|(service, route)| route_state(view, service, route, problems, now).findings)
+        .flat_map(|(service, route)| {
+            route_state(view, service, route, problems, now)
+                .findings
+                .into_iter()
+                .chain(super::forward_auth_problem(view, route))
+        })
         .collect()
 }
 
@@ -68,7 +73,7 @@ pub fn route_state(
             }
         }
     }
-    state.findings.extend(super::forward_auth::problem(view, route));
+
     for NodeProblem { node: id, problem } in
         problems.iter().filter(|it| ["", &name, &route.host].contains(&it.problem.route.as_str()))
     {

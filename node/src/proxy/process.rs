@@ -219,3 +219,31 @@ fn lacks_most_tasks(table: &Table) -> bool {
         pools().filter(|pool| pool.backends.iter().all(|task| table.unreachable.contains(&task.address)));
     2 * lacking.count() > pools().count()
 }
+
+#[cfg(test)]
+mod tests {
+    use skep_proxy::{Backend, Pool};
+
+    use super::*;
+
+    #[test]
+    fn a_node_is_useless_when_most_services_have_no_task_within_its_reach() {
+        let address = |number: &u8| IpAddr::from([10, 0, 0, *number]);
+        let pool = |tasks: &[u8]| Pool {
+            backends: tasks
+                .iter()
+                .map(|task| Backend { address: address(task), port: 80, version: 0 })
+                .collect(),
+            ..Pool::default()
+        };
+        let lacks = |gone: &[u8]| {
+            let pools = [&[1, 2][..], &[3], &[4], &[], &[]].map(pool).into();
+            lacks_most_tasks(&Table {
+                pools,
+                unreachable: gone.iter().map(address).collect(),
+                ..Table::default()
+            })
+        };
+        assert_eq!([&[][..], &[1, 3], &[1, 2, 3]].map(lacks), [false, false, true]);
+    }
+}

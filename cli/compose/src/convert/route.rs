@@ -182,7 +182,31 @@ fn redirect_pattern(item: &Field<'_>, out: &mut Diagnostics) -> Option<RedirectP
             _ => {}
         }
     }
+    // A warning, because imported patterns may have the same mistakes.
+    ineffective(&pattern).into_iter().for_each(|reason| item.warn(out, reason));
     Some(pattern)
+}
+
+/// Why a pattern that can be compiled would not do what it seems to.
+fn ineffective(RedirectPattern { from, to, .. }: &RedirectPattern) -> Option<String> {
+    if from.starts_with("^/") {
+        return Some(format!(
+            "'{from}' never matches, because a URL begins with its scheme: begin it with ^https://[^/]+/"
+        ));
+    }
+    let regex = RedirectPattern::compile(from).ok()?;
+    let is_group = |name: &str| {
+        name.parse().map_or_else(
+            |_| regex.capture_names().any(|it| it == Some(name)),
+            |number: usize| number < regex.captures_len(),
+        )
+    };
+    let to = to.replace("$$", "");
+    let mut names = to.split('$').skip(1).flat_map(|rest| {
+        rest.trim_start_matches('{').split(|it: char| !it.is_alphanumeric() && it != '_').next()
+    });
+    let unknown = names.find(|name| !name.is_empty() && !is_group(name))?;
+    Some(format!("'from' has no group {unknown}; before a letter or digit, write a group like $${{1}}"))
 }
 
 fn whole_number<T: std::str::FromStr>(text: &str) -> Result<T, String> {

@@ -39,3 +39,17 @@ fn mistakes_get_their_line() {
         assert!(refused.contains("compose.yml:4:") && refused.contains(words), "{own}: {refused}");
     }
 }
+
+#[test]
+fn redirect_patterns_that_cannot_work_get_a_warning() {
+    for (pattern, words) in [
+        ("{from: '^/a', to: /b}", Some("never matches")),
+        ("{from: '/(a)', to: '/$$1b'}", Some("no group 1b")),
+        ("{from: '/(a)(?P<x>b)', to: '/$${1}b$$x$$$$'}", None),
+    ] {
+        let file =
+            web(&format!("{{http: {{url: a.internal, rate_limit: 5/10s, redirect_patterns: {pattern}}}}}"));
+        let said = format!("{:?}", World::default().load(&[&file]).unwrap().warnings);
+        assert!(words.map_or(said == "[]", |words| said.contains(words)), "{pattern}: {said}");
+    }
+}

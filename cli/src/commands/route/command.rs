@@ -9,7 +9,7 @@ use super::{ca, ls};
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub(crate) enum Command {
-    /// Print the root certificate for names below .localhost and .internal.
+    /// Print the root certificate for private names, like those below .internal.
     Ca,
     /// List routes with their tasks, certificates and requests.
     #[command(alias = "list")]

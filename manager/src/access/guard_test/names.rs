@@ -101,14 +101,14 @@ async fn forward_auth_reaches_no_hidden_route_and_its_name_cannot_be_taken() {
     };
     let of_admin = vec![
         hidden("http://sso.internal"),
-        Route::at("sso.example.com").unwrap(),
+        Route::at("sso.example.com/auth").unwrap(),
         asking("admin.example.com", "http://later.internal"),
     ];
     admin.deploy_stack(stack("sso", |it| it.routes = of_admin.clone()), true).await.unwrap();
     let shop = |url| {
         stack("shop", |it| it.routes = vec![asking("shop.example.com", url), hidden("http://own.internal")])
     };
-    for url in ["http://sso.internal/auth", "http://unknown.internal"] {
+    for url in ["http://sso.internal/auth", "http://unknown.internal", "sso.example.com/auth/other"] {
         assert!(denial(ci.deploy_stack(shop(url), true).await).contains("forward_auth cannot ask"), "{url}");
     }
     for url in ["http://own.internal/auth", "sso.example.com/auth?x"] {
@@ -120,7 +120,7 @@ async fn forward_auth_reaches_no_hidden_route_and_its_name_cannot_be_taken() {
     );
     // Neither stack can lock the other's deployers out.
     let wiki = |url: &str| stack("wiki", |it| it.routes = vec![asking("wiki.example.com", url)]);
-    ci.deploy_stack(wiki("shop.example.com/auth"), true).await.unwrap();
+    ci.deploy_stack(wiki("shop.example.com"), true).await.unwrap();
     ci.deploy_stack(shop("http://own.internal"), true).await.unwrap();
 }
 

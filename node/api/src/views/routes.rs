@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use skep_manager::routes::{RouteState, route_state};
+use skep_manager::routes::{RouteState, forward_auth_problem, route_state};
 use skep_model::{ProxyStatus, Route, Service, Severity, Timestamp, Traffic};
 use skep_rest::{RouteStatus, rfc3339};
 use skep_store::View;
@@ -19,14 +19,27 @@ pub(crate) async fn all(api: &Api, view: &View) -> Vec<RouteStatus> {
     if !view.has_routes() {
         return Vec::new();
     }
-    let (proxies, now) = (api.swarm.proxy_status().await.unwrap_or_default(), api.env.now());
+    let proxies = api.swarm.proxy_status().await.unwrap_or_default();
     let traffic: BTreeMap<&String, &Traffic> =
         proxies.traffic.iter().map(|it| (&it.route, &it.traffic)).collect();
     let each = view.routes().map(|(service, route)| {
-        let state = route_state(view, service, route, &proxies.problems, now);
+        let state = state(api, view, (service, route), &proxies);
         shown(service, route, &state, traffic.get(&route.name()).copied(), &proxies)
     });
     each.collect()
+}
+
+pub(crate) fn state(
+    api: &Api,
+    view: &View,
+    (service, route): (&Service, &Route),
+    proxies: &ProxyStatus,
+) -> RouteState {
+    let mut state = route_state(view, service, route, &proxies.problems, api.env.now());
+    // The route that it asks may be of a stack that the caller does not see.
+    let whole = api.confined().and_then(|_| api.managing().ok()).map(|it| it.control.view());
+    state.findings.extend(forward_auth_problem(whole.as_ref().unwrap_or(view), route));
+    state
 }
 
 pub(crate) fn shown(
@@ -41,15 +54,17 @@ pub(crate) fn shown(
     let (word, reason) = match (verdict(service, route, state), state.ports.first()) {
         (("ok" | "impaired", _), Some(port)) if errors > requests / 2 => {
             let name = &service.spec.name;
+let speaks = if route.protocol() == "http" { String::new() } else { format!(" and speaks {}", route.protocol()) };
             (
                 "failing",
                 format!(
-                    "most requests of the last minute failed: check that {name} listens on port {port}, and read its logs"
+                    "most requests of the last minute failed: check that {name} listens on port {port}{speaks}, and read its logs"
                 ),
             )
         }
         (("ok", _), _)
-            if requests >= IMPAIRED_REQUESTS_MIN
+            // Refusing is the job of these two.
+if requests >= IMPAIRED_REQUESTS_MIN && !route.internal && !route.deny
                 && traffic.percent(traffic.unsuccessful()) >= IMPAIRED_PERCENT =>
         {
             ("impaired", format!("hardly any request of the last minute succeeded: {traffic}"))
@@ -94,6 +109,8 @@ fn verdict(service: &Service, route: &Route, state: &RouteState) -> (&'static st
             ("waiting", "its certificate is being ordered".into())
         }
         Some(_) => ("impaired", said),
+        None if route.deny => ("ok", "it denies every request".into()),
+        None if route.internal => ("ok", "only forward_auth reaches it".into()),
         None => ("ok", said),
     }
 }

@@ -35,7 +35,7 @@ fn chromium_signs_in_at_oauth2_proxy() {
     x-skep:
       http:
         url: shop.localhost
-        forward_auth: {{url: shop.localhost/oauth2/auth, sign_in: /oauth2/sign_in, headers: X-Auth-Request-User}}
+        forward_auth: {{url: http://auth.internal/oauth2/auth, sign_in: /oauth2/sign_in, headers: X-Auth-Request-User}}
         rate_limit: 100/s
         compress: true
         buffer: true
@@ -46,7 +46,7 @@ fn chromium_signs_in_at_oauth2_proxy() {
     volumes: ['{}:/oauth2-proxy:ro', '{}:/users:ro', '{loader}:{loader}:ro']
     command: /oauth2-proxy --http-address=:4180 --reverse-proxy --set-xauthrequest --htpasswd-file=/users --provider=github
       --client-id=x --client-secret=x --email-domain=* --cookie-secret=0123456789abcdef
-    x-skep: {{http: {{url: shop.localhost/oauth2, port: 4180}}}}",
+    x-skep: {{http: [shop.localhost/oauth2, {{url: http://auth.internal, internal: true}}]}}",
         workspace().join("target/current-clients/bin/oauth2-proxy").canonicalize().unwrap().display(),
         host.path("users").display()
     );

@@ -92,3 +92,8 @@ pub(super) fn add_date(fields: &mut HeaderMap) {
         fields.insert(header::DATE, now);
     }
 }
+
+/// A path with one slash at its start. Browsers take `//name` and `/\name` for another host.
+pub(super) fn local_path(path: &str) -> String {
+    format!("/{}", path.trim_start_matches(['/', '\\']))
+}

@@ -146,7 +146,7 @@ pub(super) fn forwarded_client(fields: &HeaderMap, peer: IpAddr, routing: &Routi
 pub(super) fn add_origin(request: &mut Request, peer: &Peer, forwarded: Option<IpAddr>) {
     let fields = &mut request.fields;
     remove_if(fields, |name| {
-        let believed = forwarded.is_some() && !name.as_str().contains('_');
+        let believed = forwarded.is_some() && !name.as_str().contains(['_', '.']);
         // CGI turns `Proxy` into the variable HTTP_PROXY, and takes the last two for the body's framing.
         let harmful =
             matches!(name.as_str(), "proxy-authorization" | "proxy" | "content_length" | "transfer_encoding");
@@ -174,9 +174,9 @@ pub(crate) fn join(fields: &mut HeaderMap, name: &HeaderName, separator: &[u8]) 
     }
 }
 
-/// Whether two names are the same for CGI, PHP and WSGI, which take `_` for `-`.
+/// Whether two names are the same for CGI, PHP and WSGI, which take `_` and `.` for `-`.
 pub(crate) fn alike(one: &[u8], other: &[u8]) -> bool {
-    let dashed = |byte: &u8| if *byte == b'_' { b'-' } else { *byte };
+    let dashed = |byte: &u8| if matches!(byte, b'_' | b'.') { b'-' } else { *byte };
     one.len() == other.len() && one.iter().map(dashed).eq(other.iter().map(dashed))
 }
 

@@ -2,15 +2,17 @@
 //! `X-Forwarded-*`, as Traefik and Caddy send it. An answer with 2xx lets the request pass; the client gets any other.
 
 use std::fmt::Write;
-use std::sync::Arc;
+
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use http::{HeaderName, HeaderValue, Method, StatusCode, header};
 
+use super::answer::local_path;
 use super::visit::{RequestContext, Stop};
 use super::{BodyChunk, Broken, Client, Length, LocalResponse, Request, Response, Side, Source, fields};
-use crate::limits;
 use crate::routing::{ReadyAuth, ReadyRoute, RouteAction};
+use crate::{Forward, limits};
 
 /// Takes the client's place, and keeps the service's response.
 struct Verdict<'a> {
@@ -20,11 +22,17 @@ struct Verdict<'a> {
 }
 
 impl RequestContext<'_> {
-    pub(super) async fn ask_for_approval(&mut self, auth: &ReadyAuth) -> Result<(), Stop> {
+    pub(super) async fn ask_for_approval(
+        &mut self,
+        route: &ReadyRoute,
+        auth: &ReadyAuth,
+    ) -> Result<(), Stop> {
+        let timeout =
+            if let RouteAction::Forward(forward) = &route.action { forward.response_timeout } else { None };
         let is_listed =
             |name: &HeaderName| auth.headers.iter().any(|it| fields::alike(it.as_ref(), name.as_ref()));
         fields::remove_if(&mut self.request.fields, is_listed);
-        let (head, body) = self.ask(self.question(auth)?).await.map_err(|stop| match stop {
+        let (head, body) = self.ask(self.question(auth)?, timeout).await.map_err(|stop| match stop {
             Stop::Answer(answer) => answer.blaming("forward_auth").into(),
             Stop::Abort => Stop::Abort,
         })?;
@@ -41,7 +49,7 @@ impl RequestContext<'_> {
             Some(url) => LocalResponse::redirect(StatusCode::FOUND, &self.with_way_back(url)),
             None => LocalResponse::relayed(head, body.into()),
         };
-        Err(answer.into())
+        Err(answer.with(header::CACHE_CONTROL, "no-store").into())
     }
 
     /// Nothing that the client wrote, not even through a trusted proxy, says which request is meant.
@@ -76,16 +84,22 @@ impl RequestContext<'_> {
     }
 
     /// The route that is asked serves only what its own clients could get, unless it is internal.
-    async fn ask(&mut self, mut question: Request) -> Result<(Response, Vec<u8>), Stop> {
+    async fn ask(
+        &mut self,
+        mut question: Request,
+        timeout: Option<Duration>,
+    ) -> Result<(Response, Vec<u8>), Stop> {
         let unavailable = |line: &str| LocalResponse::text(StatusCode::SERVICE_UNAVAILABLE, line);
-        let route = self.deciding_route(&question).ok_or_else(|| unavailable("its URL has no route"))?;
+        let route = self.peer.thread.routing.borrow().asked_route(&question.host, question.path()).cloned();
+        let route = route.ok_or_else(|| unavailable("its URL has no route"))?;
         let RouteAction::Forward(forward) = &route.action else {
             return Err(unavailable("its route is paused, or leads to no task").into());
         };
         if route.asks_for_credentials() {
             return Err(unavailable("its route has a basic_auth or forward_auth of its own").into());
         }
-        self.check_address(&route)?;
+        self.admit(&route)?;
+        let forward = &Forward { response_timeout: timeout.or(forward.response_timeout), ..forward.clone() };
         let mut verdict = Verdict { client: self.client, head: None, body: Vec::new() };
         let mut visit =
             RequestContext::new(self.peer, &mut verdict, &mut question, self.timer.as_mut(), self.forwarded);
@@ -99,21 +113,22 @@ impl RequestContext<'_> {
         }
     }
 
-    fn deciding_route(&self, question: &Request) -> Option<Arc<ReadyRoute>> {
-        let (routing, host, path) = (self.peer.thread.routing.borrow(), &question.host, question.path());
-        routing.route(host, path).filter(|route| !routing.is_ambiguous(host, path, route)).cloned()
-    }
-
     /// Scripts cannot follow a redirect to a page for signing in, and need the 401.
     fn is_navigation(&self) -> bool {
-        let mode = self.request.fields.get("sec-fetch-mode");
-        matches!(self.request.method, Method::GET | Method::HEAD)
-            && mode.is_none_or(|mode| mode == "navigate")
+        let Request { method, fields, upgrade, .. } = &*self.request;
+        let takes_pages = |types: &HeaderValue| {
+            [&b"text/html"[..], b"*/*"].iter().any(|first| types.as_bytes().starts_with(first))
+        };
+        matches!(*method, Method::GET | Method::HEAD)
+            && upgrade.is_none()
+            && fields.get(header::ACCEPT).is_none_or(takes_pages)
+            && fields.get("sec-fetch-mode").is_none_or(|mode| mode == "navigate")
     }
 
     /// Adds the parameter `rd`. On the same host it is only a path, which oauth2-proxy accepts without a list of domains.
     fn with_way_back(&self, url: &str) -> String {
-        let back = if url.starts_with('/') { self.request.target().concat() } else { self.url() };
+        let back =
+            if url.starts_with('/') { local_path(&self.request.target().concat()) } else { self.url() };
         let mut url = format!("{url}{}rd=", if url.contains('?') { '&' } else { '?' });
         for byte in back.bytes() {
             let is_plain = byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);

@@ -75,15 +75,11 @@ impl RequestContext<'_> {
                 &(base + &self.request.target().concat()),
             ));
         }
-        self.check_address(route)?;
-        let Some(rate) = &route.rate else { return Ok(()) };
-        rate.admit(self.client_address(), self.began.into()).map_err(|wait| {
-            let answer = LocalResponse::text(StatusCode::TOO_MANY_REQUESTS, "too many requests");
-            answer.with(header::RETRY_AFTER, &wait.as_secs_f64().ceil().to_string())
-        })
+        self.admit(route)
     }
 
-    pub(super) fn check_address(&self, route: &ReadyRoute) -> Result<(), LocalResponse> {
+    /// The guards that go by the client's address.
+    pub(super) fn admit(&self, route: &ReadyRoute) -> Result<(), LocalResponse> {
         let client = self.client_address();
         if !route.allow.is_empty() && !route.allow.iter().any(|range| range.contains(&client)) {
             return Err(LocalResponse::text(
@@ -91,7 +87,11 @@ impl RequestContext<'_> {
                 &format!("the address {client} is not allowed here"),
             ));
         }
-        Ok(())
+        let Some(rate) = &route.rate else { return Ok(()) };
+        rate.admit(client, self.began.into()).map_err(|wait| {
+            let answer = LocalResponse::text(StatusCode::TOO_MANY_REQUESTS, "too many requests");
+            answer.with(header::RETRY_AFTER, &wait.as_secs_f64().ceil().to_string())
+        })
     }
 
     pub(super) async fn check_password(&self, route: &ReadyRoute) -> Result<(), LocalResponse> {

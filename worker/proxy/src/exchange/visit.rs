@@ -155,7 +155,7 @@ impl<'a> RequestContext<'a> {
             Box::pin(self.check_password(route)).await?;
         }
         if let Some(auth) = &route.auth {
-            Box::pin(self.ask_for_approval(auth)).await?;
+            Box::pin(self.ask_for_approval(route, auth)).await?;
         }
         self.check_patterns(route)?;
         let unavailable = StatusCode::SERVICE_UNAVAILABLE;
@@ -183,7 +183,7 @@ impl<'a> RequestContext<'a> {
                 LocalResponse::text(unavailable, "the settings of this route are not valid")
             }
         };
-        Err(answer.with(header::CACHE_CONTROL, "no-store").into())
+        Err(answer.into())
     }
 
     fn check_patterns(&self, route: &ReadyRoute) -> Result<(), LocalResponse> {
@@ -208,7 +208,10 @@ impl<'a> RequestContext<'a> {
             .iter()
             .find_map(|it| Some((it, urls.into_iter().flatten().find(|url| it.from.is_match(url))?)));
         let Some((pattern, url)) = found else { return Ok(()) };
-        let location = pattern.from.replace(url, &pattern.to);
+        let mut location = pattern.from.replace(url, &pattern.to).into_owned();
+        if location.starts_with('/') && !pattern.to.starts_with("//") {
+            location = super::answer::local_path(&location);
+        }
         if location == *url { Ok(()) } else { Err(LocalResponse::redirect(pattern.status, &location)) }
     }
 
@@ -229,6 +232,10 @@ impl<'a> RequestContext<'a> {
     /// What all responses of a route get.
     pub(super) fn add_fields(&mut self, route: &ReadyRoute, fields: &mut HeaderMap) {
         route.response_rules.apply(fields);
+        if !self.cookies.is_empty() {
+            // The task cannot know that its response now has a session in it.
+            fields.append(header::CACHE_CONTROL, HeaderValue::from_static("private"));
+        }
         for cookie in self.cookies.drain(..) {
             fields.append(header::SET_COOKIE, cookie);
         }
@@ -238,7 +245,13 @@ impl<'a> RequestContext<'a> {
         let (mut response, body) = answer.into_parts(self.request.method == Method::HEAD);
         if let Some(route) = route {
             self.count(route, response.status.as_u16());
+            // A route's own Cache-Control must not make a cache show one client's refusal to others.
+            let is_refusal =
+                response.status.as_u16() >= 400 || response.fields.contains_key(header::CACHE_CONTROL);
             self.add_fields(route, &mut response.fields);
+            if is_refusal {
+                response.fields.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+            }
         } else if response.status != StatusCode::OK {
             self.peer.thread.shared.unrouted.fetch_add(1, Relaxed);
         }

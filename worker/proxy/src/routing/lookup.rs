@@ -42,6 +42,13 @@ impl Routing {
         self.hosts.find(host, |paths| paths.find(path))
     }
 
+    /// The route that a `forward_auth` with this URL asks: an internal one, or one with just that URL. When it goes away, no
+    /// route for a shorter path or a wildcard takes its place, whose 200 would approve everything.
+    pub(crate) fn asked_route(&self, host: &str, path: &str) -> Option<&Arc<ReadyRoute>> {
+        let route = self.hosts.exactly(host)?.find(path)?;
+        (route.internal || route.prefix == path.trim_end_matches('/')).then_some(route)
+    }
+
     /// Whether a task may take this normal path of `route` for one of another, guarded route. Many servers read `%2F` and
     /// `\` as slashes, skip what follows `;`, or ignore case.
     pub(crate) fn is_ambiguous(&self, host: &str, path: &str, route: &Arc<ReadyRoute>) -> bool {

@@ -23,6 +23,10 @@ impl<T> Names<T> {
         }
     }
 
+    pub(super) fn exactly(&self, name: &str) -> Option<&T> {
+        self.exact.get(name)
+    }
+
     /// Asks `choose` about the exact entry, then about the wildcard. The name must be in lower case.
     pub(super) fn find<'a, U>(&'a self, name: &str, choose: impl Fn(&'a T) -> Option<U>) -> Option<U> {
         self.exact.get(name).and_then(&choose).or_else(|| {

@@ -26,13 +26,14 @@ fn an_approved_request_gets_the_listed_headers_and_none_that_the_client_forged()
     let mut door = door(None);
     door.table.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
     door.apply();
-    let forged = "Remote-User: eve\r\nRemote_Groups: admins\r\nX-Forwarded-Host: open.test\r\nX-Forwarded-Uri: /open\r\n\
+    let forged = "Remote-User: eve\r\nRemote_Groups: admins\r\nRemote.Groups: admins\r\nX-Forwarded-Host: open.test\r\nX-Forwarded-Uri: /open\r\n\
         X-Original-URL: /open\r\nX-Forwarded-For: 10.0.0.1, 192.0.2.7\r\n";
     let request = format!(
         "PUT /x/..//%61dmin?q HTTP/1.1\r\nHost: a.test:1\r\nCookie: s=1\r\n{YES}{forged}Content-Length: 4\r\n\r\nbody"
     );
     let response = door.connect().ask(&request);
     assert_eq!((&*response.body, response.field("set-cookie")), ("1body", Some("s=2")));
+    assert_eq!(response.field("cache-control"), Some("private"));
     let [question, approved] = door.tasks.seen().try_into().unwrap();
     assert!(question.head.starts_with("GET /approve ") && question.body.is_empty());
     for (name, value) in [
@@ -49,8 +50,8 @@ fn an_approved_request_gets_the_listed_headers_and_none_that_the_client_forged()
     }
     assert_eq!(approved.second_word(), "/admin?q");
     assert_eq!(
-        ["remote-user", "remote_groups", "other"].map(|name| approved.field(name)),
-        [Some("ann"), None, None]
+        ["remote-user", "remote_groups", "remote.groups", "other"].map(|name| approved.field(name)),
+        [Some("ann"), None, None, None]
     );
 }
 
@@ -65,10 +66,11 @@ fn the_client_gets_a_refusal_or_is_sent_to_sign_in() {
     );
     let unknown = "Verdict: HTTP/1.1 401 X|Content-Length: 0||\r\n";
     assert_eq!(
-        door.get("a.test/x?a=1&b", unknown).field("location"),
+        door.get("a.test//x?a=1&b", unknown).field("location"),
         Some("/oauth2/start?rd=%2Fx%3Fa%3D1%26b")
     );
     assert_eq!(door.get("a.test/x", &format!("{unknown}Sec-Fetch-Mode: cors\r\n")).status(), 401);
+    assert_eq!(door.get("a.test/x", &format!("{unknown}Accept: application/json\r\n")).status(), 401);
     assert_eq!(door.get("auth.test/approve", YES).status(), 404);
     assert!(door.tasks.seen().iter().all(|request| request.second_word() == "/approve"));
 }
@@ -77,12 +79,14 @@ fn the_client_gets_a_refusal_or_is_sent_to_sign_in() {
 fn no_request_passes_without_an_answer_and_no_guard_is_skipped_to_get_one() {
     let mut door = door(None);
     assert_eq!(door.get("a.test/", "").status(), 502);
-    door.route("auth.test", |route, _| route.basic_auth = Some(Secret("ann:secret".into())));
+    door.route("auth.test/approve", |route, _| route.basic_auth = Some(Secret("ann:secret".into())));
     assert_eq!(door.get("a.test/", YES).status(), 503);
-    door.route("auth.test", |route, _| route.allow = vec!["192.0.2.0/24".parse().unwrap()]);
+    door.route("auth.test/approve", |route, _| route.allow = vec!["192.0.2.0/24".parse().unwrap()]);
     assert_eq!(door.get("a.test/", YES).status(), 403);
+    // These would answer 200.
     door.table.routes.retain(|route| route.host != "auth.test");
-    door.apply();
+    door.route("auth.test", |_, _| {});
+    door.route("*.test/approve", |_, _| {});
     assert_eq!(door.get("a.test/", YES).body, "forward_auth: its URL has no route\n");
     assert!(
         door.tasks

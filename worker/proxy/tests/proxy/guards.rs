@@ -86,9 +86,11 @@ fn each_client_has_its_own_rate_limit_which_outlasts_tables() {
     let mut door = Door::open(1);
     door.table.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
     let limit = RateLimit { interval: std::time::Duration::from_secs(3600), burst: 2 };
-    door.route("a.test", |route, _| route.rate_limit = Some(limit));
+    let cached = vec![("Cache-Control".into(), "public".into())];
+    door.route("a.test", |route, _| (route.rate_limit, route.response_headers.set) = (Some(limit), cached));
     let get = |door: &Door, client| door.get("a.test/", &format!("X-Forwarded-For: 192.0.2.{client}\r\n"));
     assert_eq!([1, 1, 1, 2].map(|client| get(&door, client).status()), [200, 200, 429, 200]);
     door.route("b.test", |_, _| {});
+    assert_eq!(get(&door, 1).field("cache-control"), Some("no-store"));
     assert!(get(&door, 1).field("retry-after").unwrap().parse::<u32>().unwrap() > 3000);
 }

@@ -117,6 +117,7 @@ fn the_first_pattern_that_matches_redirects_and_other_requests_go_on() {
     let patterns = vec![
         pattern(r"^http://a\.test/blog/(\d+)", "https://b.test/${1}x", Some(302)),
         pattern("/(blog|old)", "/old", None),
+        pattern("^.*/go/(.*)", "/$1", None),
     ];
     door.route("a.test", |route, _| route.redirect_patterns = patterns);
     let temporary = Action::Redirect { url: "https://c.test".into(), strip_prefix: false, status: Some(307) };
@@ -125,6 +126,7 @@ fn the_first_pattern_that_matches_redirects_and_other_requests_go_on() {
         ("a.test/blog/7?q", 302, Some("https://b.test/7x?q")),
         ("a.test/blog/x", 308, Some("http://a.test/old/x")),
         ("a.test//%62log/7", 302, Some("https://b.test/7x")),
+        ("a.test/go//b.test", 308, Some("/b.test")),
         ("a.test/old", 200, None),
         ("b.test/", 307, Some("https://c.test/")),
         (&format!("a.test/blog/{}", "7".repeat(5000)), 414, None),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use skep_manager::routes::{route_for, route_state};
+use skep_manager::routes::route_for;
 use skep_model::units::compact_duration;
 use skep_model::{RateLimit, Route};
 use skep_rest::{Why, WhyLink, rfc3339};
@@ -11,7 +11,7 @@ use skep_store::View;
 use super::service;
 use crate::context::api::Api;
 use crate::http::refusal::Refusal;
-use crate::views::routes::shown;
+use crate::views::routes::{shown, state};
 
 /// None if the reference is no URL, nor a host that has a route.
 pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Option<Result<Why, Refusal>> {
@@ -28,7 +28,7 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
         return is_url.then(|| Err(Refusal::not_found(format!("no route matches {reference}: {others}"))));
     };
     let (proxies, now) = (api.swarm.proxy_status().await.unwrap_or_default(), api.env.now());
-    let state = route_state(view, service, route, &proxies.problems, now);
+    let state = state(api, view, (service, route), &proxies);
     let traffic = proxies.traffic.iter().find(|it| it.route == route.name()).map(|it| &it.traffic);
     let status = shown(service, route, &state, traffic, &proxies);
     let ports: Vec<String> = BTreeSet::from_iter(&state.ports).iter().map(ToString::to_string).collect();
@@ -39,7 +39,7 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
             status.service,
             ports.join(" or ")
         ),
-        false if route.deny => "it denies every request".to_owned(),
+
         false => format!("it redirects to {}", route.redirect),
     };
     let facts = [
