@@ -49,6 +49,9 @@ fn normal(mut spec: model::ServiceSpec) -> model::ServiceSpec {
     for route in &mut spec.routes {
         (route.host, route.path) = ("example.com".into(), "/a".into());
         route.timeout.iter_mut().chain(&mut route.idle_timeout).for_each(cut);
+        route.rate_limit.iter_mut().for_each(|limit| cut(&mut limit.period));
+        // With TLS, no port means 443.
+        route.port = route.port.max(route.tls_to_tasks.into());
         route.secrets_mut().for_each(|secret| (secret.id, secret.file) = Default::default());
     }
     for joined in &mut spec.task.networks {
