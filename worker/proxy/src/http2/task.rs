@@ -74,7 +74,7 @@ impl ToTask {
             Uri::builder().scheme(self.connection.scheme.clone()).authority(request.authority.as_bytes());
         let mut head = http::Request::new(());
         *head.uri_mut() = uri
-            .path_and_query(escaped(&request.target().concat()))
+            .path_and_query(escaped(request.target().concat()))
             .build()
             .map_err(|_| Broken::Malformed("the path is not valid"))?;
         *head.method_mut() = request.method.clone();
@@ -118,7 +118,10 @@ impl ToTask {
 }
 
 /// Escapes the characters that clients of HTTP/1 get away with, and that `http` does not take.
-fn escaped(target: &str) -> String {
+fn escaped(target: String) -> String {
+    if !target.contains(['`', '"', '<', '>']) {
+        return target;
+    }
     let (path, query) = target.split_at(target.find('?').unwrap_or(target.len()));
     [path.replace('`', "%60"), query.replace('"', "%22")].concat().replace('<', "%3C").replace('>', "%3E")
 }
