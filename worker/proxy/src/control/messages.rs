@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::{Problem, Stats, Table};
 
 /// What a new process reads from its standard input. It comes with six files: the sockets for HTTP, HTTPS
-/// and orders, the two files of the access log, and the directory for buffered bodies. Earlier daemons send five.
+/// and orders, the two files of the access log, and the directory for buffered bodies. The last one may be missing.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Start {
     pub(crate) identity: Identity,

@@ -34,15 +34,21 @@ pub(super) fn launch(
             .stdout(Stdio::null())
             .stderr(directory.log("proxy.log")?)
             .status()?;
-        let bodies = directory.bodies(options.user)?;
-        let files = [
+        // A full disk must not keep the proxy from serving.
+        let bodies = directory
+            .bodies(options.user)
+            .inspect_err(
+                |error| tracing::warn!(%error, "the proxy cannot buffer large bodies until it restarts"),
+            )
+            .ok();
+        let mut files = vec![
             listeners[0].as_fd(),
             listeners[1].as_fd(),
             control.as_fd(),
             logs[0].as_fd(),
             logs[1].as_fd(),
-            bodies.as_fd(),
         ];
+        files.extend(bodies.as_ref().map(AsFd::as_fd));
         channel::send(&ours, &Start { identity: options.identity(), table: Arc::clone(table) }, &files)?;
         Ok(channel::receive(&ours)?.0)
     };

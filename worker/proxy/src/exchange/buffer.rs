@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::future::poll_fn;
-use std::io::{self, ErrorKind};
+use std::io;
 use std::os::fd::OwnedFd;
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
@@ -78,7 +78,8 @@ impl BodyStore {
     }
 
     fn file(&self) -> io::Result<File> {
-        let directory = self.directory.as_ref().ok_or(ErrorKind::Unsupported)?;
+        let directory =
+            self.directory.as_ref().ok_or_else(|| io::Error::other("the proxy has no directory for it"))?;
         let name = format!("{}-{}", std::process::id(), self.files_made.fetch_add(1, Relaxed));
         let flags = OFlags::RDWR | OFlags::CREATE | OFlags::TRUNC | OFlags::NOFOLLOW | OFlags::CLOEXEC;
         let file = rustix::fs::openat(directory, &name, flags, Mode::RUSR | Mode::WUSR)?;

@@ -87,3 +87,14 @@ fn compression_holds_nothing_back() {
         }
     }
 }
+
+#[test]
+fn the_proxy_starts_although_its_directory_for_bodies_cannot_be_made() {
+    let mut door = Door::open(1);
+    let path = door.options.directory.join("bodies");
+    std::fs::remove_dir(&path).and_then(|()| std::fs::write(&path, "")).unwrap();
+    door.reopen("2");
+    door.route("a.test", |_, forward| forward.buffer = true);
+    let status = |length| door.connect().post("/", &"x".repeat(length)).status();
+    assert_eq!([1, limits::BUFFER_MEMORY_BYTES + 1].map(status), [200, 503]);
+}
