@@ -272,6 +272,7 @@ mod tests {
             address: Ipv4Addr::LOCALHOST,
             key: None,
             ipv6: false,
+            vxlan_in_wireguard: false,
         };
         EndpointTable {
             version,

@@ -54,6 +54,7 @@ impl Swarm {
         let mut arrival = arrival(&self.env);
         (arrival.description.host_id, arrival.address) = (host_id, address.to_owned());
         arrival.description.data = Some(skep_model::NodeData::default());
+        arrival.description.vxlan_in_wireguard = true;
         let mut updates = self.dispatcher.session(id, arrival).await.ok()?;
         self.sessions.push((id, updates.next().await.unwrap().session.id));
         Some(updates)
@@ -174,6 +175,7 @@ async fn ids_are_stored_when_all_managers_know_them_and_never_lock_the_leader_ou
         swarm.wait(5).await;
         let stored = swarm.node(id);
         assert_eq!((stored.description.host_id, stored.description.data.is_some()), wanted);
+        assert_eq!(stored.description.vxlan_in_wireguard, wanted.1);
     }
     assert!(swarm.claim(id, 2, "192.0.2.12").await.is_none());
     assert!(swarm.claim(id, 2, "127.0.0.1").await.is_some());

@@ -4,6 +4,7 @@
 //! heard after its first attempt: then there are two.
 
 use std::collections::BTreeMap;
+use std::mem::take;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
@@ -20,9 +21,10 @@ const NOTED_EVERY: Duration = Duration::from_secs(60);
 /// Maximum number of clones that are stored for a node.
 const CLONES_MAX: usize = 8;
 
-type Waiting = BTreeMap<NodeId, (u64, Option<NodeData>)>;
+/// The id of a host, its data, and whether it reads VXLAN inside WireGuard.
+type Waiting = BTreeMap<NodeId, (u64, Option<NodeData>, bool)>;
 
-/// The ids of hosts and their data that wait until all managers know them.
+/// The parts of descriptions that wait until all managers can store them.
 #[derive(Debug, Default)]
 pub(super) struct Identities(Mutex<Waiting>);
 
@@ -112,7 +114,10 @@ impl Identities {
         node.status.clones.iter_mut().for_each(|clone| clone.confirmed = true);
         match are_storable(view) {
             true => self.0.lock().remove(&node.id),
-            false => self.0.lock().insert(node.id, (std::mem::take(&mut own.host_id), own.data.take())),
+            false => self.0.lock().insert(
+                node.id,
+                (take(&mut own.host_id), own.data.take(), take(&mut own.vxlan_in_wireguard)),
+            ),
         };
     }
 
@@ -125,7 +130,8 @@ impl Identities {
         let noted = |view: &View, id: &NodeId| {
             let mut next = Node::clone(view.node(*id)?);
             if let Some(waiting) = self.0.lock().get(id).cloned() {
-                (next.description.host_id, next.description.data) = waiting;
+                let own = &mut next.description;
+                (own.host_id, own.data, own.vxlan_in_wireguard) = waiting;
             }
             next.status
                 .clones
@@ -144,7 +150,9 @@ impl Identities {
         }
         let mut waiting = self.0.lock();
         waiting.retain(|id, new| {
-            view.node(*id).is_some_and(|it| it.description.host_id != new.0 || it.description.data != new.1)
+            let stored = view.node(*id).map(|node| &node.description);
+            stored
+                .is_some_and(|own| (own.host_id, &own.data, own.vxlan_in_wireguard) != (new.0, &new.1, new.2))
         });
         let due = view.nodes().filter(|node| {
             let has_doubt = node.status.clones.iter().any(|own| !own.confirmed);

@@ -52,6 +52,8 @@ pub struct Peer {
     pub key: Option<TunnelKey>,
     /// Whether its containers have IPv6. If not, other nodes send it no IPv6 traffic.
     pub ipv6: bool,
+    /// As in [`crate::NodeDescription::vxlan_in_wireguard`].
+    pub vxlan_in_wireguard: bool,
 }
 
 /// A network as a node's network code sees it.

@@ -41,6 +41,7 @@ impl HostFacts {
             engine_version: env!("CARGO_PKG_VERSION").into(),
             engine_labels,
             tunnel_key: None,
+            vxlan_in_wireguard: false,
             ipv6: false,
             generic: Vec::new(),
             volumes: Vec::new(),

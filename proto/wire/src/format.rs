@@ -17,7 +17,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1032,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1033,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );
@@ -72,6 +72,9 @@ fn of_object(object: &Object) -> (u32, &'static str) {
             (Cluster::FORMAT_IDENTITY, "an unreachable manager")
         }
         Object::Node(node) if node.description.data.is_some() => IDENTITY,
+        Object::Node(node) if node.description.vxlan_in_wireguard => {
+            (Cluster::FORMAT_IDENTITY, "the kernel's WireGuard")
+        }
         Object::Volume(record)
             if record.data.is_known() || !(record.directory.is_empty() && record.target.is_empty()) =>
         {

@@ -12,6 +12,7 @@ use crate::{SessionUpdate, Wire, WireError, v1};
 const PART_PEERS: usize = 128;
 const HAS_IPV6: u8 = 1;
 const HAS_KEY: u8 = 2;
+const VXLAN_IN_WIREGUARD: u8 = 4;
 const FIELD: &str = "SessionMessage.packed_peers";
 
 impl SessionUpdate {
@@ -62,11 +63,12 @@ impl UpdateReader {
 
 fn pack(peers: &[Peer]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(size_of_val(peers));
-    for &Peer { node, number, address, key, ipv6 } in peers {
+    for &Peer { node, number, address, key, ipv6, vxlan_in_wireguard } in peers {
         bytes.put_u128(node.value());
         bytes.put_u16(number);
         bytes.put_u32(address.to_bits());
-        bytes.put_u8(if ipv6 { HAS_IPV6 } else { 0 } | key.map_or(0, |_| HAS_KEY));
+        let flags = [(ipv6, HAS_IPV6), (key.is_some(), HAS_KEY), (vxlan_in_wireguard, VXLAN_IN_WIREGUARD)];
+        bytes.put_u8(flags.into_iter().filter_map(|(is_set, bit)| is_set.then_some(bit)).sum());
         if let Some(key) = key {
             bytes.put_slice(&key.0);
         }
@@ -83,7 +85,8 @@ fn take_peer(bytes: &mut &[u8]) -> Result<Peer, TryGetError> {
     if let Some(key) = &mut key {
         bytes.try_copy_to_slice(&mut key.0)?;
     }
-    Ok(Peer { node, number, address, key, ipv6: flags & HAS_IPV6 != 0 })
+    let (ipv6, vxlan_in_wireguard) = (flags & HAS_IPV6 != 0, flags & VXLAN_IN_WIREGUARD != 0);
+    Ok(Peer { node, number, address, key, ipv6, vxlan_in_wireguard })
 }
 
 #[cfg(test)]
@@ -115,6 +118,7 @@ mod tests {
             address: [10, 0, 0, 9].into(),
             key: Some(TunnelKey([5; 32])),
             ipv6: false,
+            vxlan_in_wireguard: false,
         }
     }
 

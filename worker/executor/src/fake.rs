@@ -240,6 +240,7 @@ impl Executor for FakeExecutor {
             engine_version: if machine.lease.is_some() { "0" } else { "0.3.0" }.into(),
             engine_labels: BTreeMap::new(),
             tunnel_key: machine.tunnel_key,
+            vxlan_in_wireguard: true,
             data_path_address: String::new(),
             ipv6: false,
             generic: Vec::new(),

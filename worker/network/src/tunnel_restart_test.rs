@@ -153,6 +153,7 @@ fn many_tasks_elsewhere_cost_little() {
             address: CLIENT,
             key: None,
             ipv6: true,
+            vxlan_in_wireguard: true,
         };
         let with = |version, count: usize| EndpointTable {
             own: Some(one.peer()),

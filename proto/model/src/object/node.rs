@@ -48,8 +48,15 @@ impl Node {
     /// The node as other nodes know it; none if they cannot reach its tasks.
     pub fn as_peer(&self) -> Option<Peer> {
         let address = self.data_path()?;
-        let (key, ipv6) = (self.description.tunnel_key, self.description.ipv6);
-        (self.number != 0).then_some(Peer { node: self.id, number: self.number, address, key, ipv6 })
+        let NodeDescription { tunnel_key: key, ipv6, vxlan_in_wireguard, .. } = self.description;
+        (self.number != 0).then_some(Peer {
+            node: self.id,
+            number: self.number,
+            address,
+            key,
+            ipv6,
+            vxlan_in_wireguard,
+        })
     }
 
     /// Whether it keeps its tasks: it is not down, drained or shutting down.
@@ -177,6 +184,8 @@ pub struct NodeDescription {
     pub engine_labels: Labels,
     /// Its current public key for encrypted networks; none if it does not support them.
     pub tunnel_key: Option<TunnelKey>,
+    /// Whether it reads VXLAN inside WireGuard, which is all that a node with the kernel's WireGuard can send.
+    pub vxlan_in_wireguard: bool,
     /// The IPv4 address of its end of the tunnel. Empty means the address that the node connects from.
     pub data_path_address: String,
     /// Whether its containers have IPv6.

@@ -55,7 +55,7 @@ message!(EndpointTable {
     services_gone,
     peers_gone
 });
-message!(Peer { node, number, address, key, ipv6 });
+message!(Peer { node, number, address, key, ipv6, vxlan_in_wireguard });
 message!(EndpointNetwork { id, name, subnet6, internal, encrypted } nested { subnet });
 message!(EndpointService { id, name, vips, published, backends, by_source, prefer_local, slot_prefixes });
 message!(Vip { network, address, aliases });

@@ -22,6 +22,7 @@ message!(NodeDescription {
     engine_version,
     engine_labels,
     tunnel_key,
+    vxlan_in_wireguard,
     data_path_address,
     ipv6,
     generic,

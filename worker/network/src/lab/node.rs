@@ -90,6 +90,7 @@ impl Node {
             address: self.address,
             key: Some(*self.network.tunnel_key().borrow()),
             ipv6: self.network.has_ipv6(),
+            vxlan_in_wireguard: true,
         }
     }
 

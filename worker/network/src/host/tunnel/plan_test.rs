@@ -5,7 +5,14 @@ use crate::lab::{Cell, on, service, table};
 
 fn peer(number: u16) -> Peer {
     let address = Ipv4Addr::new(192, 0, 2, number.to_be_bytes()[1]);
-    Peer { node: NodeId::new(number.into()), number, address, key: Some(TunnelKey([1; 32])), ipv6: true }
+    Peer {
+        node: NodeId::new(number.into()),
+        number,
+        address,
+        key: Some(TunnelKey([1; 32])),
+        ipv6: true,
+        vxlan_in_wireguard: true,
+    }
 }
 
 fn cell(node: u128, addresses: Vec<crate::Address>) -> Cell {
