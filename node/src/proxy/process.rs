@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
-use std::os::unix::fs::MetadataExt;
+
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -24,11 +24,7 @@ pub(crate) struct ProxySetup {
 
 impl ProxySetup {
     pub(crate) fn new(directory: PathBuf, program: PathBuf) -> Self {
-        // A proxy from another file is replaced, also if both have the same version.
-        let file = std::fs::metadata("/proc/self/exe")
-            .map(|file| (file.ino(), file.mtime(), file.len()))
-            .unwrap_or_default();
-        let build = format!("{} {file:?}", env!("CARGO_PKG_VERSION"));
+        let build = skep_process::own_build();
         // The directory is only for those who list processes.
         let arguments = vec!["proxy".into(), directory.clone().into()];
         Self {

@@ -5,8 +5,9 @@
 mod tests {
     use std::collections::BTreeSet;
     use std::net::{Ipv4Addr, SocketAddr};
+    use std::time::Duration;
 
-    use skep_harness::{Cluster, Connection, Wire, eventually};
+    use skep_harness::{Cluster, Connection, Load, Wire, eventually, until};
 
     const PORT: u16 = 8086;
     const PLAIN: u16 = 4789;
@@ -86,6 +87,49 @@ mod tests {
         }
         assert_eq!(wire.end().within(PLAIN, of_network), 0);
         cluster.host(0).skep(&["stack", "rm", "shop"]).ok();
+    }
+
+    /// The WireGuard process of a host; none where the kernel does its work.
+    fn process(cluster: &Cluster, number: u8) -> Option<i32> {
+        let line = format!("skep\0wireguard\0{}\0", cluster.host(number).path("run/network").display());
+        let mut all = std::fs::read_dir("/proc").unwrap().flatten();
+        let own =
+            all.find(|it| std::fs::read(it.path().join("cmdline")).is_ok_and(|own| own == line.as_bytes()));
+        own?.file_name().to_str()?.parse().ok()
+    }
+
+    #[test]
+    fn encrypted_connections_go_on_while_the_daemons_are_dead() {
+        let mut cluster = Cluster::new(1, 2);
+        cluster.host(0).skep(&["swarm", "update", "--encrypt-networks"]).ok();
+        deploy(&cluster, "");
+        (0..3).for_each(|number| all_answer(&cluster, number, "/"));
+        let (wire, before) = (Wire::tap(&cluster.switch().namespace()), process(&cluster, 1));
+        let own = [(Ipv4Addr::LOCALHOST, PORT).into()];
+        let loads = [0, 1, 2].map(|number| Load::start(&cluster.host(number).namespaces().host(), &own, 10));
+        // The manager first, which would move the others' tasks. A request fails long before this time is over.
+        (0..3).for_each(|number| cluster.host_mut(number).kill_daemon());
+        std::thread::sleep(Duration::from_secs(30));
+        (0..3).rev().for_each(|number| cluster.host_mut(number).start());
+        cluster.until_ready();
+        loads.into_iter().for_each(|load| assert!(load.stop() > 0.0));
+        let heard = wire.end();
+        assert!(heard.to_port(SEALED) > 0);
+        assert_eq!((heard.to_port(PLAIN), heard.showing("Hostname: ")), (0, 0));
+        assert_eq!(process(&cluster, 1), before, "the next daemon keeps it");
+
+        if let Some(pid) = before {
+            let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
+            assert!(
+                status.contains("Uid:\t65534\t65534") && status.contains("CapEff:\t0000000000000000"),
+                "{status}"
+            );
+            nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid), nix::sys::signal::SIGKILL).unwrap();
+            until("it is replaced", || process(&cluster, 1).filter(|new| *new != pid));
+            all_answer(&cluster, 1, "/");
+        }
+        cluster.host(1).skep(&["swarm", "leave"]).ok();
+        cluster.host(1).assert_clean();
     }
 
     #[test]

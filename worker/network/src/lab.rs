@@ -17,7 +17,7 @@ use crate::family::Family;
 use crate::host::links;
 use crate::netlink::{Message, NetlinkSocket, rtm};
 use crate::nft::Table;
-use crate::{Address, FirewallMode, MemoryStore, Network, Options, Sandbox};
+use crate::{Address, FirewallMode, MemoryStore, Network, Options, Sandbox, WireGuardOptions};
 
 mod disturbance;
 mod forged;
@@ -62,6 +62,7 @@ pub(crate) struct Lab {
     pub(crate) store: Arc<MemoryStore>,
     pub(crate) upstreams: Vec<SocketAddr>,
     pub(crate) firewall: FirewallMode,
+    pub(crate) wireguard: WireGuardOptions,
     directory: tempfile::TempDir,
 }
 
@@ -230,6 +231,7 @@ impl Lab {
             store: Arc::new(MemoryStore::default()),
             upstreams: Vec::new(),
             firewall: FirewallMode::Open,
+            wireguard: WireGuardOptions { prefers_kernel: false, has_program: false },
             directory: tempfile::tempdir().unwrap(),
         }
     }
@@ -244,6 +246,7 @@ impl Lab {
             dns_upstreams: self.upstreams.clone(),
             mtu: MTU_BYTES,
             firewall: self.firewall,
+            wireguard: self.wireguard,
             descriptors: Arc::clone(&self.store) as Arc<_>,
         }
     }

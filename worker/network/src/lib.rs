@@ -20,7 +20,7 @@
 //!
 //! All our objects in the kernel can be recognized: the nft tables are called `skep`; container links are
 //! called `sk<hash>` and are in the group [`LINK_GROUP`]; the links to other nodes are called `skep-vx` and
-//! `skep-wg`; routes have the protocol [`ROUTE_PROTOCOL`]; routing rules match our marks. If the daemon stops, everything
+//! `skep-wg` or `skep-wg-vx`; routes have the protocol [`ROUTE_PROTOCOL`]; routing rules match our marks. If the daemon stops, everything
 //! continues to work. The next daemon calls [`Network::open`], [`Network::readopt`] for each running
 //! container, [`Network::collect`] and [`Network::apply`].
 
@@ -74,6 +74,8 @@ mod sealed_bench;
 #[cfg(test)]
 mod sealed_guard_test;
 #[cfg(test)]
+mod sealed_kernel_test;
+#[cfg(test)]
 mod sealed_key_test;
 #[cfg(test)]
 mod sealed_restart_test;
@@ -109,5 +111,5 @@ pub use namespace::{in_namespace, namespace_of, new_namespace};
 pub use network::{Network, Options};
 pub use reserve::{PortHold, PortInUse, reserve};
 pub use sandbox::{Address, Attached, Sandbox, mac_of};
-pub use seal::{SealedPeer, TunnelReport};
+pub use seal::{SealedPeer, TunnelReport, WIREGUARD_ARGUMENT, WireGuardOptions, run_wireguard};
 pub use store::{DescriptorStore, MemoryStore};

@@ -17,10 +17,11 @@ use crate::firewall::{Exceptions, FirewallMode};
 use crate::host::{ContainerLink, Host, HostThread, links};
 use crate::namespace::in_namespace;
 use crate::probe::Prober;
+use crate::seal::Seal;
 use crate::watch::Watcher;
 use crate::{
     Address, Applied, Attached, DescriptorStore, Deviation, NetworkError, Observed, Result, Sandbox,
-    TunnelReport, UnreachableTasks,
+    TunnelReport, UnreachableTasks, WireGuardOptions,
 };
 
 /// Options for opening a host's network.
@@ -32,10 +33,11 @@ pub struct Options {
     pub dns_upstreams: Vec<SocketAddr>,
     /// MTU of the containers' links in bytes. 1450 leaves room for VXLAN on an Ethernet link.
     pub mtu: u32,
-    /// Keeps the DNS sockets open while no daemon runs.
+    /// Keeps the DNS sockets and the namespace of the kernel's WireGuard while no daemon runs.
     pub descriptors: Arc<dyn DescriptorStore>,
     /// What is let through the host's other firewalls.
     pub firewall: FirewallMode,
+    pub wireguard: WireGuardOptions,
 }
 
 /// The network of the host in whose network namespace [`Network::open`] was called.
@@ -74,13 +76,14 @@ impl Network {
     /// # Errors
     /// When the kernel refuses (no CAP_NET_ADMIN, no nftables) or the directory cannot be written.
     pub async fn open(options: Options) -> Result<Self> {
-        let Options { directory, dns_upstreams, mtu, descriptors, firewall } = options;
-        let exceptions = Exceptions::new(&directory);
+        let Options { directory, dns_upstreams, mtu, descriptors, firewall, wireguard } = options;
+        let (exceptions, store) = (Exceptions::new(&directory), Arc::clone(&descriptors));
         let host = HostThread::start(move || {
             let failure =
                 |source| NetworkError::File { action: "make", path: directory.display().to_string(), source };
             fs::create_dir_all(&directory).map_err(failure)?;
-            Host::open(directory, mtu)
+            let seal = Seal::open(&directory, store, wireguard)?;
+            Host::open(directory, mtu, seal)
         })
         .await?;
         let host = Arc::new(host);

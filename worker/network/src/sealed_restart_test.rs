@@ -12,7 +12,7 @@ use crate::lab::{
 const VIP: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 100);
 
 #[test]
-fn daemons_that_come_back_keep_open_sealed_connections() {
+fn sealed_connections_go_on_while_daemons_restart() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;
         let asker = one.cell("asker", vec![on(1, 5)]).await;
@@ -35,7 +35,11 @@ fn daemons_that_come_back_keep_open_sealed_connections() {
         let keys = [&one, &two].map(|node| *node.network.tunnel_key().borrow());
         // While the daemon is stopped, its kernel refuses the probes of the other node. With its keys on disk
         // the daemon continues without managers.
-        let one = one.restart_after(&[&asker], two.network.measure_paths()).await;
+        let meanwhile = async {
+            two.network.measure_paths().await;
+            exchange();
+        };
+        let one = one.restart_after(&[&asker], meanwhile).await;
         assert_eq!(state(&one, &two), before);
         one.network.apply(&one.sealed_table(1, &[&one, &two], &services)).await.unwrap();
         connected(&[&one, &two]).await;

@@ -40,6 +40,29 @@ fn an_encrypted_network_works_as_any_other_and_nobody_on_the_way_can_read_it() {
 }
 
 #[test]
+fn a_node_of_an_older_version_gets_bare_packets() {
+    in_lab(|lab| async move {
+        let [one, mut two] = Node::several(&lab).await;
+        let asker = one.cell("asker", vec![on(1, 5)]).await;
+        let task = two.cell("task", vec![on(1, 6)]).await;
+        let listener = inside(&task.namespace, || UdpSocket::bind((task.address(), 9)).unwrap());
+        listener.set_read_timeout(Some(Duration::from_secs(5))).unwrap();
+        let socket = inside(&asker.namespace, || UdpSocket::bind((asker.address(), 9)).unwrap());
+        for (version, reads_vxlan, envelope) in [(1, false, 0), (2, true, 50)] {
+            two.reads_vxlan = reads_vxlan;
+            follow_sealed(version, &[&one, &two], &[web(&[&task])]).await;
+            connected(&[&one, &two]).await;
+            let wire = Wire::tap(&lab);
+            socket.send_to(&[1; 1000], (task.address(), 9)).unwrap();
+            assert_eq!(listener.recv(&mut [0; 2000]).unwrap(), 1000);
+            // The headers of Ethernet, IP, UDP and WireGuard, and the inner ones of IP and UDP.
+            let length = 14 + 60 + envelope + 28 + 1000;
+            assert!(wire.end().iter().any(|frame| frame.len() == length), "{length}");
+        }
+    });
+}
+
+#[test]
 fn what_a_task_refuses_is_reported_and_not_in_the_clear() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;
@@ -150,7 +173,7 @@ fn packets_of_full_size_pass_sealed() {
             socket
         });
         // Sizes that fit, that fit the container's link but not the encrypted one, and that fit no link.
-        for size in [100, MTU_BYTES as usize - 38, MTU_BYTES as usize - 28, 4000, 60_000] {
+        for size in [100, MTU_BYTES as usize - 88, MTU_BYTES as usize - 28, 4000, 60_000] {
             let datagram = vec![1; size];
             let mut buffer = vec![0; 65_536];
             // The first datagram that is too large may only tell the sender the MTU.

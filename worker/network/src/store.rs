@@ -6,9 +6,9 @@ use std::os::fd::OwnedFd;
 
 use parking_lot::Mutex;
 
-/// Keeps descriptors open while the daemon restarts, so that listening sockets stay open.
+/// Keeps descriptors open while the daemon restarts, so that listening sockets and namespaces stay.
 ///
-/// The keeper implements it. The names are ours and start with `dns-`. The calls may block for a moment.
+/// The keeper implements it. The names are ours. The calls may block for a moment.
 pub trait DescriptorStore: Send + Sync + Debug {
     /// Stores `descriptors` under `name`, replacing earlier ones.
     fn hold(&self, name: &str, descriptors: Vec<OwnedFd>);

@@ -15,6 +15,7 @@ pub(crate) fn hidden(arguments: impl Iterator<Item = OsString>) -> Option<ExitCo
         skep_image::UNPACK_ARGUMENT => Some(unpack(&rest())),
         "whoami" => Some(whoami(&rest())),
         "proxy" => Some(skep_proxy::run()),
+        skep_network::WIREGUARD_ARGUMENT => Some(skep_network::run_wireguard()),
         _ => None,
     }
 }

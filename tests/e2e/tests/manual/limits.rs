@@ -201,7 +201,7 @@ fn networks() -> Rows {
             format!("{} to {}", own::PUBLISHED_PORT_DYNAMIC_FIRST, own::PUBLISHED_PORT_DYNAMIC_LAST),
         ),
         ("time before a released address is used again", time(own::ADDRESS_REST)),
-        ("age at which keys of encrypted networks are replaced", time(own::TUNNEL_KEY_LIFE)),
+        ("age at which `skep wireguard` replaces its key", time(own::TUNNEL_KEY_LIFE)),
     ]
 }
 

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use parking_lot::{Mutex, MutexGuard};
 use skep_model::{Protocol, PublishedPort};
 use skep_network::{
-    DescriptorStore, FirewallMode, Network, NetworkError, Options, Sandbox, upstreams_of_host,
+    DescriptorStore, FirewallMode, Network, NetworkError, Options, Sandbox, WireGuardOptions,
+    upstreams_of_host,
 };
 use skep_runtime::Env;
 
@@ -35,8 +36,14 @@ impl Links {
         descriptors: Arc<dyn DescriptorStore>,
         firewall: FirewallMode,
     ) -> Result<Self, EngineError> {
-        let options =
-            Options { directory, dns_upstreams: upstreams_of_host(), mtu: MTU_BYTES, descriptors, firewall };
+        let options = Options {
+            directory,
+            dns_upstreams: upstreams_of_host(),
+            mtu: MTU_BYTES,
+            descriptors,
+            firewall,
+            wireguard: WireGuardOptions::default(),
+        };
         Ok(Self { env: env.clone(), host: Network::open(options).await?, relays: Mutex::default() })
     }
 

@@ -82,6 +82,7 @@ impl Executor for EngineExecutor {
         let facts = read_host_facts().description(labels, self.data_path);
         Ok(NodeDescription {
             tunnel_key: Some(key),
+            vxlan_in_wireguard: true,
             ipv6: self.engine.has_ipv6(),
             volumes: volumes.names,
             data: Some(volumes.data),

@@ -26,5 +26,5 @@ pub(crate) use listing::Listing;
 pub use mode::FirewallMode;
 pub(crate) use survey::{DetectedFirewalls, is_known_table};
 
-/// All our links, in the notation of iptables and firewalld: those of containers, `skep-vx` and `skep-wg`.
+/// All our links, in the notation of iptables and firewalld: those of containers, `skep-vx`, `skep-wg` and `skep-wg-vx`.
 pub(crate) const LINKS: &str = "sk+";

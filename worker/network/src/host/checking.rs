@@ -112,7 +112,7 @@ pub(crate) fn try_everything(address: Ipv4Addr, port: u16) -> Result<()> {
     let outer = OuterAddress { address, port };
     if let Some(number) = Number::new(1) {
         let device = Device { kind: Kind::Unencrypted, number, outer: Some(outer), mtu: MTU_BYTES };
-        device.make(&mut NetlinkSocket::route()?)?;
+        device.make(&mut NetlinkSocket::route()?, None)?;
     }
     let end = Number::new(1).map(|number| TunnelEnd { number, outer });
     let families = Family::ALL.into_iter().filter(|family| *family == Family::V4 || has_ipv6());

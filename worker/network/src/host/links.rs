@@ -28,7 +28,7 @@ const GATEWAY_MAC: [u8; 6] = [0x02, 0x73, 0x6b, 0x00, 0x00, 0x01];
 const LOOPBACK_METRIC: u32 = 0x0001_0000;
 pub(super) const REPLACE: u16 = 0x100;
 pub(super) const EXCLUSIVE: u16 = 0x200;
-pub(super) const CREATE: u16 = 0x400;
+pub(crate) const CREATE: u16 = 0x400;
 pub(super) const UP: u32 = 1;
 
 /// A link as the kernel shows it.
@@ -148,6 +148,12 @@ pub(crate) fn up_on_host(index: u32) -> Message {
 /// Brings a link up.
 pub(crate) fn up(index: u32) -> Message {
     set_link(index, UP, "bring a link up")
+}
+
+pub(crate) fn set_mtu(index: u32, mtu: u32) -> Message {
+    let mut message = set_link(index, 0, "change the MTU of a link");
+    message.ne32(4, mtu);
+    message
 }
 
 /// Deletes a link, with its other end and its routes.
@@ -420,7 +426,7 @@ pub(crate) fn change_container(
     socket.all(&gone, &[Errno::EADDRNOTAVAIL])
 }
 
-fn delete_address(index: u32, address: IpAddr) -> Message {
+pub(crate) fn delete_address(index: u32, address: IpAddr) -> Message {
     let family = Family::of(address);
     let mut header = [family.number(), family.bits(), 0, 0, 0, 0, 0, 0];
     header[4..8].copy_from_slice(&index.to_ne_bytes());

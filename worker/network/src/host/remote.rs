@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
+use std::time::Instant;
 
 use skep_model::TunnelKey;
 use tokio::sync::watch;
@@ -56,6 +57,11 @@ impl Host {
         self.applied.is_some() && self.tunnels.need_care()
     }
 
+    /// When [`Self::tend`] should be called, if that is sooner than usual.
+    pub(super) fn care_due(&self) -> Option<Instant> {
+        self.tunnels.seal.due()
+    }
+
     /// Periodic work: changes the key for encrypted networks, and repairs routes that could not be added or
     /// that another program removed.
     pub(crate) fn tend(&mut self) {
@@ -71,8 +77,9 @@ impl Host {
     }
 
     /// The state of the routes to other nodes.
-    pub(crate) fn tunnel_report(&self) -> TunnelReport {
-        self.tunnels.seal.report(self.tunnels.faults(&self.tunnel_plan))
+    pub(crate) fn tunnel_report(&mut self) -> TunnelReport {
+        let faults = self.tunnels.faults(&self.tunnel_plan);
+        self.tunnels.seal.report(faults)
     }
 
     /// The node's key for encrypted networks; the receiver also gets every later key.

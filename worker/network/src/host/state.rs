@@ -29,6 +29,7 @@ use crate::firewall::{Exceptions, FirewallMode};
 use crate::netlink::NetlinkSocket;
 use crate::nft::{Batch, table_there};
 use crate::pace::AuditSchedule;
+use crate::seal::Seal;
 use crate::sysctl::{Sysctls, has_ipv6};
 use crate::{NetworkError, PortInUse, Result};
 
@@ -89,12 +90,12 @@ pub(crate) struct Host {
 
 impl Host {
     /// Takes over the existing configuration, or creates it.
-    pub(crate) fn open(directory: PathBuf, mtu: u32) -> Result<Self> {
+    pub(crate) fn open(directory: PathBuf, mtu: u32, seal: Seal) -> Result<Self> {
         let sysctls = Sysctls::new(&directory);
         sysctls.set()?;
         let mut filter = NetlinkSocket::netfilter()?;
         let mut route = NetlinkSocket::route()?;
-        let mut tunnels = Tunnels::open(&directory)?;
+        let mut tunnels = Tunnels::new(seal);
         restore_local_rule(&mut route)?;
         tunnels.look(&mut route)?;
         let mut tables = vec![OwnTable::open(&mut filter, Family::V4, tunnels.end())?];

@@ -97,6 +97,7 @@ fn work_off(host: &mut Host, inbox: &mpsc::Receiver<Job>) {
     let mut next = Instant::now() + CARE_PERIOD;
     let mut forget = None;
     loop {
+        next = host.care_due().map_or(next, |due| due.min(next));
         let care = host.needs_care().then_some(next);
         let due = care.into_iter().chain(forget).fold(host.audits.due(), Instant::min);
         match inbox.recv_timeout(due.saturating_duration_since(Instant::now())) {

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
-use std::path::Path;
 
 use super::tunnel::{Kind, Number, Tunnel, TunnelEnd, TunnelPlan};
+
 use crate::Result;
 use crate::family::Family;
 use crate::netlink::NetlinkSocket;
@@ -23,15 +23,15 @@ pub(crate) struct Tunnels {
 }
 
 impl Tunnels {
-    /// Empty until [`Self::look`] is called. Keys are stored in the directory.
-    pub(super) fn open(directory: &Path) -> Result<Self> {
-        Ok(Self {
+    /// Empty until [`Self::look`] is called.
+    pub(super) fn new(seal: Seal) -> Self {
+        Self {
             unencrypted: Tunnel::new(Kind::Unencrypted),
             sealed: Tunnel::new(Kind::Encrypted),
-            seal: Seal::open(directory)?,
+            seal,
             faults: BTreeMap::new(),
             reported: BTreeSet::new(),
-        })
+        }
     }
 
     /// Reads what a previous daemon left in the kernel.
@@ -89,8 +89,10 @@ impl Tunnels {
                     let reason = format!("no packets can be sent to other nodes by {}: {error}", kind.name());
                     self.faults.insert(kind, reason);
                     tunnel_plan.lose(kind);
-                    if kind == Kind::Encrypted {
-                        self.seal.stop();
+                    if kind == Kind::Encrypted
+                        && let Err(error) = self.seal.stop()
+                    {
+                        tracing::warn!(%error, "cannot stop WireGuard");
                     }
                 }
             }
@@ -101,16 +103,23 @@ impl Tunnels {
     fn extend_link(
         &mut self,
         socket: &mut NetlinkSocket,
-        tunnel_plan: &TunnelPlan,
+        tunnel_plan: &mut TunnelPlan,
         kind: Kind,
         local: &BTreeSet<Ipv4Addr>,
     ) -> Result<()> {
         let ipv6 = tunnel_plan.families().contains(&Family::V6);
-        let index = self.link(kind).ensure(socket, tunnel_plan.device(kind), ipv6)?;
-        if kind == Kind::Encrypted {
-            self.seal.follow(tunnel_plan.seal(), index)?;
+        if kind == Kind::Unencrypted {
+            self.unencrypted.ensure(socket, tunnel_plan.device(kind), None, ipv6)?;
+            return self.unencrypted.extend(socket, &tunnel_plan.entries(kind, local));
         }
-        self.link(kind).extend(socket, &tunnel_plan.entries(kind, local))
+        let plan = tunnel_plan.seal();
+        let has_tap = self.sealed.device().is_some_and(|device| device.outer.is_none());
+        let underlay = self.seal.choose(socket, plan.as_ref(), has_tap)?;
+        tunnel_plan.in_kernel = underlay.is_some();
+        let index = self.sealed.ensure(socket, tunnel_plan.device(kind), underlay, ipv6)?;
+        // The routes leave a former link before that ends. Without a route, connections would be reset.
+        self.sealed.extend(socket, &tunnel_plan.entries(kind, local))?;
+        self.seal.follow(plan, index)
     }
 
     /// Adds only the routes to these addresses, on existing links.
@@ -160,7 +169,7 @@ impl Tunnels {
 
     /// Removes both links and all their entries.
     pub(super) fn remove(&mut self, socket: &mut NetlinkSocket) -> Result<()> {
-        self.seal.stop();
+        self.seal.stop()?;
         self.faults.clear();
         Kind::ALL.into_iter().try_for_each(|kind| self.link(kind).remove(socket))
     }
@@ -180,7 +189,7 @@ impl Tunnels {
 
     /// Whether there is periodic work to do.
     pub(super) fn need_care(&self) -> bool {
-        self.are_broken() || self.seal.is_used()
+        !self.faults.is_empty() || self.seal.is_used()
     }
 
     fn tell(&mut self, tunnel_plan: &TunnelPlan) {

@@ -6,10 +6,7 @@ use std::process::{Command, Stdio};
 
 use super::{Lab, Node, inside};
 use crate::host::links;
-use crate::netlink::{Message, NetlinkSocket, rtm};
-
-/// `IFLA_MTU`.
-const MTU: u16 = 4;
+use crate::netlink::NetlinkSocket;
 
 impl Lab {
     /// Sets the MTU of the link between the client and a host, in both directions.
@@ -18,9 +15,7 @@ impl Lab {
         let set = |name: &str| {
             let mut socket = NetlinkSocket::route().unwrap();
             let index = links::find(&mut socket, name).unwrap().unwrap();
-            let mut message = Message::new(rtm::NEW_LINK, 0, &links::link_header(index, 0, 0), "set an MTU");
-            message.ne32(MTU, mtu);
-            socket.all(&[message], &[]).unwrap();
+            socket.all(&[links::set_mtu(index, mtu)], &[]).unwrap();
         };
         inside(&self.client, || set(&far));
         inside(&node.namespace, || set("up0"));

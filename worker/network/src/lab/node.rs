@@ -22,6 +22,8 @@ pub(crate) struct Node {
     pub(crate) namespace: OwnedFd,
     pub(crate) address: Ipv4Addr,
     pub(crate) network: Network,
+    /// False for a node of an older version.
+    pub(crate) reads_vxlan: bool,
     options: Options,
     /// Deleted with the host; none for the first host, whose state belongs to the lab.
     _directory: Option<tempfile::TempDir>,
@@ -36,7 +38,15 @@ impl Node {
             }
         });
         let (namespace, network) = (lab.host.try_clone().unwrap(), lab.open().await);
-        Self { number: 1, namespace, address: HOST, network, options: lab.options(), _directory: None }
+        Self {
+            number: 1,
+            namespace,
+            address: HOST,
+            network,
+            reads_vxlan: true,
+            options: lab.options(),
+            _directory: None,
+        }
     }
 
     /// Creates another host.
@@ -65,7 +75,15 @@ impl Node {
             ..lab.options()
         };
         let network = open(&namespace, options.clone());
-        Self { number: number.into(), namespace, address, network, options, _directory: Some(directory) }
+        Self {
+            number: number.into(),
+            namespace,
+            address,
+            network,
+            reads_vxlan: true,
+            options,
+            _directory: Some(directory),
+        }
     }
 
     /// Creates the first host and others, numbered from 1.
@@ -90,7 +108,7 @@ impl Node {
             address: self.address,
             key: Some(*self.network.tunnel_key().borrow()),
             ipv6: self.network.has_ipv6(),
-            vxlan_in_wireguard: true,
+            vxlan_in_wireguard: self.reads_vxlan,
         }
     }
 

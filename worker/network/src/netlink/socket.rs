@@ -53,6 +53,11 @@ impl NetlinkSocket {
         Self::open(SockProtocol::NetlinkNetFilter)
     }
 
+    /// A socket for the kernel's WireGuard.
+    pub(crate) fn generic() -> Result<Self> {
+        Self::open(SockProtocol::NetlinkGeneric)
+    }
+
     /// A socket for queries about other sockets.
     pub(crate) fn diagnosis() -> Result<Self> {
         Self::open(SockProtocol::NetlinkSockDiag)

@@ -40,9 +40,9 @@ impl Keys {
         self.present.public
     }
 
-    /// The present key with its secret part.
-    pub(super) fn newest(&self) -> &OwnKey {
-        &self.present
+    /// The key by which the other nodes know this one; the present key if they know none of the valid ones.
+    pub(super) fn known(&self, known: Option<TunnelKey>) -> &OwnKey {
+        self.all().find(|key| Some(key.public) == known).unwrap_or(&self.present)
     }
 
     /// The previous key, while it is valid.
@@ -98,7 +98,7 @@ fn fresh() -> Result<OwnKey> {
     Ok(OwnKey::new(secret, now()))
 }
 
-fn now() -> u64 {
+pub(super) fn now() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
 }
 

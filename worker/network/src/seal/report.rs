@@ -3,13 +3,15 @@
 use std::net::Ipv4Addr;
 
 /// State of the connections to other nodes, for troubleshooting.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct TunnelReport {
     /// What could not be set up, and why; empty if all is well.
     pub faults: Vec<String>,
+    /// Whether the kernel's WireGuard is in use. It does not count what it drops.
+    pub in_kernel: bool,
     /// The nodes with which encrypted packets are exchanged, by number; empty if no network is encrypted.
     pub sealed: Vec<SealedPeer>,
-    /// Datagrams for encrypted networks from addresses that belong to no node, since the daemon started.
+    /// Datagrams for encrypted networks from addresses that belong to no node.
     pub strangers: u64,
     /// Datagrams for encrypted networks that were not encrypted with a key of their sender for us, or that
     /// were received twice.
@@ -19,7 +21,7 @@ pub struct TunnelReport {
 }
 
 /// Another node with which encrypted packets are exchanged.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct SealedPeer {
     pub number: u16,
     pub address: Ipv4Addr,

@@ -4,10 +4,9 @@ use std::ffi::OsString;
 use std::net::{Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 
-use crate::control::Identity;
+use skep_process::NOBODY;
 
-/// `nobody` and `nogroup`.
-const NOBODY: u32 = 65534;
+use crate::control::Identity;
 
 /// A running proxy is replaced if its build, addresses, user, group or threads differ from these.
 #[derive(Clone, Debug)]

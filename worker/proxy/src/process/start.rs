@@ -30,7 +30,7 @@ pub fn run() -> ExitCode {
 fn serve() -> io::Result<()> {
     let daemon = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
     daemon.local_addr().map_err(|_| io::Error::other("only the daemon can start this command"))?;
-    if !system::detach()? {
+    if !skep_process::detach()? {
         return Ok(());
     }
     let prepared = channel::receive(&daemon).and_then(|(start, files)| prepare(start, files));
@@ -56,7 +56,7 @@ fn prepare(start: Start, mut files: Vec<OwnedFd>) -> io::Result<(Orders, UnixLis
     // The rest of the files is for connections to tasks.
     let room = limits::CONNECTIONS.min((system::raise_open_files() / 4 * 3) as usize);
     let (user, group) = (identity.user, identity.group);
-    system::drop_privileges(user, group)
+    skep_process::drop_privileges(user, group)
         .map_err(|error| io::Error::other(format!("changing to user {user} and group {group}: {error}")))?;
 
     let shared = Arc::new(ProcessState::new(listeners[1].local_addr()?.port(), room, bodies));

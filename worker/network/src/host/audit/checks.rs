@@ -74,12 +74,15 @@ impl Host {
         found.extend(self.link_deviations()?);
         for kind in Kind::ALL {
             found.extend(self.tunnel_deviations(kind)?);
-            if sysctl::checks_sources_strictly(kind.name()) {
-                found.push(format!(
-                    "rp_filter is strict on {}: requests from other nodes are dropped",
-                    kind.name()
-                ));
-            }
+            let strict = kind.names().iter().filter(|link| sysctl::checks_sources_strictly(link));
+            found.extend(
+                strict.map(|link| {
+                    format!("rp_filter is strict on {link}: requests from other nodes are dropped")
+                }),
+            );
+        }
+        if self.tunnels.seal.is_broken() {
+            found.push("the WireGuard process for encrypted networks has ended".to_owned());
         }
         Ok(found)
     }
@@ -130,7 +133,8 @@ impl Host {
     fn tunnel_deviations(&mut self, kind: Kind) -> Result<Vec<String>> {
         let mut there = Tunnel::new(kind);
         there.look(&mut self.route)?;
-        let (name, device) = (kind.name(), self.tunnel_plan.device(kind));
+        let device = self.tunnel_plan.device(kind);
+        let name = device.or(there.device()).map_or(kind.name(), |device| device.name());
         if there.device() != device {
             let wrong =
                 if device.is_none() { "exists but is not needed" } else { "is gone, down or changed" };
@@ -165,7 +169,8 @@ impl Host {
                 tracing::warn!(%error, link = container_link.link, "cannot restore a container's link");
             }
         }
-        for link in Kind::ALL.map(Kind::name).into_iter().filter(|link| sysctl::checks_sources_strictly(link))
+        for link in
+            Kind::ALL.into_iter().flat_map(Kind::names).filter(|link| sysctl::checks_sources_strictly(link))
         {
             sysctl::loosen_source_check(link)?;
         }

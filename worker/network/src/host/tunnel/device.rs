@@ -7,7 +7,7 @@ use crate::host::links::{
     CREATE, EXCLUSIVE, UP, delete, hidden_address, link_header, loopback_route, set_link, without_own_ipv6,
 };
 use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm, text};
-use crate::seal::Tap;
+use crate::seal::{Tap, Underlay};
 use crate::sysctl::source_check_of_tunnel;
 use crate::{NetworkError, Result};
 
@@ -19,12 +19,12 @@ const TUN: &str = "tun";
 
 // Attributes of linux/if_link.h: IFLA_*, IFLA_INFO_*, IFLA_VXLAN_*.
 const ADDRESS: u16 = 1;
-pub(super) const IFNAME: u16 = 3;
+pub(crate) const IFNAME: u16 = 3;
 const MTU: u16 = 4;
-const LINKINFO: u16 = 18;
+pub(crate) const LINKINFO: u16 = 18;
 const AF_SPEC: u16 = 26;
 pub(super) const GROUP: u16 = 27;
-const INFO_KIND: u16 = 1;
+pub(crate) const INFO_KIND: u16 = 1;
 const INFO_DATA: u16 = 2;
 const VXLAN_ID: u16 = 1;
 const VXLAN_LOCAL: u16 = 4;
@@ -43,23 +43,31 @@ const TAP: u8 = 2;
 pub(crate) struct Device {
     pub(crate) kind: Kind,
     pub(crate) number: Number,
-    /// Its address among the hosts; none for the sealed link, whose frames are read by our own process.
+    /// Its address among the hosts, or inside the kernel's WireGuard; none for a TAP link, which our own process reads.
     pub(crate) outer: Option<OuterAddress>,
     /// MTU for inner packets, in bytes.
     pub(crate) mtu: u32,
 }
 
 impl Device {
+    pub(crate) fn name(&self) -> &'static str {
+        match (self.kind, self.outer) {
+            (Kind::Encrypted, Some(_)) => Kind::ON_KERNEL_WIREGUARD,
+            (kind, _) => kind.name(),
+        }
+    }
+
     /// Creates the link, brings it up and returns its index. If it cannot be brought up, for example because
-    /// another program uses the port, it is removed again.
-    pub(crate) fn make(&self, socket: &mut NetlinkSocket) -> Result<u32> {
-        let name = self.kind.name();
-        match self.outer {
-            Some(outer) => socket.all(&[self.vxlan(outer)], &[])?,
-            None => self.make_tap(socket)?,
+    /// another program uses the port, it is removed again. `underlay` is where its socket is, if not on the host.
+    pub(crate) fn make(&self, socket: &mut NetlinkSocket, underlay: Option<&mut Underlay>) -> Result<u32> {
+        let name = self.name();
+        match (self.outer, underlay) {
+            (Some(outer), Some(underlay)) => underlay.make_on_host(self.vxlan(outer))?,
+            (Some(outer), None) => socket.all(&[self.vxlan(outer)], &[])?,
+            (None, _) => self.make_tap(socket)?,
         }
         let missing = NetworkError::Answer { action: format!("find the link {name}") };
-        let index = ExistingLink::look(socket, self.kind)?.ok_or(missing)?.index;
+        let index = ExistingLink::look(socket, self.kind, name)?.ok_or(missing)?.index;
         // A kernel without IPv6 refuses this, but does not create such addresses either.
         socket.each(&[without_own_ipv6(index)])?;
         // On a link without any address, the kernel's loose source check works like the strict one.
@@ -97,7 +105,7 @@ impl Device {
 
     /// The settings that both links have.
     fn message(&self, flags: u16) -> Message {
-        let name = self.kind.name();
+        let name = self.name();
         let action = format!("make the link {name} to other nodes");
         let mut message = Message::new(rtm::NEW_LINK, flags, &link_header(0, 0, 0), action);
         message.text(IFNAME, name).bytes(ADDRESS, &self.number.mac(self.kind));
@@ -110,11 +118,8 @@ impl Device {
         let info = first_attribute(attributes, LINKINFO)?;
         let data = first_attribute(info, INFO_DATA)?;
         let made = first_attribute(info, INFO_KIND).map(text)?;
-        let outer = match kind {
-            Kind::Unencrypted => Some(outer(data).filter(|_| made == VXLAN)?),
-            Kind::Encrypted if made == TUN && first_attribute(data, TUN_TYPE)? == [TAP] => None,
-            Kind::Encrypted => return None,
-        };
+        let is_tap = kind == Kind::Encrypted && made == TUN && first_attribute(data, TUN_TYPE)? == [TAP];
+        let outer = if is_tap { None } else { Some(outer(data).filter(|_| made == VXLAN)?) };
         Some(Self {
             kind,
             number: Number::of_mac(kind, first_attribute(attributes, ADDRESS)?)?,

@@ -55,7 +55,7 @@ const PEERS_PRIORITY: u32 = 33_000;
 pub(crate) enum TunnelEntry {
     /// Assigns the hardware address to a node's address inside the tunnel.
     Neighbour(Family, Number),
-    /// Sends frames for this hardware address to the node's own address. Only on the unencrypted link.
+    /// Sends frames for this hardware address to the node's own address, or into WireGuard. Only on VXLAN links.
     Forward(Number, Ipv4Addr),
     /// In the node's own routing table: sends everything to the node, in packets of at most this many bytes;
     /// 0 means the link's MTU.

@@ -12,14 +12,14 @@ use crate::{NetworkError, Result};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ExistingLink {
     pub(crate) index: u32,
+    pub(crate) name: &'static str,
     /// None if the link was not created like ours, or is down.
     pub(crate) device: Option<Device>,
 }
 
 impl ExistingLink {
     /// Finds the link. Another program's link with the same name does not count.
-    pub(crate) fn look(socket: &mut NetlinkSocket, kind: Kind) -> Result<Option<Self>> {
-        let name = kind.name();
+    pub(crate) fn look(socket: &mut NetlinkSocket, kind: Kind, name: &'static str) -> Result<Option<Self>> {
         let mut message =
             Message::new(rtm::GET_LINK, 0, &link_header(0, 0, 0), format!("find the link {name}"));
         message.text(IFNAME, name);
@@ -33,7 +33,7 @@ impl ExistingLink {
             // `ifi_flags` of linux/rtnetlink.h.
             let up = read_u32(body, 8)? & UP != 0;
             let device = Device::read(kind, attributes).filter(|_| up);
-            (group == kind.group()).then_some(Self { index: read_u32(body, 4)?, device })
+            (group == kind.group()).then_some(Self { index: read_u32(body, 4)?, name, device })
         }))
     }
 }

@@ -6,7 +6,7 @@
 pub(crate) enum Kind {
     /// VXLAN, for networks that are not encrypted.
     Unencrypted,
-    /// Frames for our own WireGuard (see `seal/`), for encrypted networks.
+    /// WireGuard (see `seal/`), for encrypted networks.
     Encrypted,
 }
 
@@ -14,12 +14,22 @@ impl Kind {
     pub(crate) const ALL: [Self; 2] = [Self::Unencrypted, Self::Encrypted];
     /// The bits of a link's group that both links share.
     pub(crate) const GROUP_MASK: u32 = !1;
+    pub(crate) const ON_KERNEL_WIREGUARD: &str = "skep-wg-vx";
 
     /// The link's name.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Unencrypted => "skep-vx",
             Self::Encrypted => "skep-wg",
+        }
+    }
+
+    /// All names that the link may have. That on top of the kernel's WireGuard has its own, because it exists beside the
+    /// other while one takes over.
+    pub(crate) const fn names(self) -> &'static [&'static str] {
+        match self {
+            Self::Unencrypted => const { &[Self::Unencrypted.name()] },
+            Self::Encrypted => const { &[Self::Encrypted.name(), Self::ON_KERNEL_WIREGUARD] },
         }
     }
 

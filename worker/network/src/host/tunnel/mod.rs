@@ -16,8 +16,8 @@
 //!
 //! A packet to a task on another node takes the route for the task's address. This leads to the node's
 //! address inside the tunnel, the neighbour entry to the node's hardware address, and the forwarding entry to
-//! the node's own address. Nothing is learned from packets and no requests are sent. Frames for the sealed
-//! link are read by `seal/`, which knows the node by the hardware address and needs no forwarding entries.
+//! the node's own address. Nothing is learned from packets and no requests are sent. For the link of
+//! encrypted networks, see `seal/`.
 //! Replies to clients that are not containers are sent back by a mark; see `ruleset/`.
 
 mod device;
@@ -32,7 +32,7 @@ mod plan;
 mod state;
 mod tunnel_end;
 
-pub(crate) use device::{Device, VNI};
+pub(crate) use device::{Device, IFNAME, INFO_KIND, LINKINFO, VNI};
 pub(crate) use entry::TunnelEntry;
 pub(crate) use existing_link::ExistingLink;
 pub(crate) use kind::Kind;

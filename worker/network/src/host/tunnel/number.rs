@@ -23,7 +23,7 @@ const LAST_BYTES: u32 = 0x736b_0000;
 const TAKEN: [(u16, u16); 2] = [(0x0101, HOP_BITS), (0xa9fe, !HOP_BITS)];
 
 /// A node's number in the swarm. Other values are derived from it, so they need not be sent to other nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Number(u16);
 
 impl Number {

@@ -12,7 +12,7 @@ use super::{Device, Kind, Number, OuterAddress, TunnelEnd, TunnelEntry};
 use crate::family::Family;
 use crate::host::address_pairs::AddressPairs;
 use crate::host::owners::Owners;
-use crate::seal::{SealPeer, SealPlan};
+use crate::seal::{INNER_PORT, SealPeer, SealPlan};
 
 /// Bytes that VXLAN and WireGuard add to a packet: headers of IP (20) and UDP (8), and 22 of VXLAN and
 /// Ethernet or 32 of WireGuard.
@@ -31,6 +31,10 @@ pub(crate) struct TunnelPlan {
     pub(crate) peers: BTreeMap<Number, Ipv4Addr>,
     /// Their keys, as far as managers know them.
     keys: BTreeMap<Number, TunnelKey>,
+    /// Those that read VXLAN inside WireGuard.
+    reading_vxlan: BTreeSet<Number>,
+    /// Whether encrypted networks use the kernel's WireGuard.
+    pub(crate) in_kernel: bool,
     /// The networks that this node knows, and the link that each uses.
     networks: BTreeMap<NetworkId, Kind>,
     /// The subnets of encrypted networks.
@@ -60,6 +64,8 @@ struct OwnNode {
     local: Ipv4Addr,
     /// Its key, as the managers know it.
     key: Option<TunnelKey>,
+    /// Whether the managers know that it reads VXLAN inside WireGuard.
+    reads_vxlan: bool,
     /// MTU of the unencrypted link, in bytes.
     mtu: u32,
 }
@@ -83,14 +89,22 @@ impl TunnelPlan {
         };
         let port = if table.tunnel_port == 0 { TUNNEL_PORT_DEFAULT } else { table.tunnel_port };
         let outer = OuterAddress { address: own.address, port };
-        tunnel_plan.own =
-            Some(OwnNode { node: own.node, number, outer, local: own.address, key: own.key, mtu });
+        tunnel_plan.own = Some(OwnNode {
+            node: own.node,
+            number,
+            outer,
+            local: own.address,
+            key: own.key,
+            reads_vxlan: own.vxlan_in_wireguard,
+            mtu,
+        });
         for peer in &table.peers {
             match usable(peer) {
                 Some(other) if other != number && peer.node != own.node => {
                     tunnel_plan.nodes.insert(peer.node, other);
                     tunnel_plan.peers.insert(other, peer.address);
                     tunnel_plan.keys.extend(peer.key.map(|key| (other, key)));
+                    tunnel_plan.reading_vxlan.extend(peer.vxlan_in_wireguard.then_some(other));
                     tunnel_plan.without_ipv6.extend((!peer.ipv6).then_some(other));
                 }
                 _ => tracing::warn!(?peer, "the endpoint table has an invalid entry for a node"),
@@ -114,10 +128,21 @@ impl TunnelPlan {
             Kind::Unencrypted => Some(Device { kind, number, outer: Some(outer), mtu }),
             Kind::Encrypted if self.sealed.is_empty() => None,
             Kind::Encrypted => {
-                let mtu = (mtu + VXLAN_HEADER_BYTES).saturating_sub(WIREGUARD_HEADER_BYTES);
-                Some(Device { kind, number, outer: None, mtu })
+                let inner = OuterAddress { address: number.hop(), port: INNER_PORT };
+                Some(Device {
+                    kind,
+                    number,
+                    outer: self.in_kernel.then_some(inner),
+                    mtu: self.sealed_mtu(mtu),
+                })
             }
         }
+    }
+
+    /// The MTU for encrypted networks on a path that has this MTU for unencrypted ones.
+    fn sealed_mtu(&self, unencrypted: u32) -> u32 {
+        let has_vxlan = self.own.is_some_and(|own| own.reads_vxlan) || !self.reading_vxlan.is_empty();
+        (unencrypted + if has_vxlan { 0 } else { VXLAN_HEADER_BYTES }).saturating_sub(WIREGUARD_HEADER_BYTES)
     }
 
     /// Whether no network that this node knows uses the unencrypted link.
@@ -133,14 +158,17 @@ impl TunnelPlan {
     /// The nodes to exchange encrypted packets with, and their keys; none if this is not needed or not
     /// possible.
     pub(crate) fn seal(&self) -> Option<SealPlan> {
-        self.device(Kind::Encrypted)?;
-        let OwnNode { number, outer, local, key, .. } = self.own?;
+        let mtu = self.device(Kind::Encrypted)?.mtu + VXLAN_HEADER_BYTES;
+        let OwnNode { number, outer, local, key, reads_vxlan, .. } = self.own?;
         let port = outer.port.checked_add(SEALED_PORT_ABOVE).unwrap_or(outer.port - SEALED_PORT_ABOVE);
         let peer = |(number, address): (&Number, &Ipv4Addr)| {
-            Some((*number, SealPeer { address: *address, key: *self.keys.get(number)? }))
+            let reads_vxlan = self.reading_vxlan.contains(number);
+            Some((*number, SealPeer { address: *address, key: *self.keys.get(number)?, reads_vxlan }))
         };
         let peers = self.peers.iter().filter_map(peer).collect();
-        Some(SealPlan { number, outer: OuterAddress { address: local, port }, known_key: key, peers })
+
+        let outer = OuterAddress { address: local, port };
+        Some(SealPlan { number, outer, known_key: key, reads_vxlan, mtu, peers })
     }
 
     /// The other nodes that cannot be reached on encrypted networks, because managers do not know their keys.
@@ -178,7 +206,7 @@ impl TunnelPlan {
             _ if unencrypted == 0 => 0,
             Kind::Unencrypted => unencrypted,
             // Both links use the same path between the hosts.
-            Kind::Encrypted => (unencrypted + VXLAN_HEADER_BYTES).saturating_sub(WIREGUARD_HEADER_BYTES),
+            Kind::Encrypted => self.sealed_mtu(unencrypted),
         };
         if family == Family::V6 && mtu != 0 { mtu.max(IPV6_MTU_MIN) } else { mtu }
     }
@@ -301,6 +329,8 @@ impl TunnelPlan {
                 // Probes need their own route. Without it, the kernel's source check would drop the answers
                 // as forged.
                 entries.insert(TunnelEntry::Route(number.hop().into(), number, 0));
+            } else if self.in_kernel {
+                entries.insert(TunnelEntry::Forward(number, number.hop()));
             }
             for &family in self.families() {
                 let mtu = self.route_mtu(family, number, kind);

@@ -54,7 +54,7 @@ fn routes_lead_to_tasks_on_nodes_and_networks_that_are_known() {
     let entries = tunnel_plan.entries(Kind::Unencrypted, &local);
     assert!(entries.contains(&route(on(1, 6).address, two, 1230)));
     let sealed = |number| tunnel_plan.route_mtu(Family::V4, number, Kind::Encrypted);
-    assert_eq!((sealed(two), sealed(three)), (1220, 0));
+    assert_eq!((sealed(two), sealed(three)), (1170, 0));
 }
 
 #[test]
@@ -146,7 +146,7 @@ fn an_encrypted_network_is_reached_by_the_sealed_link_or_not_at_all() {
     assert_eq!(reaches(&tunnel_plan), [true, true, false, true]);
     assert_eq!(tunnel_plan.keyless().map(|(number, _)| number.value()).collect::<Vec<_>>(), [3]);
     let sealed = tunnel_plan.device(Kind::Encrypted).unwrap();
-    assert_eq!((sealed.mtu, tunnel_plan.seal().unwrap().outer.port), (1440, 4790));
+    assert_eq!((sealed.mtu, tunnel_plan.seal().unwrap().outer.port), (1390, 4790));
     tunnel_plan.lose(Kind::Encrypted);
     assert_eq!(reaches(&tunnel_plan), [false, true, false, true]);
     assert!(

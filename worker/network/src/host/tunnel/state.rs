@@ -11,6 +11,7 @@ use crate::Result;
 use crate::family::Family;
 use crate::host::links;
 use crate::netlink::NetlinkSocket;
+use crate::seal::Underlay;
 
 /// Errors for entries that no longer exist: routes; neighbours and rules; entries whose link is gone.
 const GONE: [Errno; 3] = [Errno::ESRCH, Errno::ENOENT, Errno::ENODEV];
@@ -21,13 +22,15 @@ pub(crate) struct Tunnel {
     kind: Kind,
     /// The link, as we last saw it; none if there is none or we have not looked yet.
     link: Option<ExistingLink>,
+    /// The index of a link with the other name, which stays until the routes have left it.
+    former: Option<u32>,
     entries: BTreeSet<TunnelEntry>,
 }
 
 impl Tunnel {
     /// Empty until [`Self::look`] is called.
     pub(crate) fn new(kind: Kind) -> Self {
-        Self { kind, link: None, entries: BTreeSet::new() }
+        Self { kind, link: None, former: None, entries: BTreeSet::new() }
     }
 
     /// This node's end of the link, if it exists.
@@ -44,7 +47,13 @@ impl Tunnel {
     /// manage the host's network may have deleted rules. For an unchanged link, the known entries except
     /// rules are kept.
     pub(crate) fn look(&mut self, socket: &mut NetlinkSocket) -> Result<()> {
-        let found = ExistingLink::look(socket, self.kind)?;
+        let mut all = Vec::new();
+        for name in self.kind.names() {
+            all.extend(ExistingLink::look(socket, self.kind, name)?);
+        }
+        all.sort_by_key(|link| link.index);
+        let found = all.pop();
+        self.former = all.pop().map(|link| link.index);
         match found {
             Some(link) if found != self.link => self.entries = entries::read(socket, self.kind, link.index)?,
             Some(_) => {
@@ -63,13 +72,19 @@ impl Tunnel {
         &mut self,
         socket: &mut NetlinkSocket,
         device: Option<Device>,
+        underlay: Option<&mut Underlay>,
         ipv6: bool,
     ) -> Result<Option<u32>> {
         self.look(socket)?;
         let Some(device) = device else { return Ok(None) };
         let index = match self.link {
             Some(link) if link.device == Some(device) => link.index,
-            _ => self.remake(socket, device)?,
+            Some(link) if link.device.is_some_and(|there| Device { mtu: device.mtu, ..there } == device) => {
+                socket.all(&[links::set_mtu(link.index, device.mtu)], &[])?;
+                self.link = Some(ExistingLink { device: Some(device), ..link });
+                link.index
+            }
+            _ => self.remake(socket, device, underlay)?,
         };
         // Another program may have flushed the link's addresses.
         socket.all(&[links::hidden_address(index, device.number.hop())], &[])?;
@@ -110,6 +125,7 @@ impl Tunnel {
         let messages: Vec<_> = extra.map(|entry| entry.remove(self.kind, index)).collect();
         socket.all(&messages, &GONE)?;
         self.entries.retain(|entry| wanted.contains(entry));
+        self.remove_former(socket)?;
         if device.is_none() {
             self.remove_link(socket)?;
         }
@@ -141,11 +157,22 @@ impl Tunnel {
         self.trim(socket, None, &BTreeSet::new())
     }
 
-    fn remake(&mut self, socket: &mut NetlinkSocket, device: Device) -> Result<u32> {
+    fn remake(
+        &mut self,
+        socket: &mut NetlinkSocket,
+        device: Device,
+        underlay: Option<&mut Underlay>,
+    ) -> Result<u32> {
+        self.remove_former(socket)?;
+        self.former = self.link.take_if(|link| link.name != device.name()).map(|link| link.index);
         self.remove_link(socket)?;
-        let index = device.make(socket)?;
-        self.link = Some(ExistingLink { index, device: Some(device) });
+        let index = device.make(socket, underlay)?;
+        self.link = Some(ExistingLink { index, name: device.name(), device: Some(device) });
         Ok(index)
+    }
+
+    fn remove_former(&mut self, socket: &mut NetlinkSocket) -> Result<()> {
+        socket.all(self.former.take().map(links::delete).as_slice(), &[Errno::ENODEV])
     }
 
     fn remove_link(&mut self, socket: &mut NetlinkSocket) -> Result<()> {

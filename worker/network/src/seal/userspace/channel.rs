@@ -9,11 +9,9 @@ use boringtun::x25519::PublicKey;
 use parking_lot::{Mutex, MutexGuard};
 use skep_model::TunnelKey;
 
-use super::own_key::OwnKey;
+use crate::seal::KEEPALIVE_SECONDS;
+use crate::seal::own_key::OwnKey;
 
-/// Interval of keepalive messages in seconds when there is no other traffic. They keep the session open, also
-/// in firewalls on the way, and show that the other node is there.
-const KEEPALIVE_SECONDS: u16 = 25;
 /// Delay before an unanswered handshake is repeated (WireGuard's REKEY_TIMEOUT).
 const RETRY: Duration = Duration::from_secs(5);
 

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Counters of lost packets since the daemon started.
+/// Counters of lost packets since the process started.
 #[derive(Debug, Default)]
 pub(super) struct Losses {
     /// Datagrams from addresses that belong to no node.

@@ -3,6 +3,7 @@
 
 use std::io::IoSliceMut;
 use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
+use std::ops::Range;
 use std::os::fd::AsRawFd;
 
 use boringtun::noise::{Packet, Tunn, TunnResult};
@@ -10,12 +11,13 @@ use nix::errno::Errno;
 use nix::sys::socket::{ControlMessageOwned, MsgFlags, SockaddrIn, recvmsg};
 
 use super::channel::Channel;
-use super::encrypt::{ETHERNET, IPV4, IPV6};
+use super::encrypt::{ETHERNET, IPV4, IPV6, content_type};
 use super::losses::count;
 use super::member::Member;
 use super::members::Members;
 use super::shared::Shared;
 use super::tap::Tap;
+use super::vxlan::{self, ENVELOPE};
 use crate::host::tunnel::{Kind, Number};
 
 /// Number of receptions before other work gets a turn.
@@ -100,11 +102,15 @@ impl<'a> Decryptor<'a> {
             TunnResult::Done => {}
             TunnResult::WriteToTunnelV4(packet, _) => {
                 let length = packet.len();
-                self.deliver(number, IPV4, length);
+                match vxlan::unwrap(packet, number, self.own).map(content_type) {
+                    Some(Some(content)) => self.deliver(number, content, ENVELOPE + ETHERNET..length),
+                    Some(None) => count(&self.shared.losses.refused),
+                    None => self.deliver(number, IPV4, 0..length),
+                }
             }
             TunnResult::WriteToTunnelV6(packet, _) => {
                 let length = packet.len();
-                self.deliver(number, IPV6, length);
+                self.deliver(number, IPV6, 0..length);
             }
             TunnResult::WriteToNetwork(answer) => {
                 send(self.socket, self.shared, member.target(self.port), answer);
@@ -121,13 +127,12 @@ impl<'a> Decryptor<'a> {
         true
     }
 
-    /// Hands the decrypted packet to the kernel, as a frame from the node that sent it.
-    fn deliver(&mut self, from: Number, content: [u8; 2], length: usize) {
-        let header = [&self.own.mac(Kind::Encrypted)[..], &from.mac(Kind::Encrypted), &content].concat();
-        if let Some(space) = self.frame.get_mut(..ETHERNET) {
-            space.copy_from_slice(&header);
-        }
-        let frame = self.frame.get(..ETHERNET + length).unwrap_or_default();
+    /// Hands this part of the decrypted bytes to the kernel, as a frame from the node that has encrypted it.
+    fn deliver(&mut self, from: Number, content: [u8; 2], packet: Range<usize>) {
+        let frame = self.frame.get_mut(packet.start..ETHERNET + packet.end).unwrap_or_default();
+        let header =
+            self.own.mac(Kind::Encrypted).into_iter().chain(from.mac(Kind::Encrypted)).chain(content);
+        frame.iter_mut().zip(header).for_each(|(place, byte)| *place = byte);
         // Fails if the link is down.
         if self.tap.write(frame).is_err() {
             count(&self.shared.losses.unsent);

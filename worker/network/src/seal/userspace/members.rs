@@ -9,11 +9,11 @@ use skep_model::TunnelKey;
 use skep_model::limits::TUNNEL_KEY_FORMER_LIFE;
 
 use super::channel::Channel;
-use super::keys::Keys;
+
 use super::member::Member;
-use super::own_key::OwnKey;
-use super::plan::{SealPeer, SealPlan};
+use super::messages::{Peer, Settings};
 use crate::host::tunnel::Number;
+use crate::seal::own_key::OwnKey;
 
 /// Age of a session with newer keys at which channels with older keys are removed. By then their last packets
 /// have arrived.
@@ -29,6 +29,8 @@ pub(super) struct Members {
     by_address: HashMap<Ipv4Addr, Number>,
     by_index: HashMap<u32, (Number, Arc<Channel>)>,
     last_index: u32,
+    /// Our valid keys, the newest first.
+    keys: Vec<OwnKey>,
 }
 
 impl Members {
@@ -52,26 +54,28 @@ impl Members {
         self.by_number.iter().map(|(number, member)| (*number, member))
     }
 
-    pub(super) fn clear(&mut self) {
-        *self = Self { last_index: self.last_index, ..Self::default() };
+    /// Our newest key.
+    pub(super) fn present(&self) -> Option<TunnelKey> {
+        self.keys.first().map(|key| key.public)
     }
 
-    /// Updates the nodes to match the plan. Existing channels are kept, including those for a node's previous
+    /// Updates the nodes to match the settings. Existing channels are kept, including those for a node's previous
     /// key until [`Self::trim`] removes them.
-    pub(super) fn follow(&mut self, plan: &SealPlan, keys: &Keys) {
+    pub(super) fn follow(&mut self, settings: &Settings) {
+        self.keys = settings.secrets.iter().map(|secret| OwnKey::new(*secret, 0)).collect();
         let mut before = std::mem::take(&mut self.by_number);
-        for (number, peer) in &plan.peers {
-            let member = self.member(peer, before.remove(number), plan.known_key, keys);
-            self.by_number.insert(*number, member);
+        for peer in &settings.peers {
+            let member = self.member(peer, before.remove(&peer.number), settings.known_key.map(TunnelKey));
+            self.by_number.extend(member.map(|member| (peer.number, member)));
         }
         self.index();
     }
 
     /// Removes channels with old keys: those with our invalid keys, and those with a node's previous key once
     /// there is a session with its present key, or after a long time.
-    pub(super) fn trim(&mut self, keys: &Keys) {
+    pub(super) fn trim(&mut self) {
         for member in self.by_number.values_mut() {
-            let counts = |key: TunnelKey| keys.all().any(|own| own.public == key);
+            let counts = |key: TunnelKey| self.keys.iter().any(|own| own.public == key);
             let present = member.channels.iter().any(|it| it.theirs == member.key && it.is_settled(SETTLED));
             let over = present || member.since.elapsed() >= TUNNEL_KEY_FORMER_LIFE;
             member.channels.retain(|it| counts(it.own) && (it.theirs == member.key || !over));
@@ -79,38 +83,31 @@ impl Members {
         self.index();
     }
 
-    /// Whether every node has a session with this key of ours.
-    pub(super) fn all_know(&self, key: TunnelKey) -> bool {
+    /// Whether every node has a session with our newest key.
+    pub(super) fn all_know_present(&self) -> bool {
+        let key = self.present();
         let knows =
-            |member: &Member| member.channels.iter().any(|it| it.own == key && it.is_settled(SETTLED));
+            |member: &Member| member.channels.iter().any(|it| Some(it.own) == key && it.is_settled(SETTLED));
         self.by_number.values().all(knows)
     }
 
-    fn member(
-        &mut self,
-        peer: &SealPeer,
-        before: Option<Member>,
-        known: Option<TunnelKey>,
-        keys: &Keys,
-    ) -> Member {
-        let since = before.as_ref().filter(|it| it.key == peer.key).map_or_else(Instant::now, |it| it.since);
+    /// None if we have no key.
+    fn member(&mut self, peer: &Peer, before: Option<Member>, known: Option<TunnelKey>) -> Option<Member> {
+        let key = TunnelKey(peer.key);
+        let since = before.as_ref().filter(|it| it.key == key).map_or_else(Instant::now, |it| it.since);
         let there = before.map(|member| member.channels).unwrap_or_default();
-        let mut channel = |own: &OwnKey| {
-            let same = there.iter().find(|it| it.own == own.public && it.theirs == peer.key);
+        let channel = |own: &OwnKey| {
+            let same = there.iter().find(|it| it.own == own.public && it.theirs == key);
             same.cloned().unwrap_or_else(|| {
                 self.last_index = (self.last_index + 1) % (1 << INDEX_BITS);
-                Arc::new(Channel::new(own, peer.key, self.last_index))
+                Arc::new(Channel::new(own, key, self.last_index))
             })
         };
-        let mut active = channel(keys.newest());
-        let mut channels = vec![Arc::clone(&active)];
-        channels.extend(keys.former().map(channel));
+        let mut channels: Vec<_> = self.keys.iter().map(channel).collect();
         // Peers do not answer with a key they have not learned, so the key that they know is used.
-        if let Some(usual) = channels.iter().find(|it| Some(it.own) == known) {
-            active = Arc::clone(usual);
-        }
-        channels.extend(there.into_iter().filter(|it| it.theirs != peer.key && it.is_connected()));
-        Member { address: peer.address, key: peer.key, since, channels, active }
+        let active = Arc::clone(channels.iter().find(|it| Some(it.own) == known).or(channels.first())?);
+        channels.extend(there.into_iter().filter(|it| it.theirs != key && it.is_connected()));
+        Some(Member { address: peer.address, key, since, reads_vxlan: peer.reads_vxlan, channels, active })
     }
 
     fn index(&mut self) {

@@ -17,16 +17,12 @@ use serde::de::DeserializeOwned;
 const FRAME_BYTES: usize = 256 << 20;
 const FILES: usize = 8;
 
-pub(crate) fn limit_silence(stream: &UnixStream, time: Duration) -> io::Result<()> {
+pub fn limit_silence(stream: &UnixStream, time: Duration) -> io::Result<()> {
     stream.set_read_timeout(Some(time))?;
     stream.set_write_timeout(Some(time))
 }
 
-pub(crate) fn send(
-    stream: &UnixStream,
-    message: &impl Serialize,
-    files: &[BorrowedFd<'_>],
-) -> io::Result<()> {
+pub fn send(stream: &UnixStream, message: &impl Serialize, files: &[BorrowedFd<'_>]) -> io::Result<()> {
     let mut frame = vec![0; 4];
     serde_json::to_writer(&mut frame, message)?;
     let length = u32::try_from(frame.len() - 4).map_err(io::Error::other)?;
@@ -47,7 +43,7 @@ pub(crate) fn send(
 }
 
 /// Fails with `InvalidData` if a whole frame came, but is not such a message.
-pub(crate) fn receive<T: DeserializeOwned>(mut stream: &UnixStream) -> io::Result<(T, Vec<OwnedFd>)> {
+pub fn receive<T: DeserializeOwned>(mut stream: &UnixStream) -> io::Result<(T, Vec<OwnedFd>)> {
     let mut length = [0; 4];
     let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(FILES))];
     let mut extra = RecvAncillaryBuffer::new(&mut space);

@@ -1,11 +1,11 @@
-//! The state that the host's thread shares with the encryption threads.
+//! The state that the main thread shares with the encryption threads.
 
 use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use super::losses::Losses;
 use super::members::Members;
 
-/// The state that the host's thread shares with the encryption threads.
+/// The state that the main thread shares with the encryption threads.
 #[derive(Debug, Default)]
 pub(super) struct Shared {
     members: RwLock<Members>,

@@ -35,7 +35,7 @@ mod calls {
 
 /// The program's end of the link. The link is deleted when this is closed, unless [`Self::stay`] was called.
 #[derive(Debug)]
-pub(crate) struct Tap(File);
+pub(crate) struct Tap(pub(super) File);
 
 impl Tap {
     /// Opens the link with this name in the calling thread's network namespace; creates it if there is none.

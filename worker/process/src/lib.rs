@@ -1,0 +1,6 @@
+//! What the processes that outlive the daemon have in common: the proxy, and WireGuard in user space.
+
+pub mod channel;
+mod start;
+
+pub use start::{NOBODY, detach, drop_privileges, own_build};
