@@ -42,16 +42,19 @@ fn an_encrypted_network_works_as_any_other_and_nobody_on_the_way_can_read_it() {
 #[test]
 fn a_node_of_an_older_version_gets_bare_packets() {
     in_lab(|lab| async move {
-        let [one, mut two] = Node::several(&lab).await;
+        let [one, two] = Node::several(&lab).await;
         let asker = one.cell("asker", vec![on(1, 5)]).await;
         let task = two.cell("task", vec![on(1, 6)]).await;
         let listener = inside(&task.namespace, || UdpSocket::bind((task.address(), 9)).unwrap());
         listener.set_read_timeout(Some(Duration::from_secs(5))).unwrap();
         let socket = inside(&asker.namespace, || UdpSocket::bind((asker.address(), 9)).unwrap());
-        for (version, reads_vxlan, envelope) in [(1, false, 0), (2, true, 50)] {
-            two.reads_vxlan = reads_vxlan;
-            follow_sealed(version, &[&one, &two], &[web(&[&task])]).await;
-            connected(&[&one, &two]).await;
+        let (nodes, services) = ([&one, &two], [web(&[&task])]);
+        follow_sealed(1, &nodes, &services).await;
+        connected(&nodes).await;
+        for (version, reads_vxlan, envelope) in [(2, false, 0), (3, true, 50)] {
+            let mut table = one.sealed_table(version, &nodes, &services);
+            table.peers[0].vxlan_in_wireguard = reads_vxlan;
+            one.network.apply(&table).await.unwrap();
             let wire = Wire::tap(&lab);
             socket.send_to(&[1; 1000], (task.address(), 9)).unwrap();
             assert_eq!(listener.recv(&mut [0; 2000]).unwrap(), 1000);

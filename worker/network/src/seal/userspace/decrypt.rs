@@ -15,6 +15,7 @@ use super::encrypt::{ETHERNET, IPV4, IPV6, content_type};
 use super::losses::count;
 use super::member::Member;
 use super::members::Members;
+use super::offload::Merger;
 use super::shared::Shared;
 use super::tap::Tap;
 use super::vxlan::{self, ENVELOPE};
@@ -34,8 +35,9 @@ pub(super) struct Decryptor<'a> {
     pub(super) own: Number,
     pub(super) port: u16,
     received: Vec<u8>,
-    /// A frame: room for its header, and the decrypted packet.
-    frame: Vec<u8>,
+    /// A decrypted packet.
+    packet: Vec<u8>,
+    merger: Merger,
 }
 
 impl<'a> Decryptor<'a> {
@@ -46,8 +48,8 @@ impl<'a> Decryptor<'a> {
         own: Number,
         port: u16,
     ) -> Self {
-        let (received, frame) = (vec![0; BYTES_MAX], vec![0; ETHERNET + BYTES_MAX]);
-        Self { tap, socket, shared, own, port, received, frame }
+        let (received, packet) = (vec![0; BYTES_MAX], vec![0; BYTES_MAX]);
+        Self { tap, socket, shared, own, port, received, packet, merger: Merger::default() }
     }
 
     /// Processes the datagrams that have arrived.
@@ -68,9 +70,10 @@ impl<'a> Decryptor<'a> {
             }
             self.received = received;
             if came == Err(Errno::EAGAIN) {
-                return;
+                break;
             }
         }
+        self.merger.flush(|frame| write(self.tap, shared, frame));
     }
 
     /// Decrypts a datagram from a node.
@@ -97,7 +100,7 @@ impl<'a> Decryptor<'a> {
     /// Returns false if the datagram was not encrypted with the channel's keys.
     fn decapsulate(&mut self, channel: &Channel, number: Number, member: &Member, datagram: &[u8]) -> bool {
         let mut inner = channel.lock();
-        let Some(space) = self.frame.get_mut(ETHERNET..) else { return false };
+        let space = &mut self.packet;
         match inner.tunn.decapsulate(Some(member.address.into()), datagram, space) {
             TunnResult::Done => {}
             TunnResult::WriteToTunnelV4(packet, _) => {
@@ -129,14 +132,12 @@ impl<'a> Decryptor<'a> {
 
     /// Hands this part of the decrypted bytes to the kernel, as a frame from the node that has encrypted it.
     fn deliver(&mut self, from: Number, content: [u8; 2], packet: Range<usize>) {
-        let frame = self.frame.get_mut(packet.start..ETHERNET + packet.end).unwrap_or_default();
-        let header =
-            self.own.mac(Kind::Encrypted).into_iter().chain(from.mac(Kind::Encrypted)).chain(content);
-        frame.iter_mut().zip(header).for_each(|(place, byte)| *place = byte);
-        // Fails if the link is down.
-        if self.tap.write(frame).is_err() {
-            count(&self.shared.losses.unsent);
-        }
+        let mut header = [0; ETHERNET];
+        header[..6].copy_from_slice(&self.own.mac(Kind::Encrypted));
+        header[6..12].copy_from_slice(&from.mac(Kind::Encrypted));
+        header[12..].copy_from_slice(&content);
+        let packet = self.packet.get(packet).unwrap_or_default();
+        self.merger.push(&header, packet, |frame| write(self.tap, self.shared, frame));
     }
 
     /// Requests missing sessions, renews old ones in time, and sends keepalive messages.
@@ -146,7 +147,7 @@ impl<'a> Decryptor<'a> {
             for channel in &member.channels {
                 let mut inner = channel.lock();
                 let target = member.target(self.port);
-                if let TunnResult::WriteToNetwork(datagram) = inner.tunn.update_timers(&mut self.frame) {
+                if let TunnResult::WriteToNetwork(datagram) = inner.tunn.update_timers(&mut self.packet) {
                     send(self.socket, self.shared, target, datagram);
                 }
                 channel.look(&mut inner);
@@ -155,12 +156,19 @@ impl<'a> Decryptor<'a> {
                     && !channel.is_connected()
                     && inner.may_ask()
                     && let TunnResult::WriteToNetwork(datagram) =
-                        inner.tunn.format_handshake_initiation(&mut self.frame, true)
+                        inner.tunn.format_handshake_initiation(&mut self.packet, true)
                 {
                     send(self.socket, self.shared, target, datagram);
                 }
             }
         }
+    }
+}
+
+fn write(tap: &Tap, shared: &Shared, frame: &[u8]) {
+    // Fails if the link is down.
+    if tap.write(frame).is_err() {
+        count(&shared.losses.unsent);
     }
 }
 

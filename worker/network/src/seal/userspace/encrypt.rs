@@ -7,6 +7,7 @@ use boringtun::noise::TunnResult;
 
 use super::losses::count;
 use super::members::Members;
+use super::offload::{HEADER, split};
 use super::outbox::Outbox;
 use super::shared::Shared;
 use super::tap::Tap;
@@ -25,6 +26,7 @@ const TURN: usize = 64;
 #[derive(Debug)]
 pub(super) struct Encryptor {
     own: Number,
+    read: Vec<u8>,
     /// Room for an envelope, and a frame.
     frame: Vec<u8>,
     sealed: Vec<u8>,
@@ -33,8 +35,9 @@ pub(super) struct Encryptor {
 impl Encryptor {
     pub(super) fn new(own: Number) -> Self {
         // A frame is at most as long as the largest packet with its header; 148 is the length of a handshake.
-        let longest = ENVELOPE + ETHERNET + 65_536;
-        Self { own, frame: vec![0; longest], sealed: vec![0; longest + 148] }
+        let frame = ETHERNET + 65_536;
+        let [read, frame, sealed] = [HEADER, ENVELOPE, ENVELOPE + 148].map(|more| vec![0; frame + more]);
+        Self { own, read, frame, sealed }
     }
 
     /// Sends the waiting frames; returns false if the link is gone.
@@ -42,7 +45,7 @@ impl Encryptor {
         let members = shared.members();
         let mut outbox = Outbox::new(socket, &shared.losses);
         for _ in 0..TURN {
-            let length = match tap.read(self.frame.get_mut(ENVELOPE..).unwrap_or_default()) {
+            let length = match tap.read(&mut self.read) {
                 Ok(length) => length,
                 Err(error) if error.kind() == ErrorKind::Interrupted => continue,
                 Err(error) if error.kind() == ErrorKind::WouldBlock => break,
@@ -56,24 +59,28 @@ impl Encryptor {
         true
     }
 
-    /// Encrypts the frame of this length and queues it; none if it is for no known node.
+    /// Encrypts the bytes that were read and queues them; none if they are for no known node.
     fn seal(&mut self, members: &Members, length: usize, port: u16, outbox: &mut Outbox<'_>) -> Option<()> {
-        let whole = self.frame.get_mut(..ENVELOPE + length)?;
-        let header = whole.get(ENVELOPE..ENVELOPE + ETHERNET)?;
+        let read = self.read.get(..length)?;
+        let header = read.get(HEADER..HEADER + ETHERNET)?;
         content_type(header)?;
         let number = Number::of_mac(Kind::Encrypted, header.get(..6)?)?;
         let member = members.get(number)?;
-        let packet = match member.reads_vxlan {
-            true => vxlan::wrap(whole, self.own, number)?,
-            false => whole.get(ENVELOPE + ETHERNET..)?,
-        };
-        // Without a session the packet waits in the channel, and a request for a session is sent instead.
-        match member.way().lock().tunn.encapsulate(packet, &mut self.sealed) {
-            TunnResult::WriteToNetwork(datagram) => outbox.push(member.target(port), datagram),
-            TunnResult::Done => {}
-            _ => return None,
-        }
-        Some(())
+        let way = member.way();
+        split(read, (&mut self.frame, ENVELOPE), |whole| {
+            let packet = match member.reads_vxlan {
+                true => vxlan::wrap(whole, self.own, number)?,
+                false => whole.get(ENVELOPE + ETHERNET..)?,
+            };
+            // Without a session the packet waits in the channel, and a request for a session is sent instead.
+            let sealed = way.lock().tunn.encapsulate(packet, &mut self.sealed);
+            match sealed {
+                TunnResult::WriteToNetwork(datagram) => outbox.push(member.target(port), datagram),
+                TunnResult::Done => {}
+                _ => return None,
+            }
+            Some(())
+        })
     }
 }
 

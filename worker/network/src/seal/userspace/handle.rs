@@ -52,9 +52,8 @@ impl Process {
         keys: impl Iterator<Item = &'a OwnKey>,
     ) -> Result<()> {
         let (build, address, port) = (skep_process::own_build(), plan.outer.address, plan.outer.port);
-        // Until the swarm's format is raised, a host may get an older binary again, which must find the port free.
-        let is_detached = self.options.has_program && plan.reads_vxlan;
-        let identity = Identity { build, is_detached, link, number: plan.number, address, port };
+        let identity =
+            Identity { build, may_go_back: !plan.reads_vxlan, link, number: plan.number, address, port };
         let peer = |(&number, &SealPeer { address, key, reads_vxlan }): (&Number, &SealPeer)| Peer {
             number,
             address,
@@ -106,12 +105,17 @@ impl Process {
         let at = SocketAddrV4::new(identity.address, identity.port);
         let socket = bind(at).map_err(|source| NetworkError::Sealed { at, source })?;
         let tap = Tap::open(Kind::Encrypted.name())?;
+        tap.offload(!identity.may_go_back)?;
         let start = || {
             let orders = UnixListener::bind(self.socket())?;
             fs::set_permissions(self.socket(), Permissions::from_mode(0o600))?;
             let (ours, theirs) = UnixStream::pair()?;
             channel::limit_silence(&ours, CALL_TIME)?;
-            if identity.is_detached { start_process(&self.path, theirs) } else { start_thread(theirs) }?;
+            if self.options.has_program && !identity.may_go_back {
+                start_process(&self.path, theirs)
+            } else {
+                start_thread(theirs)
+            }?;
             channel::send(&ours, identity, &[tap.as_fd(), socket.as_fd(), orders.as_fd()])?;
             channel::receive::<Reply>(&ours).map(drop)
         };

@@ -6,7 +6,7 @@
 //!   ├─ members.rs     the other nodes with their channels
 //!   │    └─ channel.rs   one of our keys and one of a node's: boringtun's `Tunn`, its sessions and handshakes
 //!   └─ pump.rs        two threads between the link and a UDP socket
-//!        ├─ encrypt.rs   frames out of the link (tap.rs) -> VXLAN (vxlan.rs) -> datagrams (outbox.rs)
+//!        ├─ encrypt.rs   frames out of the link (tap.rs, offload/) -> VXLAN (vxlan.rs) -> datagrams (outbox.rs)
 //!        └─ decrypt.rs   datagrams -> frames into the link; handshakes, timers
 //! ```
 //!
@@ -25,6 +25,7 @@ mod losses;
 mod member;
 mod members;
 mod messages;
+mod offload;
 mod outbox;
 mod process;
 mod pump;

@@ -19,6 +19,7 @@ mod calls {
 
     nix::ioctl_write_ptr_bad!(set_interface, nix::request_code_write!(b'T', 202, 4), libc::ifreq);
     nix::ioctl_write_int_bad!(set_persistent, nix::request_code_write!(b'T', 203, 4));
+    nix::ioctl_write_int_bad!(set_offload, nix::request_code_write!(b'T', 208, 4));
 
     /// A request for an interface of this name.
     pub(super) fn request(name: &str, flags: i32) -> libc::ifreq {
@@ -48,7 +49,7 @@ impl Tap {
         let mut options = OpenOptions::new();
         options.read(true).write(true).custom_flags(libc::O_NONBLOCK);
         let file = options.open(PATH).map_err(|source| failure("open", source))?;
-        let request = calls::request(name, libc::IFF_TAP | libc::IFF_NO_PI);
+        let request = calls::request(name, libc::IFF_TAP | libc::IFF_NO_PI | libc::IFF_VNET_HDR);
         #[expect(unsafe_code, reason = "an ioctl without a safe wrapper")]
         // SAFETY: the descriptor is open, and the request lives as long as the call.
         let made = unsafe { calls::set_interface(file.as_raw_fd(), &raw const request) };
@@ -64,12 +65,21 @@ impl Tap {
         kept.map(drop).map_err(|source| refused("that stays", source))
     }
 
-    /// Reads a frame that the kernel sends.
+    /// Says whether the kernel may leave checksums and the splitting of TCP to the reader. This stays with the link.
+    pub(super) fn offload(&self, is_on: bool) -> Result<()> {
+        let flags = if is_on { libc::TUN_F_CSUM | libc::TUN_F_TSO4 | libc::TUN_F_TSO6 } else { 0 };
+        #[expect(unsafe_code, reason = "an ioctl without a safe wrapper")]
+        // SAFETY: the descriptor is open; there is no pointer.
+        let set = unsafe { calls::set_offload(self.0.as_raw_fd(), flags.cast_signed()) };
+        set.map(drop).map_err(|source| refused("with offloads", source))
+    }
+
+    /// Reads a frame that the kernel sends, with the header of `offload/`.
     pub(super) fn read(&self, frame: &mut [u8]) -> io::Result<usize> {
         io::Read::read(&mut &self.0, frame)
     }
 
-    /// Hands a frame to the kernel.
+    /// Hands a frame to the kernel, with that header.
     pub(super) fn write(&self, frame: &[u8]) -> io::Result<()> {
         io::Write::write(&mut &self.0, frame).map(drop)
     }

@@ -1,5 +1,6 @@
 //! The envelope of a frame inside WireGuard, as the kernel's VXLAN link writes and reads it (RFC 7348).
 
+use super::offload::checksum;
 use crate::host::tunnel::{Number, VNI};
 use crate::seal::INNER_PORT;
 
@@ -19,7 +20,7 @@ pub(super) fn wrap(packet: &mut [u8], from: Number, to: Number) -> Option<&[u8]>
     header[2..4].copy_from_slice(&length.to_be_bytes());
     header[12..16].copy_from_slice(&from.hop().octets());
     header[16..IP].copy_from_slice(&to.hop().octets());
-    let sum = checksum(&header[..IP]);
+    let sum = checksum(&header[..IP], 0);
     header[10..12].copy_from_slice(&sum.to_be_bytes());
     let udp = [INNER_PORT, INNER_PORT, length - IP as u16, 0].map(u16::to_be_bytes);
     header[IP..IP + UDP].copy_from_slice(udp.as_flattened());
@@ -43,15 +44,6 @@ fn vxlan_header() -> [u8; 8] {
     [0x08, 0, 0, 0, high, middle, low, 0]
 }
 
-/// The Internet checksum (RFC 1071) of an even number of bytes.
-fn checksum(bytes: &[u8]) -> u16 {
-    let add = |sum: u16, word: &[u8; 2]| {
-        let (sum, carry) = sum.overflowing_add(u16::from_be_bytes(*word));
-        sum + u16::from(carry)
-    };
-    !bytes.as_chunks().0.iter().fold(0, add)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -61,7 +53,7 @@ mod tests {
         let [one, two, three] = [1, 2, 3].map(|number| Number::new(number).unwrap());
         let mut bytes = [&[0; ENVELOPE][..], b"frame"].concat();
         let packet = wrap(&mut bytes, one, two).unwrap();
-        assert_eq!(checksum(&packet[..IP]), 0);
+        assert_eq!(checksum(&packet[..IP], 0), 0);
         assert_eq!(unwrap(packet, one, two), Some(&b"frame"[..]));
         assert_eq!((unwrap(packet, three, two), unwrap(packet, one, three)), (None, None));
         assert!((0..ENVELOPE).all(|length| unwrap(&packet[..length], one, two).is_none()));
