@@ -136,9 +136,19 @@ fn state(bench: &Bench) -> Vec<Change> {
         .collect()
 }
 
-/// One line of the table.
-async fn row(route: &Route) -> String {
-    let (bench, mut cells, mut outside) = (team().await, Vec::new(), "");
+/// What the page says about a route.
+struct Row {
+    call: String,
+    action: &'static str,
+    /// The lowest role that may make the call if it is limited to some stacks.
+    role: Option<Role>,
+    outside: &'static str,
+    recorded: &'static str,
+}
+
+async fn row(route: &Route) -> Row {
+    let bench = team().await;
+    let mut outside = "";
     let label = format!("{} {}", route.method, route.path);
     let mut tokens = Vec::new();
     for role in Role::ALL {
@@ -171,9 +181,8 @@ async fn row(route: &Route) -> String {
             !text.contains("blog") && (*role >= Role::Deploy || !text.contains("shop-password")),
             "{label} as {role}: {text}"
         );
-        cells.push(status != StatusCode::FORBIDDEN);
         let is_meant = *role >= route.rule.role && route.rule.scope != Scope::All;
-        assert_eq!(cells.last(), Some(&is_meant), "{label} as {role}: {text}");
+        assert_eq!(status != StatusCode::FORBIDDEN, is_meant, "{label} as {role}: {text}");
     }
     for role in Role::ALL {
         let (token, (path, body)) = (token(&bench, role, &[]).await, request(&bench, route, "blog"));
@@ -192,23 +201,41 @@ async fn row(route: &Route) -> String {
             "{label} as {role} of all stacks: {text}"
         );
     }
-    let cells: Vec<_> = cells.into_iter().map(|yes| if yes { "yes" } else { "no" }).collect();
     let recorded = match route.rule.audit {
         Audit::Read | Audit::Named => "if refused",
         Audit::Host => "if remote",
-        _ => "yes",
+        _ => "always",
     };
-    format!("| `{label}` | {} | {} | {outside} | {recorded} |\n", route.rule.action, cells.join(" | "))
+    let role = Some(route.rule.role).filter(|_| route.rule.scope != Scope::All);
+    Row { call: format!("`{label}`"), action: route.rule.action, role, outside, recorded }
+}
+
+fn tables(rows: &[Row]) -> String {
+    let mut text = String::new();
+    for role in Role::ALL {
+        text += &format!("\n## {role}\n\n| call | action | other stacks | recorded |\n|---|---|---|---|\n");
+        for Row { call, action, outside, recorded, .. } in rows.iter().filter(|row| row.role == Some(role)) {
+            text += &format!("| {call} | {action} | {outside} | {recorded} |\n");
+        }
+    }
+    text += "\n## admin for all stacks\n\n| recorded | calls |\n|---|---|\n";
+    for recorded in ["always", "if remote", "if refused"] {
+        let alike = rows.iter().filter(|row| row.role.is_none() && row.recorded == recorded);
+        let calls: Vec<_> = alike.map(|row| row.call.as_str()).collect();
+        text += &format!("| {recorded} | {} |\n", calls.join(", "));
+    }
+    text
 }
 
 #[tokio::test]
 async fn every_route_is_open_to_the_roles_that_the_manual_shows() {
-    let mut table = "\n| call | name | view | operate | deploy | admin | another stack's | recorded |\n|---|---|---|---|---|---|---|---|\n".to_owned();
     let mut routes: Vec<_> = all_routes().collect();
-    routes.sort_by_key(|route| (route.rule.scope == Scope::All, route.path, route.method));
+    routes.sort_by_key(|route| (route.path, route.method));
+    let mut rows = Vec::new();
     for route in routes {
-        table += &row(route).await;
+        rows.push(row(route).await);
     }
+    let table = tables(&rows);
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/roles.md");
     let text = std::fs::read_to_string(&path).unwrap();
     let wanted = format!("{}{MARK}{table}", text.split(MARK).next().unwrap());
