@@ -32,7 +32,7 @@ const NETWORK: &[Key] = &[
     honoured("name", "Its name in the swarm, instead of `STACK_KEY`"),
     honoured("external", "True if it already exists; only `name` has an effect then").of(EXTERNAL),
     honoured("driver", "Only `overlay`: all networks are overlay networks"),
-    honoured("driver_opts", "`encrypted` and `com.docker.network.driver.mtu`"),
+    honoured("driver_opts", "`encrypted`; `com.docker.network.driver.mtu` is accepted without effect"),
     honoured("attachable", "Whether standalone containers may join").of(ValueType::Switch),
     honoured("internal", "Whether it has no access to the outside").of(ValueType::Switch),
     honoured("labels", "Its labels"),
@@ -67,7 +67,7 @@ const VOLUME: &[Key] = &[
 
 const SECRET: &[Key] = &[
     honoured("file", "A file with its content"),
-    honoured("environment", "An environment variable of `skep stack deploy` with its content"),
+    honoured("environment", "An environment variable of the deploying command with its content"),
     refused("content", "A secret must not be written in a stack file: use `file` or `environment`"),
     honoured("external", "True if it already exists").of(EXTERNAL),
     honoured("name", "Its name in the swarm, instead of `STACK_KEY`"),
@@ -79,7 +79,7 @@ const SECRET: &[Key] = &[
 
 const CONFIG: &[Key] = &[
     honoured("file", "A file with its content"),
-    honoured("environment", "An environment variable of `skep stack deploy` with its content"),
+    honoured("environment", "An environment variable of the deploying command with its content"),
     honoured("content", "The content itself"),
     honoured("external", "True if it already exists").of(EXTERNAL),
     honoured("name", "Its name in the swarm, instead of `STACK_KEY`"),

@@ -18,7 +18,10 @@ pub(super) const SERVICE: &[Key] = &[
     honoured("platform", "The platform that the image is for, e.g. `linux/arm64`"),
     honoured("command", "Replaces the image's command"),
     honoured("entrypoint", "Replaces the image's entrypoint"),
-    honoured("environment", "Environment variables; without a value, that of `skep stack deploy` is used"),
+    honoured(
+        "environment",
+        "Environment variables; one without a value is taken from the command's environment",
+    ),
     honoured("env_file", "Files with variables; `environment` overrides them").of(ValueType::Keys(ENV_FILE)),
     honoured("user", "The user that runs the process").of(ValueType::Text),
     honoured("group_add", "Additional groups of the process"),
@@ -52,7 +55,10 @@ pub(super) const SERVICE: &[Key] = &[
     honoured("scale", "The number of tasks; `deploy.replicas` overrides it").of(ValueType::Number),
     honoured("deploy", "How it runs in the swarm").of(ValueType::Keys(DEPLOY)),
     honoured("logging", "Where its output goes").of(ValueType::Keys(LOGGING)),
-    honoured("profiles", "The service is left out unless `COMPOSE_PROFILES` names one of them"),
+    honoured(
+        "profiles",
+        "The service is left out unless `--profile` or `COMPOSE_PROFILES` names one of them",
+    ),
     honoured("read_only", "Whether the container's root file system is read-only").of(ValueType::Switch),
     honoured("cap_add", "Additional capabilities"),
     honoured("cap_drop", "Capabilities to remove"),

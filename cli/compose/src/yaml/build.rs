@@ -123,7 +123,7 @@ impl<'a> TreeBuilder<'a> {
 
     fn push(&mut self, open: OpenCollection, at: Position) -> Result<(), Diagnostic> {
         if matches!(self.open.last(), Some(OpenCollection::Mapping(mapping)) if mapping.key.is_none()) {
-            return Err(Diagnostic::new(at, &self.path(), "a key must be a text, not a list or mapping"));
+            return Err(Diagnostic::new(at, &self.path(), "a key must be a string, not a list or mapping"));
         }
         if self.open.len() >= STACK_FILE_DEPTH_MAX {
             return Err(too_deep(at));
@@ -194,7 +194,7 @@ impl<'a> TreeBuilder<'a> {
     /// Starts an entry of the innermost mapping with this key. A duplicate key is reported, but parsing continues.
     fn start_entry(&mut self, key: Node) -> Result<(), Diagnostic> {
         let NodeKind::Scalar(scalar) = key.kind else {
-            return Err(Diagnostic::new(key.at, &self.path(), "a key must be a text"));
+            return Err(Diagnostic::new(key.at, &self.path(), "a key must be a string"));
         };
         if matches!(key.tag, Some(Tag::Reset | Tag::Override)) {
             return Err(Diagnostic::new(
