@@ -76,7 +76,7 @@ pub(crate) enum Command {
     PortForward(port_forward::PortForward),
     /// Check the swarm for problems, and show how to fix them.
     Doctor(doctor::Doctor),
-    /// Have the swarm's problems sent to a webhook, Slack, ntfy or mail.
+    /// Send alerts about the swarm's problems to a webhook, Slack, ntfy or mail.
     #[command(subcommand)]
     Alert(alert::Command),
     /// Explain the state of a task, service or stack.

@@ -58,7 +58,7 @@ impl Template {
                 let known = known.unwrap_or_default().join(", ");
                 Failure::Invalid(format!("the template uses '.{key}', which does not exist: use {known}"))
             }
-            other => Failure::Invalid(format!("the template cannot be filled in: {other}")),
+            other => Failure::Invalid(format!("cannot render the template: {other}")),
         })
     }
 }
@@ -69,7 +69,7 @@ fn blocks_end(text: &str) -> Result<(), String> {
     for action in text.split("{{").skip(1) {
         match action.trim_start_matches(['-', ' ']).split([' ', '}', '-']).next() {
             Some("if" | "range" | "with" | "block" | "define") => open += 1,
-            Some("end") => open = open.checked_sub(1).ok_or("there is an {{end}} too many")?,
+            Some("end") => open = open.checked_sub(1).ok_or("unexpected {{end}}")?,
             _ => {}
         }
     }
@@ -112,7 +112,7 @@ fn first(args: &[DataFlags]) -> Result<&DataFlags, TemplateError> {
 }
 
 fn word(args: &[DataFlags], index: usize) -> Result<&str, TemplateError> {
-    let wrong = || TemplateError::Exec(format!("argument {} must be a text", index + 1));
+    let wrong = || TemplateError::Exec(format!("argument {} must be a string", index + 1));
     args.get(index).and_then(DataFlags::as_str).ok_or_else(wrong)
 }
 
@@ -209,7 +209,7 @@ mod tests {
     fn what_is_wrong_is_refused() {
         for (text, reason) in [
             ("{{range .Ports}}", "an {{end}} is missing"),
-            ("{{if .Name}}{{end}}{{end}}", "there is an {{end}} too many"),
+            ("{{if .Name}}{{end}}{{end}}", "unexpected {{end}}"),
             ("{{.Name", "unclosed action"),
             ("{{nothing .Name}}", "nothing"),
             ("{{name}}", "name"),

@@ -30,7 +30,7 @@ pub(super) async fn warn(client: &Client, services: &[&Service], tasks: &[Task])
             () => continue,
         };
         output::warning(&format!(
-            "WARNING: {} still runs the old task of {}, with its old secrets, because {reason}. It is updated when that is over",
+            "WARNING: {} still runs the old task of {}, with its old secrets, because {reason}. It is updated once that is resolved",
             node.description.hostname, service.spec.name
         ));
     }

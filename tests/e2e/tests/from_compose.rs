@@ -52,7 +52,9 @@ volumes: {data: }
 
         compose("exec -T web sh -c busybox\tmkdir\t-p\t/named/mq/node@$HOSTNAME");
         assert!(
-            skep(&format!("up --from-docker={socket}")).failed().contains("files data under its host name")
+            skep(&format!("up --from-docker={socket}"))
+                .failed()
+                .contains("names its data after its host name")
         );
         compose("exec -T web busybox rm -r /named/mq");
 

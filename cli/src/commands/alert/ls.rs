@@ -15,7 +15,7 @@ pub(super) async fn run(client: &Client, listing: &ListingFlags) -> Result<(), F
     Listing { columns, rows: receivers.into_iter().map(row).collect(), identity: "Name" }.print(listing)?;
     for silence in silences {
         output::warning(&format!(
-            "{} are silenced. That ends {}.",
+            "{} are silenced. The silence ends {}.",
             subject(&silence.place),
             from_now(&silence.until)
         ));

@@ -19,7 +19,7 @@ pub(crate) struct Now {
     /// The target; by default each volume's own.
     #[arg(long, value_name = "NAME")]
     target: Option<String>,
-    /// The replica whose volume is meant; by default all.
+    /// Slot of the replica that has the volume; by default all.
     #[arg(long, value_name = "NUMBER", requires = "volumes")]
     slot: Option<u32>,
     /// Suppress progress output.

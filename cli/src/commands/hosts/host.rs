@@ -63,7 +63,7 @@ impl Logins {
         };
         let password = Some(typed).filter(|typed| !typed.is_empty()).or_else(|| self.password.clone());
         let password = password.ok_or_else(|| {
-            Failure::operation(destination, "sudo wants a password: type it or pipe it in, or log in as root")
+            Failure::operation(destination, "sudo needs a password: type it or pipe it in, or log in as root")
         })?;
         self.password = Some(password.clone());
         shell.run(scripts::TRY_PASSWORD, &[("password", &password)], None).await?;

@@ -14,7 +14,7 @@ const NONE: &str = "<none>";
 /// List images.
 #[derive(Debug, Args)]
 pub(crate) struct Ls {
-    /// Accepted for compatibility and ignored: Skep has no hidden images.
+    /// Also show the cache images that builds leave.
     #[arg(short, long)]
     all: bool,
     /// Show digests.

@@ -8,14 +8,14 @@ use super::{history, logs, ls, run, stop, suspend};
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub(crate) enum Command {
-    /// List the runs of a job, and the scheduled times that got none.
+    /// List the runs of a job, including skipped and missed ones.
     History(history::History),
     /// Fetch the output of a run.
     Logs(logs::Logs),
     /// List jobs with their last result and next run.
     #[command(alias = "list")]
     Ls(ls::Ls),
-    /// Let the schedules of one or more jobs start runs again.
+    /// Resume the schedules of one or more jobs.
     Resume(suspend::Jobs),
     /// Run a job now.
     Run(run::Run),

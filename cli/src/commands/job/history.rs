@@ -7,7 +7,7 @@ use skep_rest::{Job, Run};
 use super::path::path;
 use crate::output::{Listing, ListingFlags, Row, ago, between};
 
-/// List the runs of a job, and the scheduled times that got none; newest first.
+/// List the runs of a job, including skipped and missed ones; newest first.
 #[derive(Debug, Args)]
 pub(crate) struct History {
     #[command(flatten)]

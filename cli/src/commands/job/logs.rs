@@ -34,9 +34,9 @@ impl Logs {
                 None => format!("job {name} has not run yet"),
                 Some(run) => {
                     let others =
-                        if kept.is_empty() { String::new() } else { format!("; there is that of: {kept}") };
+                        if kept.is_empty() { String::new() } else { format!("; available runs: {kept}") };
                     format!(
-                        "job {name} has no output of run {run}{others}. \"skep logs --since TIME {name}\" also reads older runs"
+                        "job {name} has no output for run {run}{others}. \"skep logs --since TIME {name}\" also reads older runs"
                     )
                 }
             }));

@@ -93,7 +93,7 @@ impl MovePlan {
             container.hostname_in_data.as_ref().filter(|it| **it != spec.task.container.hostname)
         {
             self.obstacles.insert(format!(
-                "{name} files data under its host name: add hostname: \"{hostname}\" to its service"
+                "{name} names its data after its host name: add hostname: \"{hostname}\" to its service"
             ));
         }
         let image = &spec.task.container.image;

@@ -10,8 +10,7 @@ use crate::output;
 
 /// Move tasks to spread services evenly over the nodes.
 ///
-/// Tasks move one at a time: the old task stops once its replacement runs on the other node. Tasks with named
-/// volumes stay where they are.
+/// Tasks move one at a time, in the service's update order. Tasks with data in volumes stay where they are.
 #[derive(Debug, Args)]
 pub(crate) struct Rebalance {
     /// Show which tasks would move, without moving them.

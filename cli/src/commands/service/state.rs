@@ -144,7 +144,7 @@ fn apply(spec: &mut ServiceSpec, change: Change) -> Result<bool, Failure> {
     let replicated = spec.mode.get_or_insert_default().replicated.as_mut();
     let Some(replicated) = replicated else {
         return Err(Failure::Invalid(format!(
-            "service {} is a job or runs on every node, so it has no number of tasks to change: remove it with \"skep service \
+            "service {} is a job or runs on every node, so it cannot be stopped or started: remove it with \"skep service \
              rm\", or drain nodes",
             spec.name
         )));

@@ -8,7 +8,7 @@ use skep_rest::{Grant, GrantsChange, StackGrants};
 use crate::commands::stack_services::stack_path;
 use crate::output::{self, Listing, ListingFlags};
 
-/// Allow a stack more than the role deploy does, or list what it is allowed.
+/// Grant a stack permissions beyond the role deploy, or list its grants.
 ///
 /// Each flag can be repeated. Names of objects may end with *.
 #[derive(Args, Debug)]
@@ -31,16 +31,16 @@ pub(crate) struct Allow {
     /// Routes for this host name or '*.example.com', which no other stack can take then.
     #[arg(long, value_name = "NAME", requires = "stack")]
     hostname: Vec<String>,
-    /// This secret of another stack, or of none.
+    /// This secret, which belongs to another stack or to none.
     #[arg(long, value_name = "NAME", requires = "stack")]
     secret: Vec<String>,
-    /// This config of another stack, or of none.
+    /// This config, which belongs to another stack or to none.
     #[arg(long, value_name = "NAME", requires = "stack")]
     config: Vec<String>,
-    /// This network of another stack, or of none.
+    /// This network, which belongs to another stack or to none.
     #[arg(long, value_name = "NAME", requires = "stack")]
     network: Vec<String>,
-    /// This volume of another stack, or of none.
+    /// This volume, which belongs to another stack or to none.
     #[arg(long, value_name = "NAME", requires = "stack")]
     volume: Vec<String>,
     /// Running and building images of this name, whatever the tag.

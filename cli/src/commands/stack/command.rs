@@ -9,7 +9,7 @@ use crate::commands::pause::{Pause, PauseScope, Resume};
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub(crate) enum Command {
-    /// Allow a stack more than the role deploy does, or list what it is allowed.
+    /// Grant a stack permissions beyond the role deploy, or list its grants.
     Allow(Box<super::allow::Allow>),
     /// Print stack files as one file, after merging them and filling in variables.
     Config(config::Config),

@@ -32,7 +32,7 @@ pub(super) async fn show(
         Some(counts) => format!(
             "Plan: {counts}. Nothing was changed.\nTo deploy only if the stack stays as it is, add --if-revision {revision}."
         ),
-        None => format!("No changes: revision {revision} runs what the files say."),
+        None => format!("No changes: revision {revision} already matches the files."),
     };
     flags.print(&plan, &plan.steps, &last)
 }

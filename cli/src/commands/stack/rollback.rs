@@ -46,7 +46,7 @@ impl Rollback {
         let mut done: StackRolledBack = client.again(|| client.post(&path, &request)).await?;
         done.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
         let (restores, counts) = (done.restores, plan_counts(&done.steps));
-        let same = format!("No changes: stack {stack} runs what revision {restores} has.");
+        let same = format!("No changes: stack {stack} already matches revision {restores}.");
         if dry_run {
             plan.hide(&mut done.steps);
             let last = counts.map_or(same, |counts| {

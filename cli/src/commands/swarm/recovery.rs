@@ -38,7 +38,8 @@ impl Recovery {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         if client.get::<Info>("/info").await?.swarm.local_node_state != "inactive" {
             return Err(Failure::Invalid(
-                "This node is already part of a swarm. Restore on a host that is in none.".into(),
+                "This node is already part of a swarm. Leave the swarm first, or restore on another host."
+                    .into(),
             ));
         }
         let saved = self.download().await?;

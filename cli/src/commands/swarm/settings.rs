@@ -48,7 +48,7 @@ pub(super) struct Settings {
     /// External account binding, for ACME servers that need it: key=ID,secret-file=FILE; "" removes it.
     #[arg(long, value_name = "FIELDS", value_parser = acme_flags::eab)]
     acme_eab: Option<WithSecret<ExternalAccountSettings>>,
-    /// Address or range of a load balancer whose X-Forwarded-* headers routes believe. Can be repeated, and replaces the
+    /// Address or range of a load balancer whose X-Forwarded-* headers are trusted. Can be repeated, and replaces the
     /// earlier list; "" empties it.
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
     trusted_proxy: Option<Vec<String>>,

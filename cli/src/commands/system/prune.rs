@@ -9,7 +9,7 @@ use crate::commands::confirm::confirmed;
 use crate::commands::image::print_deleted;
 use crate::output;
 
-/// Remove unused data: stopped containers, networks, images and what builds have kept.
+/// Remove unused data: stopped containers, networks, images and the build cache.
 #[derive(Debug, Args)]
 pub(crate) struct Prune {
     /// Remove all unused images, not just dangling ones.

@@ -10,7 +10,7 @@ use crate::output;
 /// Cancel the move, failover, backup or restore of a volume. Its data stays as it was.
 #[derive(Debug, Args)]
 pub(crate) struct Cancel {
-    /// The replica whose volume is meant, if several have one of this name.
+    /// Slot of the replica that has the volume, if several have one of this name.
     #[arg(long, value_name = "NUMBER")]
     slot: Option<u32>,
     /// The node whose volume is meant, if several have one of this name.

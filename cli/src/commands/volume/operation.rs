@@ -10,7 +10,7 @@ use crate::progress::volume::operation_ended;
 /// The flags of commands that begin an operation on a volume.
 #[derive(Debug, Args)]
 pub(crate) struct OperationFlags {
-    /// The replica whose volume is meant, if several have one of this name.
+    /// Slot of the replica that has the volume, if several have one of this name.
     #[arg(long, value_name = "NUMBER")]
     slot: Option<u32>,
     /// The node whose volume is meant, if several have one of this name.

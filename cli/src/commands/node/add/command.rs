@@ -20,10 +20,10 @@ pub(crate) struct Add {
     /// Context of the swarm; a new name makes a new swarm [default: the current context, or else "swarm"].
     #[arg(long, value_name = "CONTEXT")]
     name: Option<String>,
-    /// Number of managers that the swarm should have [default: 3 from three nodes on, otherwise 1].
+    /// Number of managers that the swarm should have [default: 3 with at least three nodes, otherwise 1].
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u8).range(1..))]
     managers: Option<u8>,
-    /// Interface or subnet in which the nodes reach each other [default: where ssh arrives].
+    /// Interface or subnet in which the nodes reach each other [default: the address that ssh connects to].
     #[arg(long, value_name = "INTERFACE|CIDR")]
     advertise_addr: Option<String>,
     #[command(flatten)]
@@ -60,9 +60,7 @@ impl Add {
         }
         steps::carry_out(&plan, &hosts, &mut target).await.map_err(|failure| match failure {
             Failure::OutputClosed => failure,
-            _ => Failure::Invalid(format!(
-                "{failure}\nOnce that is mended, the same command finishes the job."
-            )),
+            _ => Failure::Invalid(format!("{failure}\nAfter fixing that, run the same command again.")),
         })?;
         output::line("")?;
         Doctor::default().run(&target.users_client()?).await

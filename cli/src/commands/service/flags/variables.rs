@@ -39,7 +39,7 @@ fn entries(text: &str) -> Result<Vec<String>, String> {
         }
         let name = line.split('=').next().unwrap_or_default();
         if name.is_empty() || name.contains(char::is_whitespace) {
-            return Err(format!("line {}: '{name}' is not a name: write NAME=VALUE", index + 1));
+            return Err(format!("line {}: '{name}' is not a variable name: write NAME=VALUE", index + 1));
         }
         entries.push(line.to_owned());
     }
@@ -55,7 +55,7 @@ mod tests {
         assert_eq!(entries("# x\n\n A=1 2 # 3\r\nB=\"x\"\nC\n").unwrap(), ["A=1 2 # 3", "B=\"x\"", "C"]);
         assert_eq!(
             entries("A=1\nexport B=2").unwrap_err(),
-            "line 2: 'export B' is not a name: write NAME=VALUE"
+            "line 2: 'export B' is not a variable name: write NAME=VALUE"
         );
         assert!(entries("A: 1").is_err() && entries("=1").is_err());
     }
