@@ -60,7 +60,7 @@ fn services() -> Rows {
         ("runs of a job whose results are kept", number(own::RUNS_KEPT)),
         ("time by which a scheduled run may be late", time(own::CATCH_UP_DEFAULT)),
         ("copies of a volume on other nodes", format!("at most {}", own::VOLUME_COPIES_MAX)),
-        ("time after which a copy on a node that is down is made elsewhere", time(own::COPY_NODE_WAIT)),
+        ("time until a copy on a node that is down is replaced", time(own::COPY_NODE_WAIT)),
         (
             "freeze for a snapshot",
             format!("{}, at most {}", time(own::FREEZE_DEFAULT), time(own::FREEZE_MAX)),
@@ -192,7 +192,7 @@ fn networks() -> Rows {
                 own::SUBNET_PREFIX_BITS_MAX
             ),
         ),
-        ("routes of a service", own::ROUTES_MAX.to_string()),
+        ("routes of a service", format!("at most {}", number(own::ROUTES_MAX))),
         ("headers that a route changes in requests, and in responses", own::ROUTE_HEADERS_MAX.to_string()),
         ("addresses for networks of one host", own::LOCAL_POOL.to_string()),
         ("addresses for containers without a network", own::LOCAL_SUBNET.to_string()),
@@ -213,14 +213,11 @@ fn nodes() -> Rows {
             format!("at most {}", number(addresses(own::INGRESS_PREFIX_BITS_GROWN.into()))),
         ),
         ("time between heartbeats of a node", time(own::HEARTBEAT_PERIOD_DEFAULT)),
-        (
-            "heartbeats a second of all nodes; beyond it, the time between them grows",
-            own::HEARTBEATS_A_SECOND_MAX.to_string(),
-        ),
+        ("heartbeats per second of all nodes together", own::HEARTBEATS_A_SECOND_MAX.to_string()),
         ("missed heartbeats after which a node counts as down", own::HEARTBEATS_MISSED_MAX.to_string()),
         ("the same if most nodes fall silent together", own::HEARTBEATS_MISSED_BY_MOST_MAX.to_string()),
         ("time for a daemon to restart before its node counts as down", time(deadlines::RESTART_GRACE)),
-        ("time after which a node that is down is given up", time(own::NODE_DOWN_FOR_GOOD)),
+        ("time until the tasks of a node that is down are `orphaned`", time(own::NODE_DOWN_FOR_GOOD)),
         (
             "certificate of a node",
             format!(
@@ -235,12 +232,9 @@ fn nodes() -> Rows {
         ("stack names of one user or token", format!("at most {}", own::RIGHTS_STACKS_MAX)),
         ("grants of a stack", format!("at most {}", own::GRANTS_MAX)),
         ("volume names that a stack owns", format!("at most {}", number(own::OWNED_VOLUMES_MAX))),
-        ("wait of a change for a leader, without a quorum", time(deadlines::LEADER_WAIT)),
-        ("wait of a change for its confirmation", time(deadlines::WRITE)),
-        (
-            "wait of a command while the swarm has no leader or the daemon restarts",
-            time(deadlines::CLIENT_PATIENCE),
-        ),
+        ("how long a change waits for a leader without a quorum", time(deadlines::LEADER_WAIT)),
+        ("how long a change waits to be committed", time(deadlines::WRITE)),
+        ("how long a command waits for a leader or a restarting daemon", time(deadlines::CLIENT_PATIENCE)),
         ("clock difference that is reported", format!("from {}", time(own::CLOCK_SKEW_SHOWN))),
         (
             "free disk space that `skep doctor` reports",
