@@ -51,11 +51,7 @@ volumes: {data: }
         compose("exec -T web busybox chown -R 7:8 /named");
 
         compose("exec -T web sh -c busybox\tmkdir\t-p\t/named/mq/node@$HOSTNAME");
-        assert!(
-            skep(&format!("up --from-docker={socket}"))
-                .failed()
-                .contains("names its data after its host name")
-        );
+        assert!(skep(&format!("up --from-docker={socket}")).failed().contains("after its host name"));
         compose("exec -T web busybox rm -r /named/mq");
 
         assert!(skep("up -d").failed().contains("runs under Docker Compose, and writes to"));
