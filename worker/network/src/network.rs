@@ -310,6 +310,11 @@ impl Network {
         check::check_unheard(self.tunnel_port().await).await
     }
 
+    /// Looks for nodes that these paths reach, but encrypted networks do not.
+    pub async fn check_sessions(&self, paths: &[PathReport]) -> Option<Finding> {
+        check::check_sessions(&self.host, paths).await
+    }
+
     /// The UDP port of the tunnel between nodes.
     pub async fn tunnel_port(&self) -> u16 {
         let port = self.host.call(|host| Ok(host.tunnel_port())).await.unwrap_or_default();

@@ -179,3 +179,24 @@ fn a_sealed_link_that_cannot_be_had_is_reported_and_nothing_goes_plain() {
         assert_eq!(to_port(&wire.end(), 4789), 0);
     });
 }
+
+#[test]
+fn doctor_names_a_node_whose_port_is_blocked() {
+    in_lab(|lab| async move {
+        let [one, two, three] = Node::several(&lab).await;
+        let task = two.cell("task", vec![on(1, 6)]).await;
+        let (nodes, services) = ([&one, &two, &three], [web(&[&task])]);
+        lab.set_wire_rules("udp dport 4790 drop");
+        follow_sealed(1, &nodes, &services).await;
+        let paths = one.network.measure_paths().await;
+        let finding = format!("{:?}", one.network.check_sessions(&paths).await.unwrap());
+        assert!(
+            finding.contains("the node at 192.0.2.3\"") && finding.contains("UDP port 4790"),
+            "{finding}"
+        );
+        assert_eq!(one.network.check_sessions(&[]).await, None, "a silent node has its own finding");
+        lab.set_wire_rules("");
+        connected(&nodes).await;
+        assert_eq!(one.network.check_sessions(&paths).await, None);
+    });
+}

@@ -61,6 +61,7 @@ impl Engine {
         findings.extend(check_confinement(&self.env).await);
         findings.extend(self.unreadable_containers().chain(unreadable_images(&self.images.store)));
         findings.extend(self.images.swarm.get().into_iter().flat_map(|images| images.findings()));
+        findings.extend(self.host_network().check_sessions(&paths).await);
         if paths.iter().any(|path| path.is_silent() || !path.heard) {
             findings.extend(self.host_network().check_unheard().await);
         }

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::time::Instant;
 
-use skep_model::TunnelKey;
+use skep_model::{NodeId, TunnelKey};
 use tokio::sync::watch;
 
 use super::Host;
-use super::tunnel::Number;
+use super::tunnel::{Kind, Number};
 use crate::sandbox::Address;
 use crate::{Result, TunnelReport};
 
@@ -80,6 +80,19 @@ impl Host {
     pub(crate) fn tunnel_report(&mut self) -> TunnelReport {
         let faults = self.tunnels.faults(&self.tunnel_plan);
         self.tunnels.seal.report(faults)
+    }
+
+    /// WireGuard's port, and the nodes with tasks on encrypted networks that have no session with this one. Other nodes
+    /// may not use WireGuard at all.
+    pub(crate) fn without_session(&mut self) -> Option<(u16, Vec<(NodeId, Ipv4Addr)>)> {
+        let (port, mut needed) =
+            (self.tunnel_plan.seal()?.outer.port, self.tunnel_plan.behind(Kind::Encrypted));
+        let report = self.tunnels.seal.report(Vec::new());
+        let silent: BTreeSet<_> =
+            report.sealed.iter().filter(|peer| !peer.connected).map(|peer| peer.number).collect();
+        needed.retain(|number| silent.contains(&number.value()));
+        let nodes = self.tunnel_plan.others().into_iter().filter(|(_, (number, _))| needed.contains(number));
+        Some((port, nodes.map(|(node, (_, address))| (node, address)).collect()))
     }
 
     /// The node's key for encrypted networks; the receiver also gets every later key.

@@ -217,6 +217,11 @@ impl TunnelPlan {
         self.nodes.iter().filter_map(|(node, number)| Some((*node, (*number, address(number)?)))).collect()
     }
 
+    /// The nodes with tasks that are reached through this link.
+    pub(crate) fn behind(&self, kind: Kind) -> BTreeSet<Number> {
+        self.routes.values().filter(|(_, by)| *by == kind).map(|(number, _)| *number).collect()
+    }
+
     /// The node that the backend is on, if it is not this one.
     fn remote(&self, backend: &Backend) -> Option<Number> {
         self.nodes.get(&backend.node).copied()
