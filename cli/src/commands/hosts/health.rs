@@ -2,9 +2,13 @@
 
 use std::time::{Duration, Instant};
 
+use skep_client::Failure;
+use skep_model::NodeMessage;
 use skep_rest::Node;
 
 const POLL_PERIOD: Duration = Duration::from_millis(200);
+/// How long to try a call that meets an election or another change.
+const PATIENCE: Duration = Duration::from_secs(20);
 
 /// What keeps a node from counting as healthy, for users.
 pub(crate) fn trouble(node: &Node) -> Option<String> {
@@ -13,6 +17,9 @@ pub(crate) fn trouble(node: &Node) -> Option<String> {
         node.manager_status.as_ref().is_some_and(|manager| manager.reachability == "reachable");
     if node.status.state != "ready" {
         Some(format!("{name} is {}", node.status.state))
+    } else if node.status.message == NodeMessage::ShuttingDown.to_string() {
+        // It stays ready while it hands its tasks over.
+        Some(format!("{name} is shutting down"))
     } else {
         (node.spec.role == "manager" && !is_reachable).then(|| format!("the manager {name} is not reachable"))
     }
@@ -37,5 +44,32 @@ pub(crate) async fn within(
             Err(_) => good_since = None,
         }
         tokio::time::sleep(POLL_PERIOD).await;
+    }
+}
+
+/// Repeats calls to the managers until they succeed.
+///
+/// # Errors
+/// The last failure.
+pub(crate) async fn patiently<T>(mut work: impl AsyncFnMut() -> Result<T, Failure>) -> Result<T, String> {
+    let mut value = None;
+    within(PATIENCE, Duration::ZERO, async || {
+        work().await.map(|done| value = Some(done)).map_err(|failure| failure.to_string())
+    })
+    .await?;
+    value.ok_or_else(String::new)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_ready_node_that_shuts_down_is_not_healthy() {
+        let mut node = Node::default();
+        (node.description.hostname, node.status.state) = ("a".into(), "ready".into());
+        assert_eq!(trouble(&node), None);
+        node.status.message = NodeMessage::ShuttingDown.to_string();
+        assert_eq!(trouble(&node).as_deref(), Some("a is shutting down"));
     }
 }

@@ -3,11 +3,13 @@
 use std::time::Duration;
 
 use clap::Args;
+use futures::future::join_all;
+use serde::de::DeserializeOwned;
 use skep_client::contexts::Contexts;
 use skep_client::{Client, Failure, Nothing, Shell};
 use skep_rest::{Info, Node, Swarm, SwarmUnlockKey};
 
-use super::{Host, Logins, refuse, trouble, within};
+use super::{Facts, Host, Lines, Logins, refuse, scripts, trouble, within};
 
 /// How long a node must stay healthy after its restart. A daemon that crashes soon after its start is not.
 const STEADY: Duration = Duration::from_secs(2);
@@ -48,19 +50,19 @@ impl Members {
     ) -> Result<Self, Failure> {
         let named = flags.ssh.iter().map(|it| Shell::parse(it)).collect::<Result<_, _>>()?;
         let (mut hosts, mut problems) = (Vec::new(), Vec::new());
-        for host in logins.reach(named).await {
-            match host {
-                Ok(host) if nodes.iter().any(|node| node.id == host.facts.node_id()) => hosts.push(host),
-                Ok(host) => {
-                    problems.push(format!("{}: none of these nodes runs there", host.facts.destination))
+        let mut sort = |reached: Vec<Result<Host, Failure>>, hosts: &mut Vec<Host>| {
+            for host in reached {
+                match host {
+                    Ok(host) if nodes.iter().any(|node| node.id == host.facts.node_id()) => hosts.push(host),
+                    Ok(host) => problems.push(no_member(&host.facts)),
+                    Err(failure) => problems.push(failure.to_string()),
                 }
-                Err(failure) => problems.push(failure.to_string()),
             }
-        }
+        };
+        sort(logins.reach(named).await, &mut hosts);
         let missing = nodes.iter().filter(|node| hosts.iter().all(|host| host.facts.node_id() != node.id));
-        for host in logins.reach(remembered(client, missing).await?).await {
-            host.map_or_else(|failure| problems.push(failure.to_string()), |host| hosts.push(host));
-        }
+        let remembered = remembered(client, missing).await?;
+        sort(logins.reach(remembered).await, &mut hosts);
         let mut all = Vec::new();
         for node in nodes {
             match hosts.iter().position(|host| host.facts.node_id() == node.id) {
@@ -88,16 +90,41 @@ impl Members {
 
     /// A manager that answers, and the nodes as it sees them.
     pub(crate) async fn manager(&self) -> Result<(&Client, Vec<Node>), Failure> {
+        self.ask("/nodes", None).await
+    }
+
+    /// The first manager that answers, and its answer.
+    pub(super) async fn ask<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        but: Option<&Member>,
+    ) -> Result<(&Client, T), Failure> {
         let managers = self.all.iter().filter(|it| it.is_manager()).map(|it| &it.host.client);
+        let is_there = |client: &&Client| but.is_none_or(|but| but.host.client.host() != client.host());
         let mut failure = Failure::Invalid("no manager answers".into());
-        for client in managers.chain([&self.chosen]) {
-            match tokio::time::timeout(ANSWER, client.get("/nodes")).await {
-                Ok(Ok(nodes)) => return Ok((client, nodes)),
+        for client in managers.chain([&self.chosen]).filter(is_there) {
+            match tokio::time::timeout(ANSWER, client.get(path)).await {
+                Ok(Ok(answer)) => return Ok((client, answer)),
                 Ok(Err(refused)) => failure = refused,
                 Err(_) => {}
             }
         }
         Err(failure)
+    }
+
+    /// Refuses a plan that another command has overtaken, as while the user was reading it.
+    pub(super) async fn check_unchanged(&self) -> Result<(), Failure> {
+        let checks = self.all.iter().map(async |Member { host, .. }| {
+            let now = host.run(scripts::SURVEY, &[("digest", host.facts.get("digest"))]).await?;
+            match ["boot", "digest"].into_iter().all(|key| Lines(&now).get(key) == host.facts.get(key)) {
+                true => Ok(()),
+                false => Err(refuse(&[format!(
+                    "{} was rebooted or upgraded meanwhile: run the command again.",
+                    host.facts.name()
+                )])),
+            }
+        });
+        join_all(checks).await.into_iter().collect()
     }
 
     /// Waits until all nodes are healthy, or all but one.
@@ -153,6 +180,23 @@ impl Member {
     pub(crate) fn is_manager(&self) -> bool {
         self.node.manager_status.is_some()
     }
+}
+
+/// Why a host is none of the nodes. An interrupted command may have left it so.
+fn no_member(host: &Facts) -> String {
+    let reason = match &host.info {
+        Some(info) if info.swarm.local_node_state == "locked" => {
+            "its daemon is locked: run \"skep swarm unlock\" there".to_owned()
+        }
+        Some(_) => "none of these nodes runs there".to_owned(),
+        None if host.has("replaced") => format!(
+            "its daemon has died after an upgrade. To go back, run \"mv {} {}\" there, and start it",
+            host.get("replaced"),
+            host.get("program")
+        ),
+        None => "its daemon is not running".to_owned(),
+    };
+    format!("{}: {reason}", host.destination)
 }
 
 /// The hosts of these nodes that the context knows, or that the client itself leads to.

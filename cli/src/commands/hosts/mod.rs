@@ -7,6 +7,7 @@
 //! binaries.rs  finds the binary or package for a host
 //! consent.rs   shows a plan, and asks
 //! members.rs   the hosts of all nodes of a swarm; health.rs: whether one of them may go down
+//! lock.rs      lets one command at a time take nodes down
 //! ```
 
 mod binaries;
@@ -14,12 +15,14 @@ mod consent;
 mod facts;
 mod health;
 mod host;
+mod lock;
 mod members;
 pub(super) mod scripts;
 
 pub(super) use binaries::{Binaries, Binary, BinaryFlags};
 pub(super) use consent::{Consent, refuse};
 pub(super) use facts::{Facts, Lines, numbers};
-pub(super) use health::{trouble, within};
+pub(super) use health::{patiently, trouble, within};
 pub(super) use host::{Host, Logins};
+pub(super) use lock::Lock;
 pub(super) use members::{Member, Members, SshFlags};

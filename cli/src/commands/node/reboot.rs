@@ -10,7 +10,7 @@ use skep_rest::{Node, Service, ServiceMode, SwarmVolume};
 
 use super::resolve;
 use crate::commands::hosts::{
-    Consent, Lines, Logins, Member, Members, SshFlags, refuse, scripts, trouble, within,
+    Consent, Lines, Lock, Logins, Member, Members, SshFlags, refuse, scripts, trouble, within,
 };
 use crate::commands::some_time;
 use crate::output;
@@ -71,24 +71,32 @@ impl Reboot {
         if !self.consent.to(&format!("These hosts reboot, one at a time: {}", names.join(", ")))? {
             return Ok(());
         }
-        for (index, member) in members.all.iter().enumerate() {
-            self.reboot(&members, member).await.map_err(|reason| {
-                let left = names.get(index + 1..).unwrap_or_default().join(" ");
-                let left =
-                    if left.is_empty() { left } else { format!("\nTo go on later: skep node reboot {left}") };
-                Failure::Invalid(format!("{}: {reason}{left}", member.name()))
-            })?;
-        }
-        output::line("All hosts are back. \"skep service rebalance\" spreads the tasks again.")
+        Lock::around(&members, "node reboot", async |lock| {
+            for (index, member) in members.all.iter().enumerate() {
+                self.reboot(&members, lock, member).await.map_err(|reason| {
+                    let left = names.get(index + 1..).unwrap_or_default().join(" ");
+                    let left = if left.is_empty() {
+                        left
+                    } else {
+                        format!("\nTo go on later: skep node reboot {left}")
+                    };
+                    Failure::Invalid(format!("{}: {reason}{left}", member.name()))
+                })?;
+            }
+            output::line("All hosts are back. \"skep service rebalance\" spreads the tasks again.")
+        })
+        .await
     }
 
-    async fn reboot(&self, members: &Members, member: &Member) -> Result<(), String> {
+    async fn reboot<'a>(&self, members: &Members, lock: &Lock<'a>, member: &'a Member) -> Result<(), String> {
         let (host, text) = (&member.host, |failure: Failure| failure.to_string());
         members
             .until_whole(None, self.timeout)
             .await
             .map_err(|reason| format!("not rebooted, since {reason}"))?;
         let before = running(members).await?;
+        lock.confirm().await.map_err(text)?;
+        lock.avoid(Some(member));
         host.say("rebooting").map_err(text)?;
         host.run(scripts::REBOOT, &[]).await.map_err(text)?;
         let booted = within(self.timeout, Duration::ZERO, async || {
@@ -101,6 +109,7 @@ impl Reboot {
             }
         });
         booted.await.map_err(|reason| format!("the host is not back: {reason}"))?;
+        lock.avoid(None);
         host.say("booted; waiting for the node and the services").map_err(text)?;
         members
             .until_back(member, None, self.timeout)

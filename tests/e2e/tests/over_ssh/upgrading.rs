@@ -1,6 +1,7 @@
 //! Tests `skep swarm upgrade` and `skep node reboot`.
 
 use std::path::PathBuf;
+use std::process::Stdio;
 
 use skep_harness::{Load, Server, until};
 
@@ -64,6 +65,7 @@ fn assert_all_run(site: &Site, program: &str, package: &str) {
     let heartbeat =
         site.laptop.run("skep info --format '{{.Swarm.Cluster.Spec.Dispatcher.HeartbeatPeriod}}'").ok();
     assert_eq!(labels + &heartbeat, "0\n2000000000\n");
+    assert_eq!(site.laptop.run("skep config ls -q").ok(), "");
 }
 
 fn has_raised(site: &Site) -> bool {
@@ -78,7 +80,7 @@ fn one_command_upgrades_a_swarm_under_load() {
     let load = Load::start(&site.switch.namespace(), &targets, 100);
 
     let package = if is_long() { "--binary skep_3_*.deb" } else { "" };
-    let said = site.laptop.run(&format!("skep swarm upgrade --binary dying {package}")).failed();
+    let said = fail_after_a_rival(&site, &format!("skep swarm upgrade --binary dying {package}"));
     assert!(
         ["It runs the old one again", "out of order", "no node was upgraded"]
             .iter()
@@ -105,6 +107,30 @@ fn one_command_upgrades_a_swarm_under_load() {
     }
     site.laptop.run("test -s .config/skep/backups/$(ls .config/skep/backups | head -n 1)").ok();
     hosts_reboot_in_turn(&site);
+}
+
+/// Runs an upgrade twice. The first hangs in its upload and keeps other commands out, until its computer falls asleep. The second
+/// takes over then, and fails. Returns what that one has said.
+fn fail_after_a_rival(site: &Site, upgrade: &str) -> String {
+    let (laptop, server) = (&site.laptop, &site.servers[0]);
+    let slow = "touch /run/server/uploaded; until [ -e /run/server/go ]; do sleep 0.1; done";
+    server.run(&format!("cd /usr/bin; rm sync; printf '#!/bin/sh\\n{slow}\\n' > sync; chmod 755 sync")).ok();
+    let mut first = laptop.command(&format!("exec {upgrade}"));
+    let first = first.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    until("the upload hangs", || server.host.path("uploaded").exists().then_some(()));
+    for line in [upgrade, "skep node reboot --force host1"] {
+        let said = laptop.run(line).failed();
+        let holder = format!("skep swarm upgrade (process {} on ", first.id());
+        assert!([&holder, "is at work", "Nothing was changed."].iter().all(|it| said.contains(it)), "{said}");
+    }
+    laptop.run(&format!("kill -STOP {}", first.id())).ok();
+    server.run("touch /run/server/go").ok();
+    let second = laptop.run(upgrade).failed();
+    laptop.run(&format!("kill -CONT {}", first.id())).ok();
+    let first = first.wait_with_output().unwrap();
+    let said = String::from_utf8_lossy(&first.stderr);
+    assert!(!first.status.success() && said.contains("another command has taken over"), "{said}");
+    second
 }
 
 /// The daemon dies on a host that is not the first. Those before it go back with the old binary.

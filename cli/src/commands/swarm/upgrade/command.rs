@@ -11,7 +11,7 @@ use skep_rest::Node;
 
 use super::hold;
 use super::step::Step;
-use crate::commands::hosts::{BinaryFlags, Consent, Logins, Members, SshFlags, refuse, scripts};
+use crate::commands::hosts::{BinaryFlags, Consent, Lock, Logins, Members, SshFlags, refuse, scripts};
 use crate::commands::some_time;
 use crate::commands::swarm::backup::save_state;
 use crate::output;
@@ -55,18 +55,31 @@ impl Upgrade {
         {
             return Ok(());
         }
-        if let Err(failure) = self.prepare(&members, &mut steps, was_held).await {
-            unstage(&members).await;
+        Lock::around(&members, "swarm upgrade", async |lock| self.carry_out(&members, lock, &mut steps).await)
+            .await
+    }
+
+    async fn carry_out(
+        &self,
+        members: &Members,
+        lock: &Lock<'_>,
+        steps: &mut [Step<'_>],
+    ) -> Result<(), Failure> {
+        let was_held = members.manager().await?.1.iter().any(hold::is_on);
+        if let Err(failure) = self.prepare(members, steps, was_held).await {
+            unstage(members).await;
             return Err(failure);
         }
-        hold::begin(&members).await?;
-        let Err(failure) = self.replace(&members, &mut steps).await else {
-            hold::end(&members, true).await?;
+        lock.confirm().await?;
+        hold::begin(members).await?;
+        let Err(failure) = self.replace(members, lock, steps).await else {
+            lock.confirm().await?;
+            hold::end(members, true).await?;
             return output::line("All nodes are upgraded.");
         };
-        unstage(&members).await;
+        unstage(members).await;
         let is_mixed = was_held || steps.iter().any(Step::has_changed);
-        if let Err(failure) = hold::end(&members, !is_mixed).await {
+        if let Err(failure) = hold::end(members, !is_mixed).await {
             output::warning(&format!("Warning: the swarm still counts as being upgraded: {failure}"));
         }
         let outcome = match is_mixed {
@@ -94,10 +107,16 @@ impl Upgrade {
         if problems.is_empty() { Ok(()) } else { Err(refuse(&problems)) }
     }
 
-    async fn replace(&self, members: &Members, steps: &mut [Step<'_>]) -> Result<(), Failure> {
+    async fn replace(
+        &self,
+        members: &Members,
+        lock: &Lock<'_>,
+        steps: &mut [Step<'_>],
+    ) -> Result<(), Failure> {
         let unhealthy = |reason| Failure::operation("the swarm is not healthy", reason);
         for step in steps {
             members.until_whole(Some(step.member), self.timeout).await.map_err(unhealthy)?;
+            lock.confirm().await?;
             step.carry_out(members, self.timeout).await?;
         }
         // With a slow heartbeat, the managers may not have missed a daemon that has died since.

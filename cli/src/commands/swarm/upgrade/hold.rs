@@ -9,7 +9,7 @@ use serde_json::Value;
 use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::Node;
 
-use crate::commands::hosts::{Members, numbers, within};
+use crate::commands::hosts::{Members, numbers, patiently};
 use crate::commands::node::change;
 
 const LABEL: &str = skep_model::Node::UPGRADE_LABEL;
@@ -18,8 +18,6 @@ const ANNOUNCING: [u64; 2] = [0, 5];
 /// With this heartbeat, a restart may take 40 s.
 const SLOW: Duration = Duration::from_secs(20);
 const HEARTBEAT: &str = "/Spec/Dispatcher/HeartbeatPeriod";
-/// How long to try a change that meets an election or another change.
-const PATIENCE: Duration = Duration::from_secs(20);
 
 pub(super) fn is_on(node: &Node) -> bool {
     node.spec.labels.contains_key(LABEL)
@@ -83,9 +81,8 @@ async fn set_heartbeat(manager: &Client, period: Duration) -> Result<(), Failure
     Ok(())
 }
 
-async fn repeat(mut work: impl AsyncFnMut() -> Result<(), Failure>) -> Result<(), Failure> {
-    let done = within(PATIENCE, Duration::ZERO, async || work().await.map_err(|failure| failure.to_string()));
-    done.await.map_err(|reason| {
+async fn repeat(work: impl AsyncFnMut() -> Result<(), Failure>) -> Result<(), Failure> {
+    patiently(work).await.map_err(|reason| {
         Failure::operation(format!("cannot change the label {LABEL} or the heartbeat"), reason)
     })
 }

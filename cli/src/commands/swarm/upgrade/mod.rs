@@ -1,4 +1,4 @@
-//! `skep swarm upgrade`. Each run finds out from the hosts what is left to do; `hold.rs` has all that is stored.
+//! `skep swarm upgrade`. Each run finds out from the hosts what is left to do; `hold.rs` has all that it keeps for the next.
 //!
 //! ```text
 //! command.rs   the flags, and the order of things
