@@ -21,7 +21,7 @@ pack() {
 /// Hosts with the old program: `host1` has it from `node add`, and `host2` runs it without systemd. In the long run,
 /// `host3` has its package, and all are managers. The laptop has the programs `new` and `dying`, and their packages 2 and 3.
 fn old_swarm() -> Site {
-    let site = Site::new(if is_long() { 3 } else { 2 }, false);
+    let site = Site::new(if is_long() { 3 } else { 2 }, true);
     let (laptop, home) = (&site.laptop, site.laptop.path("").display().to_string());
     let older =
         std::env::var_os("SKEP_TEST_OLDER_BINARY").map_or_else(|| laptop.path("bin/skep"), PathBuf::from);
@@ -99,12 +99,20 @@ fn one_command_upgrades_a_swarm_under_load() {
     } else {
         println!("{}", site.laptop.run("skep swarm upgrade --binary new").ok());
     }
-    println!("{} requests a second", load.stop());
-    assert_all_run(&site, "new", "2");
-    assert_eq!((containers(&site), site.nodes()), (before, nodes));
     if std::env::var_os("SKEP_TEST_OLDER_BINARY").is_some() {
         until("the format is raised", || has_raised(&site).then_some(()));
     }
+    // The addresses are public, so the traffic is encrypted. With the new format, that work leaves the daemons.
+    let has_left =
+        "grep -q skep-wg-vx /proc/net/dev || ! grep -q skep-seal /proc/$(cat /run/skep/skep.pid)/task/*/comm";
+    site.servers
+        .iter()
+        .for_each(|it| until("WireGuard runs by itself", || (it.run(has_left).code == 0).then_some(())));
+    let answered = load.answered();
+    until("more requests are answered", || (load.answered() > answered + 100).then_some(()));
+    println!("{} requests a second", load.stop());
+    assert_all_run(&site, "new", "2");
+    assert_eq!((containers(&site), site.nodes()), (before, nodes));
     site.laptop.run("test -s .config/skep/backups/$(ls .config/skep/backups | head -n 1)").ok();
     hosts_reboot_in_turn(&site);
 }
