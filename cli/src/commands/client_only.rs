@@ -22,7 +22,5 @@ pub(crate) async fn move_back(_: &Client, _: &str, _: &Project, _: Duration, _: 
 }
 
 pub(super) fn needs_daemon(flag: &str) -> Failure {
-    Failure::Invalid(format!(
-        "{flag} needs the whole program, and this one is only the client: run the command on a node"
-    ))
+    Failure::Invalid(format!("{flag} is not available in the client-only build: run the command on a node"))
 }

@@ -74,8 +74,8 @@ impl RootProgress {
         let waiting = if self.rotating { &Vec::new() } else { &self.without_trust };
         let away = match self.away {
             0 => String::new(),
-            1 => " (1 node is down: it follows when it comes back)".to_owned(),
-            count => format!(" ({count} nodes are down: they follow when they come back)"),
+            1 => " (1 node is down, and is updated when it is back)".to_owned(),
+            count => format!(" ({count} nodes are down, and are updated when they are back)"),
         };
         let certified = self.nodes - self.without_certificate.len();
         vec![
@@ -136,7 +136,7 @@ mod tests {
         assert_eq!(
             lines[1..],
             [
-                "rotated TLS certificates: 1/2 nodes, waiting for two (1 node is down: it follows when it comes back)",
+                "rotated TLS certificates: 1/2 nodes, waiting for two (1 node is down, and is updated when it is back)",
                 "rotated CA certificates: 0/2 nodes"
             ]
         );

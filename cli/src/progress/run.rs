@@ -50,7 +50,7 @@ pub(crate) async fn run_ended(
             "running" => {
                 let seconds = timeout.as_secs();
                 return Err(Failure::TimedOut(format!(
-                    "Run {number} of {name} has not ended after {seconds} s, and goes on. More: skep why {name}"
+                    "Run {number} of {name} is still running after {seconds} s. More: skep why {name}"
                 )));
             }
             result => {

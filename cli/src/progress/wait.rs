@@ -259,7 +259,7 @@ async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
                 .filter(|_| goal.baseline.is_operating)
             {
                 output::warning(&format!(
-                    "WARNING: the newest release of {name} has not taken over. More: skep why {name}"
+                    "WARNING: the newest release of {name} is not live. More: skep why {name}"
                 ));
             }
             let updated = super::skipped::updated(&services, &goal.baseline);

@@ -142,7 +142,7 @@ impl SwarmImages for MemberImages {
         if let Some((at, reason)) = &*self.failure()
             && self.env.now().since(*at) < FAILURE_SHOWN
         {
-            let title = "an image did not arrive from other nodes";
+            let title = "cannot get an image from other nodes";
             let fix = "remove the cause; the node tries again by itself";
             findings.push(Finding::fault(Check::Network, title).cause(reason.clone()).fix(fix));
         }

@@ -169,7 +169,7 @@ mod tests {
         // The host cannot reach the machine's DNS servers, if there are any.
         let servers = std::fs::read_to_string("/etc/resolv.conf").unwrap_or_default().contains("nameserver");
         assert_eq!(
-            (ran.code, ran.out.contains("no DNS server of this host answers")),
+            (ran.code, ran.out.contains("none of this host's DNS servers answers")),
             (i32::from(servers), servers),
             "{ran:?}"
         );

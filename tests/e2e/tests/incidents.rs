@@ -30,11 +30,7 @@ mod tests {
         for line in ["service scale shop_web=1", "service scale shop_web=2", "stop shop", "start shop"] {
             skep(line).ok();
         }
-        assert!(
-            skep("service scale shop_web=2")
-                .err
-                .contains("the newest release of shop_web has not taken over")
-        );
+        assert!(skep("service scale shop_web=2").err.contains("the newest release of shop_web is not live"));
         let before = tasks();
         skep("restart shop_web").ok();
         assert_eq!(tasks().lines().filter(|task| !before.contains(task)).count(), 2);

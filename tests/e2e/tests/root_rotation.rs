@@ -282,8 +282,8 @@ mod tests {
         let (certificate, key) = (one.1.display().to_string(), other.2.display().to_string());
         let external = "protocol=cfssl,url=https://ca.example";
         let cases: &[(&[&str], &str)] = &[
-            (&["ca", "--ca-cert", &certificate, "--ca-key", &key], "goes with --rotate"),
-            (&["ca", "--cert-expiry", "48h"], "goes with --rotate"),
+            (&["ca", "--ca-cert", &certificate, "--ca-key", &key], "requires --rotate"),
+            (&["ca", "--cert-expiry", "48h"], "requires --rotate"),
             (&["ca", "--rotate", "--ca-key", &key], "--ca-cert"),
             (&["ca", "--rotate", "--ca-cert", &certificate], "--ca-key"),
             (

@@ -83,18 +83,12 @@ pub(super) fn driver_opts(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut D
             spec.options.extend(entry.word(out).map(|bytes| (entry.key.to_owned(), bytes)));
             if spec.mtu().is_none() {
                 spec.options.remove(entry.key);
-                entry.warn(out, "has no effect: an MTU has 68 to 65535 bytes, with IPv6 at least 1280");
             }
+            entry.warn(out, "has no effect: Skep measures the MTU between hosts by itself");
             continue;
         }
         if entry.key != "encrypted" {
-            entry.warn(
-                out,
-                format!(
-                    "has no effect: networks have the options 'encrypted' and '{}'",
-                    NetworkSpec::MTU_OPTION
-                ),
-            );
+            entry.warn(out, "has no effect: networks have only the option 'encrypted'");
             continue;
         }
         let word = if entry.node.is_null() { Some(String::new()) } else { entry.text(out) };

@@ -82,7 +82,7 @@ impl Drain {
         let (node, lines) =
             (&self.node, String::from_iter(outstanding.waiting.iter().map(|line| format!("\n  {line}"))));
         Err(Failure::TimedOut(format!(
-            "The drain of {node} has not finished after {} s, and goes on.{lines}",
+            "The drain of {node} is still running after {} s.{lines}",
             limit.as_secs()
         )))
     }

@@ -54,7 +54,7 @@ impl ComposeFile {
             }
             let file = compose_file(&path, &mut warnings)?;
             let unread = override_of(&file, &mut Vec::new()).filter(|over| !paths.contains(over));
-            warnings.extend(unread.map(|over| format!("{} is not read: add it with -c", over.display())));
+            warnings.extend(unread.map(|over| format!("{} is ignored: add it with -c", over.display())));
             files.push(file);
         }
         Ok(Self {
@@ -188,7 +188,7 @@ mod tests {
         }
         let file = ComposeFile::read_all(&[dir.path().to_owned()]).unwrap();
         assert_eq!(file.spec("app").unwrap().services[0].task.container.image, "nginx:1");
-        assert!(file.warnings[0].ends_with("compose.override.yml is not read: add it with -c"));
+        assert!(file.warnings[0].ends_with("compose.override.yml is ignored: add it with -c"));
         assert!(file.passed_over()[0].contains(".env sets SKEP_TEST_TAG, but is not read with -c"));
     }
 

@@ -30,7 +30,7 @@ impl Project {
         {
             let name = &self.name;
             return Err(Failure::Invalid(format!(
-                "The files and variables here name the stack {name}, but it was deployed as {former}. Under the new \
+                "This project is now named {name}, but it was deployed as {former}. Under the new \
                  name it would start with empty volumes, so nothing was changed.\nTo keep the stack and its data: add \
                  --name {former}, or set COMPOSE_PROJECT_NAME={former} in .env.\nTo start a second stack: add --name {name}"
             )));
@@ -60,7 +60,7 @@ impl Project {
             return Ok(());
         }
         Err(Failure::Invalid(format!(
-            "The files and variables here name the stack {}, which is not deployed. To remove the stack {former}, as \
+            "This project is now named {}, and no such stack is deployed. To remove the stack {former}, as \
              it was named before: skep down {former}",
             self.name
         )))

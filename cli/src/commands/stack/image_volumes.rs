@@ -34,7 +34,7 @@ pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Resul
         }
         let overlap = match spec.keeps_data() && !spec.mode.is_job() {
             true => {
-                " One that it kept before it became start-first stays, and old and new tasks write to it at the same time."
+                " A volume from before the service became start-first is still used, by old and new tasks at the same time."
             }
             false => "",
         };

@@ -56,7 +56,7 @@ impl Ca {
         let given = [("--ca-cert", self.ca_cert.is_some()), ("--cert-expiry", self.cert_expiry.is_some())];
         match given.into_iter().find(|(_, given)| *given) {
             Some((flag, _)) => {
-                Err(Failure::Invalid(format!("{flag} goes with --rotate: without it the root is only shown")))
+                Err(Failure::Invalid(format!("{flag} requires --rotate: without it the root is only shown")))
             }
             None => Ok(()),
         }

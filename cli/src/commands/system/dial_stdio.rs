@@ -19,7 +19,7 @@ pub(crate) struct DialStdio {}
 impl DialStdio {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let path = client.host().strip_prefix("unix://").ok_or_else(|| {
-            Failure::Invalid(format!("only a socket of this host can be joined, not {}", client.host()))
+            Failure::Invalid(format!("only a socket of this host can be forwarded, not {}", client.host()))
         })?;
         let Ok(socket) = UnixStream::connect(path) else {
             // This says why.

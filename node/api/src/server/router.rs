@@ -116,7 +116,7 @@ const REPORTS: &[Route] = routes! {
 /// Calls that concern the swarm.
 const SWARM: &[Route] = routes! {
     GET "/doctor" => system::doctor::check, Admin All Read "doctor";
-    POST "/doctor" => system::doctor::repair, Admin All Access "doctor --fix";
+    POST "/doctor" => system::doctor::repair, Admin All Access "doctor --repair";
     GET "/doctor/host" => system::doctor::host, Admin All Read "doctor";
     GET "/doctor/ports/{port}" => system::doctor::port, Admin All Read "doctor";
     POST "/swarm/init" => swarm::membership::init, Admin All Host "swarm init";

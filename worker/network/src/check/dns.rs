@@ -35,7 +35,7 @@ fn judge(answers: &[(SocketAddr, bool)]) -> Option<Finding> {
         Finding::fault(
             Check::Dns,
             format!(
-                "no DNS server of this host answers ({names}): containers cannot resolve names outside the swarm"
+                "none of this host's DNS servers answers ({names}): containers cannot resolve names outside the swarm"
             ),
         )
         .cause("the servers are down or unreachable from here, or a firewall blocks UDP port 53")

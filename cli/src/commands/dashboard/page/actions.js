@@ -104,7 +104,7 @@ function rollingBackStack(name) {
     const steps = plan.Steps.filter(({ Action }) => Action !== 'keep');
     shown = [
       dangers(steps) > 0 && warning(`This has ${count(dangers(steps), 'dangerous change')}.`),
-      steps.length ? `This returns from revision ${plan.BaseRevision} to revision ${plan.Restores}:` : `The stack already runs what revision ${plan.Restores} has.`,
+      steps.length ? `This returns from revision ${plan.BaseRevision} to revision ${plan.Restores}:` : `The stack already matches revision ${plan.Restores}.`,
       steps.length > 0 && stepList(steps),
       ...plan.Warnings.map(sentence),
       'It undoes no migration, and changes no data in volumes.',
