@@ -9,6 +9,7 @@ use skep_manager::Contacts;
 use skep_manager::doctor::{ask, without_managers};
 use skep_model::{Check, Checkup, Diagnosis, Finding, Inquiry, Protocol};
 
+use crate::state::local::LocalNodeState;
 use crate::state::node::Node;
 
 /// Lets all nodes run their checks; only this one if no manager can be asked.
@@ -67,9 +68,22 @@ async fn as_member(
 async fn alone(node: &Node, took: impl Fn() -> Duration) -> Diagnosis {
     let (engine, firewall) = (node.engine.running(), node.setup.engine.firewall);
     let found = check_host(&node.env, &node.directories.data_root, firewall, engine.as_deref()).await;
-    let found = found.into_iter().chain(unreadable_images(&node.images));
+    let found =
+        found.into_iter().chain(unreadable_images(&node.images)).chain(judge_state(&node.state.get()));
     let mut findings: Vec<_> = found.map(|finding| finding.at(&node.facts.hostname)).collect();
     findings.sort();
     let checks = u32::try_from(Check::ALONE.len()).unwrap_or(u32::MAX);
     Diagnosis { checks, nodes: 1, pairs: 0, took: took(), findings }
+}
+
+/// Why a member of a swarm does not take part in it.
+fn judge_state(state: &LocalNodeState) -> Option<Finding> {
+    let finding = Finding::fault(Check::Managers, "this node does not take part in its swarm");
+    match state {
+        LocalNodeState::Locked(_) => {
+            Some(finding.cause("it is locked").fix("run \"skep swarm unlock\" on this host"))
+        }
+        LocalNodeState::Error(_, reason) => Some(finding.cause(reason).fix("see the daemon's log")),
+        LocalNodeState::Inactive | LocalNodeState::Starting(_) | LocalNodeState::Active(_) => None,
+    }
 }

@@ -80,6 +80,7 @@ mod tests {
         restart(&mut host);
         assert!(host.skep(&["system", "restart"]).err.contains("this manager is locked"));
         assert_eq!(state(&host), "locked");
+        assert!(host.skep(&["doctor"]).out.contains("run \"skep swarm unlock\" on this host"));
         assert_eq!(containers(&host), before, "containers run on");
         assert_eq!(host.get(8080, "/").unwrap().status, 200, "and are reached");
         let calls: [&[&str]; 7] = [

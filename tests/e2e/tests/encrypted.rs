@@ -102,13 +102,16 @@ mod tests {
     fn encrypted_connections_go_on_while_the_daemons_are_dead() {
         let mut cluster = Cluster::new(1, 2);
         cluster.host(0).skep(&["swarm", "update", "--encrypt-networks"]).ok();
+        // A node without tasks still passes requests on.
+        cluster.host(0).skep(&["node", "update", "--availability", "pause", "host2"]).ok();
         deploy(&cluster, "");
         (0..3).for_each(|number| all_answer(&cluster, number, "/"));
         let (wire, before) = (Wire::tap(&cluster.switch().namespace()), process(&cluster, 1));
         let own = [(Ipv4Addr::LOCALHOST, PORT).into()];
         let loads = [0, 1, 2].map(|number| Load::start(&cluster.host(number).namespaces().host(), &own, 10));
         // The manager first, which would move the others' tasks. A request fails long before this time is over.
-        (0..3).for_each(|number| cluster.host_mut(number).kill_daemon());
+        (0..2).for_each(|number| cluster.host_mut(number).kill_daemon());
+        cluster.host_mut(2).stop_daemon();
         std::thread::sleep(Duration::from_secs(30));
         (0..3).rev().for_each(|number| cluster.host_mut(number).start());
         cluster.until_ready();

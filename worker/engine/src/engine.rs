@@ -178,7 +178,8 @@ impl Engine {
         }
     }
 
-    /// Stops the keeper and removes the network if no container needs them; otherwise does nothing.
+    /// Stops the keeper and removes the network if no container needs them, here or on other nodes; otherwise does nothing.
+    /// A node without tasks still passes on requests to its published ports and routes.
     ///
     /// # Errors
     /// When something cannot be removed.
@@ -188,7 +189,8 @@ impl Engine {
             Phase::Running => true,
             Phase::Making | Phase::Created => container.info.standalone.is_none(),
         };
-        if self.containers.table.all().iter().any(running) {
+        if self.containers.table.all().iter().any(running) || self.host_network().leads_to_other_nodes().await
+        {
             return Ok(());
         }
         self.end_keeper().await

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::lab::{Lab, Node, ask, eventually, follow, in_lab, on, serve, set_rules, web};
+use crate::lab::{Lab, Node, ask, connected, eventually, follow, in_lab, on, serve, set_rules, web};
 
 /// Who answers four connections to the node's published port.
 fn answering(lab: &Lab, node: &Node) -> Vec<String> {
@@ -59,5 +59,36 @@ fn a_node_without_its_daemon_keeps_its_share() {
             assert_eq!(answering(&lab, &one), ["far", "near"]);
         };
         two.restart_after(&[&far], meanwhile).await;
+    });
+}
+
+#[test]
+fn where_all_is_encrypted_it_is_the_encrypted_link_that_counts() {
+    in_lab(|lab| async move {
+        let [one, two] = Node::several(&lab).await;
+        let (near, far) = (one.cell("near", vec![on(1, 5)]).await, two.cell("far", vec![on(1, 6)]).await);
+        [&near, &far].into_iter().for_each(serve);
+        for node in [&one, &two] {
+            let mut table = node.table(1, &[&one, &two], vec![web(&[&near, &far])]);
+            table.networks.iter_mut().for_each(|network| network.encrypted = true);
+            node.network.apply(&table).await.unwrap();
+        }
+        connected(&[&one, &two]).await;
+        let unreachable = one.network.unreachable_tasks();
+        // Requests or replies are lost. Then only the unencrypted link is blocked, or the host ignores pings.
+        for (lost, harmless) in [(&two, "udp dport 4789 drop"), (&one, "icmp type echo-request drop")] {
+            set_rules(&two.namespace, "input", "");
+            lab.set_wire_rules(&format!("ip daddr {} udp dport 4790 drop", lost.address));
+            eventually(async || unreachable.borrow().avoided.contains(&far.address())).await;
+            let finding = one.network.check_sessions(&one.network.measure_paths().await).await;
+            assert!(format!("{finding:?}").contains("192.0.2.3"), "{finding:?}");
+            assert_eq!(answering(&lab, &one), ["near"]);
+            set_rules(&two.namespace, "input", harmless);
+            lab.set_wire_rules("");
+            eventually(async || *unreachable.borrow() == Default::default()).await;
+            one.network.applied_version().await.unwrap();
+            assert_eq!(answering(&lab, &one), ["far", "near"]);
+        }
+        assert_eq!(one.network.audit(false).await.unwrap(), []);
     });
 }

@@ -327,6 +327,11 @@ impl Network {
         self.prober.next(seen).await
     }
 
+    /// Whether this host has routes to tasks on other nodes.
+    pub async fn leads_to_other_nodes(&self) -> bool {
+        self.host.call(|host| Ok(host.leads_to_other_nodes())).await.unwrap_or_default()
+    }
+
     /// The version of the last applied table; none before the first.
     ///
     /// # Errors

@@ -33,6 +33,7 @@ fn the_kernel_encrypts_beside_nodes_without_wireguard() {
     in_lab(the_kernel_takes_over_when_the_last_old_node_is_upgraded);
     in_lab(no_plain_packet_gets_in_and_nothing_is_left);
     in_lab(a_handshake_that_fails_is_begun_again_by_one_node);
+    in_lab(echoes_pass_through_the_kernel);
 }
 
 /// Two nodes that have the kernel's WireGuard, and one that has not.
@@ -197,6 +198,21 @@ async fn a_handshake_that_fails_is_begun_again_by_one_node(mut lab: Lab) {
     eventually(async || one.network.tunnel_report().await.unwrap().sealed[0].connected).await;
     // The kernel's own second try would come from the other node first, which has begun first.
     assert_eq!(handshakes(&wire.end(), &two), 1);
+}
+
+async fn echoes_pass_through_the_kernel(mut lab: Lab) {
+    let [one, two, _] = mixed(&mut lab).await;
+    let task = two.cell("task", vec![on(1, 6)]).await;
+    let follow = async |node: &Node| {
+        let mut table = node.table(1, &[&one, &two], vec![web(&[&task])]);
+        table.networks.iter_mut().for_each(|network| network.encrypted = true);
+        node.network.apply(&table).await.unwrap();
+    };
+    let unreachable = one.network.unreachable_tasks();
+    follow(&one).await;
+    eventually(async || unreachable.borrow().avoided.contains(&task.address())).await;
+    follow(&two).await;
+    eventually(async || unreachable.borrow().avoided.is_empty()).await;
 }
 
 /// Number of handshakes that a node has begun. One that is forwarded counts twice.

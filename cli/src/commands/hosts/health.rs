@@ -6,9 +6,14 @@ use skep_client::Failure;
 use skep_model::NodeMessage;
 use skep_rest::Node;
 
+use crate::output;
+
 const POLL_PERIOD: Duration = Duration::from_millis(200);
 /// How long to try a call that meets an election or another change.
 const PATIENCE: Duration = Duration::from_secs(20);
+
+/// A wait that has lasted for this long says what it is for.
+const SILENT_WAIT: Duration = Duration::from_secs(15);
 
 /// What keeps a node from counting as healthy, for users.
 pub(crate) fn trouble(node: &Node) -> Option<String> {
@@ -35,13 +40,20 @@ pub(crate) async fn within(
     mut probe: impl AsyncFnMut() -> Result<(), String>,
 ) -> Result<(), String> {
     let (end, mut good_since) = (Instant::now() + limit, None);
+    let (mut told, mut told_at) = (String::new(), Instant::now());
     loop {
         let left = end.saturating_duration_since(Instant::now()).max(Duration::from_secs(10));
         match tokio::time::timeout(left, probe()).await.unwrap_or_else(|_| Err("there is no answer".into())) {
             Ok(()) if good_since.get_or_insert_with(Instant::now).elapsed() >= steady => return Ok(()),
             Ok(()) => {}
             Err(error) if Instant::now() >= end => return Err(error),
-            Err(_) => good_since = None,
+            Err(error) => {
+                good_since = None;
+                if told_at.elapsed() >= SILENT_WAIT && error != told {
+                    output::warning(&format!("Still waiting: {error}"));
+                    (told, told_at) = (error, Instant::now());
+                }
+            }
         }
         tokio::time::sleep(POLL_PERIOD).await;
     }

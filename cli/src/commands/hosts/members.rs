@@ -49,24 +49,32 @@ impl Members {
         mut logins: Logins,
     ) -> Result<Self, Failure> {
         let named = flags.ssh.iter().map(|it| Shell::parse(it)).collect::<Result<_, _>>()?;
+        let is_locked = client.get::<Swarm>("/swarm").await?.cluster.spec.autolock();
+        let unlock_key = if is_locked { Some(client.get("/swarm/unlockkey").await?) } else { None };
         let (mut hosts, mut problems) = (Vec::new(), Vec::new());
-        let mut sort = |reached: Vec<Result<Host, Failure>>, hosts: &mut Vec<Host>| {
+        let mut sort = async |reached: Vec<Result<Host, Failure>>, hosts: &mut Vec<Host>| {
             for host in reached {
-                match host {
+                match unlocked(host, unlock_key.as_ref()).await {
                     Ok(host) if nodes.iter().any(|node| node.id == host.facts.node_id()) => hosts.push(host),
                     Ok(host) => problems.push(no_member(&host.facts)),
                     Err(failure) => problems.push(failure.to_string()),
                 }
             }
         };
-        sort(logins.reach(named).await, &mut hosts);
+        sort(logins.reach(named).await, &mut hosts).await;
         let missing = nodes.iter().filter(|node| hosts.iter().all(|host| host.facts.node_id() != node.id));
         let remembered = remembered(client, missing).await?;
-        sort(logins.reach(remembered).await, &mut hosts);
-        let mut all = Vec::new();
+        sort(logins.reach(remembered).await, &mut hosts).await;
+        let (mut all, all_answered) = (Vec::new(), problems.is_empty());
         for node in nodes {
             match hosts.iter().position(|host| host.facts.node_id() == node.id) {
                 Some(at) => all.push(Member { node, host: hosts.swap_remove(at) }),
+                None if node.status.state == "down" => problems.push(format!(
+                    "{0} is down: bring it back, or remove it with \"skep node rm {0}\"",
+                    node.description.hostname
+                )),
+                // It may be one of the hosts that have a problem already.
+                None if !all_answered => {}
                 None => problems.push(format!(
                     "{}: its daemon was not found. If that is running, name its host with --ssh [USER@]HOST",
                     node.description.hostname
@@ -83,8 +91,6 @@ impl Members {
                 it.name().to_owned(),
             )
         });
-        let is_locked = client.get::<Swarm>("/swarm").await?.cluster.spec.autolock();
-        let unlock_key = if is_locked { Some(client.get("/swarm/unlockkey").await?) } else { None };
         Ok(Self { all, chosen: client.clone(), unlock_key })
     }
 
@@ -182,13 +188,26 @@ impl Member {
     }
 }
 
+/// Unlocks a manager that an interrupted command has restarted.
+async fn unlocked(host: Result<Host, Failure>, key: Option<&SwarmUnlockKey>) -> Result<Host, Failure> {
+    let mut host = host?;
+    let is_locked = host.facts.info.as_ref().is_some_and(|info| info.swarm.local_node_state == "locked");
+    if let Some(key) = key.filter(|_| is_locked)
+        && host.client.post::<Nothing>("/swarm/unlock", key).await.is_ok()
+    {
+        host.say("unlocked")?;
+        host.facts.info = Some(host.client.get("/info").await?);
+    }
+    Ok(host)
+}
+
 /// Why a host is none of the nodes. An interrupted command may have left it so.
 fn no_member(host: &Facts) -> String {
     let reason = match &host.info {
         Some(info) if info.swarm.local_node_state == "locked" => {
             "its daemon is locked: run \"skep swarm unlock\" there".to_owned()
         }
-        Some(_) => "none of these nodes runs there".to_owned(),
+        Some(_) => "no node of this swarm runs there".to_owned(),
         None if host.has("replaced") => format!(
             "its daemon has died after an upgrade. To go back, run \"mv {} {}\" there, and start it",
             host.get("replaced"),

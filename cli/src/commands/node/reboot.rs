@@ -78,7 +78,7 @@ impl Reboot {
                     let left = if left.is_empty() {
                         left
                     } else {
-                        format!("\nTo go on later: skep node reboot {left}")
+                        format!("\nTo continue: skep node reboot {left}")
                     };
                     Failure::Invalid(format!("{}: {reason}{left}", member.name()))
                 })?;

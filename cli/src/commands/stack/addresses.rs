@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use skep_client::{Client, Failure};
-use skep_rest::{Finding, PortConfig, RouteStatus, Service, ServiceMode};
+use skep_rest::{Finding, Info, PortConfig, RouteStatus, Service, ServiceMode};
 use tokio::time::{Instant, sleep};
 
 use super::exposed;
@@ -25,8 +25,7 @@ pub(crate) async fn print_addresses(client: &Client, stack: &str) -> Result<(), 
         .flat_map(|service| service.endpoint.ports.iter().map(move |port| (service, port)))
         .collect();
     let faults = join_all(ports.iter().map(|(service, port)| fault(client, service, port))).await;
-    let manager = client.manager();
-    let host = manager.rsplit_once(':').map_or("127.0.0.1", |(host, _)| host);
+    let host = host_of(client).await;
     for ((service, port), fault) in ports.into_iter().zip(faults) {
         let (name, replicas) =
             (&service.spec.name, service.spec.mode.as_ref().map(replicas).unwrap_or_default());
@@ -39,6 +38,16 @@ pub(crate) async fn print_addresses(client: &Client, stack: &str) -> Result<(), 
         fault.iter().for_each(|fault| output::warning(&output::finding(fault)));
     }
     Ok(())
+}
+
+/// Where this computer reaches the daemon's host.
+async fn host_of(client: &Client) -> String {
+    if client.host().starts_with("ssh://")
+        && let Ok(info) = client.get::<Info>("/info").await
+    {
+        return info.swarm.node_addr;
+    }
+    client.manager().rsplit_once(':').map_or("127.0.0.1", |(host, _)| host).to_owned()
 }
 
 /// Goes by the port in the container. A trial request would count as a failed login with some servers.

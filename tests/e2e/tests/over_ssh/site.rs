@@ -35,7 +35,8 @@ impl Site {
     pub(super) fn deploy(&self) -> Vec<SocketAddr> {
         let web = format!("{{image: skep/whoami, ports: ['{PORT}:80'], deploy: {{replicas: 3}}}}");
         self.laptop.append("compose.yml", &format!("{{name: app, services: {{web: {web}}}}}"));
-        self.laptop.run("skep up").ok();
+        let said = self.laptop.run("skep up").ok();
+        assert!(said.contains(&format!(":{PORT}")) && !said.contains("127.0.0.1"), "{said}");
         let targets: Vec<SocketAddr> =
             self.servers.iter().map(|it| (it.host.namespaces().address(), PORT).into()).collect();
         for target in &targets {

@@ -174,6 +174,13 @@ fn hosts_reboot_in_turn(site: &Site) {
         site.laptop
             .run("skep service update --constraint-rm node.hostname==host1 db; skep swarm update --autolock")
             .ok();
+        // As an interrupted upgrade leaves a manager.
+        site.servers[2]
+            .run("until grep -q Locked /var/lib/skep/swarm.keys; do sleep 0.1; done; systemctl restart skep")
+            .ok();
+        let said = site.laptop.run("skep swarm upgrade --binary new --binary skep_2_*.deb").ok();
+        assert!(said.contains("host3: unlocked"), "{said}");
+        until("it is back", || (site.nodes() == nodes).then_some(()));
         println!("{}", site.laptop.run("skep node reboot --all").ok());
         &site.servers
     } else {

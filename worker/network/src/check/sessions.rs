@@ -1,4 +1,4 @@
-//! Finds nodes that answer through the unencrypted tunnel, but with which there is no WireGuard session.
+//! Finds nodes that answer through the unencrypted tunnel, but not through WireGuard.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -28,7 +28,7 @@ pub(crate) async fn check_sessions(host: &HostThread, paths: &[PathReport]) -> O
             Check::Network,
             format!("encrypted networks do not reach the node at {first}{others}"),
         )
-        .cause("WireGuard's handshake gets no answer, although the unencrypted tunnel works")
+        .cause("WireGuard's packets get no answer, although the unencrypted tunnel works")
         .fix(format!("allow UDP port {port} between all nodes, also in your provider's firewall"));
         found = Some(finding);
     }

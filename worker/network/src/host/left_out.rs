@@ -42,10 +42,11 @@ impl LeftOut {
     /// Connections go to the tasks with the lowest rank. One that is starting again answers or refuses at once, which is
     /// better than silence.
     pub(super) fn rank(&self, backend: &Backend) -> u8 {
-        match self.nodes.get(&backend.node) {
-            Some((silence, _)) if *silence >= Silence::Unreachable => 2,
-            _ => self.ended.contains(&backend.task).into(),
-        }
+        if self.is_unreachable(backend.node) { 2 } else { self.ended.contains(&backend.task).into() }
+    }
+
+    pub(super) fn is_unreachable(&self, node: NodeId) -> bool {
+        self.nodes.get(&node).is_some_and(|(silence, _)| *silence >= Silence::Unreachable)
     }
 
     /// Publishes the addresses according to this table. Returns whether other ones are avoided now.

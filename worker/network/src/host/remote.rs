@@ -52,6 +52,11 @@ impl Host {
         self.tunnels.trim(&mut self.route, &self.tunnel_plan, &local)
     }
 
+    /// Whether there are routes to tasks on other nodes, also those of a previous daemon.
+    pub(crate) fn leads_to_other_nodes(&self) -> bool {
+        self.tunnels.lead_to_tasks()
+    }
+
     /// Whether [`Self::tend`] has anything to do.
     pub(super) fn needs_care(&self) -> bool {
         self.applied.is_some() && self.tunnels.need_care()
@@ -82,16 +87,17 @@ impl Host {
         self.tunnels.seal.report(faults)
     }
 
-    /// WireGuard's port, and the nodes with tasks on encrypted networks that have no session with this one. Other nodes
-    /// may not use WireGuard at all.
+    /// WireGuard's port, and the nodes with tasks on encrypted networks that have no session with this one, or do not
+    /// answer. Other nodes may not use WireGuard at all.
     pub(crate) fn without_session(&mut self) -> Option<(u16, Vec<(NodeId, Ipv4Addr)>)> {
-        let (port, mut needed) =
-            (self.tunnel_plan.seal()?.outer.port, self.tunnel_plan.behind(Kind::Encrypted));
+        let (port, needed) = (self.tunnel_plan.seal()?.outer.port, self.tunnel_plan.behind(Kind::Encrypted));
         let report = self.tunnels.seal.report(Vec::new());
         let silent: BTreeSet<_> =
             report.sealed.iter().filter(|peer| !peer.connected).map(|peer| peer.number).collect();
-        needed.retain(|number| silent.contains(&number.value()));
-        let nodes = self.tunnel_plan.others().into_iter().filter(|(_, (number, _))| needed.contains(number));
+        let nodes = self.tunnel_plan.others().into_iter().filter(|(node, (number, _))| {
+            needed.contains(number)
+                && (silent.contains(&number.value()) || self.left_out.is_unreachable(*node))
+        });
         Some((port, nodes.map(|(node, (_, address))| (node, address)).collect()))
     }
 

@@ -72,6 +72,12 @@ impl Tunnels {
         self.unencrypted.device().is_some() || self.sealed.device().is_some()
     }
 
+    /// Whether any of the links has a route to a task.
+    pub(super) fn lead_to_tasks(&self) -> bool {
+        let mut entries = self.unencrypted.entries().iter().chain(self.sealed.entries());
+        entries.any(|entry| entry.destination().is_some())
+    }
+
     /// Adds missing links and routes. A link that cannot be created is marked as lost in `tunnel_plan`, which
     /// then has no routes through it. The other link, and the node's own services, are still updated.
     pub(super) fn extend(

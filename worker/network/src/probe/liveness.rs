@@ -43,11 +43,10 @@ impl Liveness {
         let mut due = self.due(peers);
         due.retain(|node| sockets.is_some() || self.misses.contains_key(node));
         let asked = due.into_iter().map(async |node| match (sockets, peers.get(&node)) {
-            (Some(sockets), Some((number, address))) => {
-                // Where no container uses the unencrypted link, it is only tried if the host ignores pings.
-                let is_up = is_all_encrypted && sockets.echoes(*address, 1, HEAD_START).await;
-                (node, is_up || answers(sockets, *number).await)
+            (Some(sockets), Some((number, _))) if is_all_encrypted => {
+                (node, answers_encrypted(sockets, *number).await)
             }
+            (Some(sockets), Some((number, _))) => (node, answers(sockets, *number).await),
             _ => {
                 tokio::time::sleep(HEAD_START + PATIENCE).await;
                 (node, false)
@@ -105,6 +104,20 @@ async fn answers(sockets: &ProbeSockets, node: Number) -> bool {
     let (daemon, kernel) =
         tokio::join!(sockets.burst(node, &twice, PATIENCE), sockets.echoes(node.hop(), 1, PATIENCE));
     kernel || daemon.iter().any(Option::is_some)
+}
+
+/// The same through the encrypted link, where only echoes pass. If its host ignores all echoes, its daemon's answer will do.
+async fn answers_encrypted(sockets: &ProbeSockets, node: Number) -> bool {
+    if sockets.echoes_encrypted(node, HEAD_START).await {
+        return true;
+    }
+    let twice = [ProbePacket { size: 128, checked: true }; 2];
+    let (encrypted, plain, daemon) = tokio::join!(
+        sockets.echoes_encrypted(node, PATIENCE),
+        sockets.echoes(node.hop(), 2, PATIENCE / 2),
+        sockets.burst(node, &twice, PATIENCE)
+    );
+    encrypted || (!plain && daemon.iter().any(Option::is_some))
 }
 
 #[cfg(test)]

@@ -16,13 +16,15 @@ use tokio::time::timeout;
 
 use super::packet::{Packet, answer, digest, question};
 use super::socket::set_checksum;
-use crate::host::tunnel::Number;
+use crate::host::tunnel::{Kind, Number};
 
 /// Largest packet that is read, in bytes.
 const PACKET_BYTES: usize = 65_536;
 /// Length of an IPv4 header without options, and of an ICMP header.
 const IP_BYTES: usize = 20;
 const ICMP_BYTES: usize = 8;
+/// The identifier and sequence number of our echoes, except of those through the encrypted link.
+const PLAIN_ECHO: [u8; 4] = [b's', b'k', 0, 1];
 
 /// A packet to send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,9 +123,18 @@ impl ProbeSockets {
 
     /// Whether a host answers ICMP echoes outside the tunnel; up to `count` are sent.
     pub(super) async fn echoes(&self, address: Ipv4Addr, count: usize, patience: Duration) -> bool {
+        self.echoes_as(PLAIN_ECHO, address, count, patience).await
+    }
+
+    /// Whether a node answers an ICMP echo through the encrypted link; see `host/ruleset/tunnel.rs`.
+    pub(super) async fn echoes_encrypted(&self, node: Number, patience: Duration) -> bool {
+        self.echoes_as(node.mark(Kind::Encrypted).to_ne_bytes(), node.hop(), 1, patience).await
+    }
+
+    async fn echoes_as(&self, label: [u8; 4], address: Ipv4Addr, count: usize, patience: Duration) -> bool {
         let sent: Vec<u64> = (0..count).map(|_| random()).collect();
         let send = |id: &u64| {
-            let _ = self.shared.echoes.send_to(&echo_request(*id), (address, 0));
+            let _ = self.shared.echoes.send_to(&echo_request(label, *id), (address, 0));
         };
         for id in sent {
             let came = self.exchange(&[id], send, |id| *id, patience).await;
@@ -257,8 +268,8 @@ async fn receive_outside(shared: Arc<SharedSockets>) {
 }
 
 /// An ICMP echo request that contains the id.
-fn echo_request(id: u64) -> Vec<u8> {
-    let mut bytes = vec![8, 0, 0, 0, b's', b'k', 0, 1];
+fn echo_request(label: [u8; 4], id: u64) -> Vec<u8> {
+    let mut bytes = [[8, 0, 0, 0], label].concat();
     bytes.extend_from_slice(&id.to_be_bytes());
     let words = bytes.chunks(2).map(|word| u32::from(u16::from_be_bytes([word[0], word[1]])));
     let sum = words.sum::<u32>();
@@ -272,7 +283,9 @@ fn echo_request(id: u64) -> Vec<u8> {
 fn echo_id(packet: &[u8]) -> Option<u64> {
     let header = usize::from(packet.first()? & 15) * 4;
     let reply = packet.get(header.max(IP_BYTES)..)?;
-    let ours = *reply.first()? == 0 && reply.get(4..ICMP_BYTES)? == [b's', b'k', 0, 1];
+    let label = reply.get(4..ICMP_BYTES)?;
+    let ours =
+        *reply.first()? == 0 && (label == PLAIN_ECHO || label.starts_with(&Kind::Encrypted.mark_prefix()));
     reply.get(ICMP_BYTES..)?.first_chunk().filter(|_| ours).map(|id| u64::from_be_bytes(*id))
 }
 
@@ -288,13 +301,13 @@ mod tests {
     #[test]
     fn the_id_of_an_echo_comes_back() {
         let mut reply = vec![0x45; 20];
-        reply.extend(echo_request(0x0123_4567_89ab_cdef));
+        reply.extend(echo_request(PLAIN_ECHO, 0x0123_4567_89ab_cdef));
         assert_eq!(echo_id(&reply), None, "a request is none");
         reply[20] = 0;
         assert_eq!(echo_id(&reply), Some(0x0123_4567_89ab_cdef));
         assert_eq!(echo_id(&reply[..30]), None);
         // With the checksum included, the sum of all words is zero in ones' complement.
-        let words = echo_request(7);
+        let words = echo_request(PLAIN_ECHO, 7);
         let sum: u32 = words.chunks(2).map(|word| u32::from(u16::from_be_bytes([word[0], word[1]]))).sum();
         assert_eq!((sum & 0xffff) + (sum >> 16), 0xffff);
     }

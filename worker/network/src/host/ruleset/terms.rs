@@ -128,19 +128,31 @@ pub(super) fn local(kind: Expression) -> [Expression; 2] {
 /// Gives a reply on a connection that arrived through the tunnel the mark that leads it back, through the
 /// link that the connection's network uses. Connection marks of other programs are left alone.
 pub(super) fn follow_back(family: Family) -> [Vec<Expression>; 2] {
-    let mark = || Expression::Ct { key: CtKey::Mark, to: R0 };
+    let take =
+        [Expression::Ct { key: CtKey::Mark, to: R0 }, Expression::SetMeta { key: MetaKey::Mark, from: R0 }];
+    [rule([&reply_to_node(), &take]), back_sealed(&of_sealed(family, true))]
+}
+
+/// Sends such replies through the encrypted link if they also match this.
+pub(super) fn back_sealed(matches: &[Expression]) -> Vec<Expression> {
     let [first, second] = Kind::Unencrypted.mark_prefix();
     let [third, fourth] = Kind::Encrypted.mark_prefix();
+    let take = [
+        Expression::Ct { key: CtKey::Mark, to: R0 },
+        Expression::Flip { register: R0, bits: vec![first ^ third, second ^ fourth, 0, 0] },
+        Expression::SetMeta { key: MetaKey::Mark, from: R0 },
+    ];
+    rule([&reply_to_node(), matches, &take])
+}
+
+fn reply_to_node() -> Vec<Expression> {
+    let [first, second] = Kind::Unencrypted.mark_prefix();
     let ours = [
-        mark(),
+        Expression::Ct { key: CtKey::Mark, to: R0 },
         Expression::Mask { register: R0, mask: vec![255, 255, 0, 0] },
         Expression::Compare { from: R0, equal: true, value: vec![first, second, 0, 0] },
     ];
-    let flip = Expression::Flip { register: R0, bits: vec![first ^ third, second ^ fourth, 0, 0] };
-    let take = || Expression::SetMeta { key: MetaKey::Mark, from: R0 };
-    let plain = rule([&direction(REPLY), &ours, &[mark(), take()]]);
-    let sealed = rule([&direction(REPLY), &ours, &of_sealed(family, true), &[mark(), flip, take()]]);
-    [plain, sealed]
+    rule([&direction(REPLY), &ours])
 }
 
 /// Joins these parts to a rule.

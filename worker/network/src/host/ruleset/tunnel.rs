@@ -12,8 +12,8 @@ use skep_model::limits;
 
 use super::sets::{BACK, HOPS, OWN, PEERS, SEALED, SUBNETS};
 use super::terms::{
-    ORIGINAL, R0, REPLY, accept, container, destination, destination_twice, direction, drop, follow_back,
-    link, local, member, of_sealed, protocol, refuse, rule, second, source, source_nat, tunnel,
+    ORIGINAL, R0, REPLY, accept, back_sealed, container, destination, destination_twice, direction, drop,
+    follow_back, link, local, member, of_sealed, protocol, refuse, rule, second, source, source_nat, tunnel,
 };
 use crate::family::Family;
 use crate::host::tunnel::{Kind, TunnelEnd, VNI};
@@ -24,9 +24,13 @@ pub(super) fn install(batch: &mut Batch, end: Option<&TunnelEnd>) {
     if family == Family::V4 {
         // First, because later rules would drop the probes.
         probes(batch);
+        sealed_echoes(batch);
     }
     arrive(batch);
     go_back(batch);
+    if family == Family::V4 {
+        sealed_echoes_back(batch);
+    }
     if let Some(end) = end {
         if family == Family::V4 {
             envelopes(batch, end.outer.port);
@@ -35,8 +39,9 @@ pub(super) fn install(batch: &mut Batch, end: Option<&TunnelEnd>) {
     }
 }
 
-/// The type of an ICMP echo request (RFC 792).
+/// Types of ICMP messages (RFC 792).
 const ECHO_REQUEST: u8 = 8;
+const ECHO_REPLY: u8 = 0;
 /// Each link, and whether packets of encrypted networks are wrong there (true), or those of other networks
 /// (false).
 const STRANGE: [(Kind, bool); 2] = [(Kind::Unencrypted, true), (Kind::Encrypted, false)];
@@ -105,6 +110,51 @@ fn probes(batch: &mut Batch) {
     batch.rule("send", &rule([&link(MetaKey::GroupOut, Kind::Unencrypted), &ours, &to_peer]));
 }
 
+/// Matches an ICMP message with the identifier of echoes through the encrypted link. Their identifier and sequence number
+/// together are the mark that leads to the node.
+fn sealed_echo(kind: u8) -> Vec<Expression> {
+    let is = |offset, value: Vec<u8>| {
+        let length = u32::try_from(value.len()).unwrap_or_default();
+        [
+            Expression::Payload { base: Base::Transport, offset, length, to: R0 },
+            Expression::Compare { from: R0, equal: true, value },
+        ]
+    };
+    rule([&protocol(1), &is(0, vec![kind]), &is(4, Kind::Encrypted.mark_prefix().to_vec())])
+}
+
+/// Nodes also ping each other through the encrypted link, although their addresses belong to no encrypted network.
+fn sealed_echoes(batch: &mut Batch) {
+    let (request, reply) = (sealed_echo(ECHO_REQUEST), sealed_echo(ECHO_REPLY));
+    let mark = [
+        Expression::Payload { base: Base::Transport, offset: 4, length: 4, to: R0 },
+        Expression::SetMeta { key: MetaKey::Mark, from: R0 },
+    ];
+    batch.rule("answer", &rule([&request, &[destination(Family::V4, R0), member(&HOPS, false)], &mark]));
+    let (arriving, leaving) =
+        (link(MetaKey::GroupIn, Kind::Encrypted), link(MetaKey::GroupOut, Kind::Encrypted));
+    let from_host = [source(Family::V4, R0), member(&PEERS, false)];
+    let here = local(Expression::DestinationKind { to: R0 });
+    batch.rule("arrive", &rule([&arriving, &request, &from_host, &here, &remember_node(), &[accept()]]));
+    batch.rule("arrive", &rule([&arriving, &reply, &direction(REPLY), &[accept()]]));
+    for echo in [request, reply] {
+        let own = local(Expression::SourceKind { to: R0 });
+        batch.rule("unmark", &rule([&leaving, &echo, &own, &without_mark(), &[accept()]]));
+    }
+}
+
+/// After [`go_back`], which would send these replies through the unencrypted link.
+fn sealed_echoes_back(batch: &mut Batch) {
+    batch.rule("answer", &back_sealed(&sealed_echo(ECHO_REPLY)));
+}
+
+fn without_mark() -> [Expression; 2] {
+    [
+        Expression::Immediate { to: R0, value: vec![0; 4] },
+        Expression::SetMeta { key: MetaKey::Mark, from: R0 },
+    ]
+}
+
 fn go_back(batch: &mut Batch) {
     let family = batch.family();
     for follow in follow_back(family) {
@@ -114,9 +164,7 @@ fn go_back(batch: &mut Batch) {
     for (kind, strange) in STRANGE {
         batch.rule("unmark", &rule([&link(MetaKey::GroupOut, kind), &of_sealed(family, strange), &[drop()]]));
     }
-    let none = Expression::Immediate { to: R0, value: vec![0; 4] };
-    let zero = [none, Expression::SetMeta { key: MetaKey::Mark, from: R0 }];
-    batch.rule("unmark", &rule([&tunnel(MetaKey::GroupOut, true), &zero]));
+    batch.rule("unmark", &rule([&tunnel(MetaKey::GroupOut, true), &without_mark()]));
 }
 
 /// The outer packets of the tunnel. Other programs' tunnels may use the same port with other identifiers.

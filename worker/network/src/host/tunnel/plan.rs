@@ -145,9 +145,11 @@ impl TunnelPlan {
         (unencrypted + if has_vxlan { 0 } else { VXLAN_HEADER_BYTES }).saturating_sub(WIREGUARD_HEADER_BYTES)
     }
 
-    /// Whether no network that this node knows uses the unencrypted link.
+    /// Whether this node knows only encrypted networks, and all nodes are new enough to answer echoes through that link.
     pub(crate) fn is_all_encrypted(&self) -> bool {
-        self.networks.values().all(|kind| *kind == Kind::Encrypted)
+        !self.sealed.is_empty()
+            && self.networks.values().all(|kind| *kind == Kind::Encrypted)
+            && self.reading_vxlan.len() == self.peers.len()
     }
 
     /// This node's end of the tunnel.
