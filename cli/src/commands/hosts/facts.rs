@@ -49,6 +49,10 @@ impl Facts {
         Lines(&self.output).has(key)
     }
 
+    pub(crate) fn is_locked(&self) -> bool {
+        self.info.as_ref().is_some_and(|info| info.swarm.local_node_state == "locked")
+    }
+
     pub(crate) fn name(&self) -> &str {
         self.get("name")
     }

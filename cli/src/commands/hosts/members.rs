@@ -191,8 +191,8 @@ impl Member {
 /// Unlocks a manager that an interrupted command has restarted.
 async fn unlocked(host: Result<Host, Failure>, key: Option<&SwarmUnlockKey>) -> Result<Host, Failure> {
     let mut host = host?;
-    let is_locked = host.facts.info.as_ref().is_some_and(|info| info.swarm.local_node_state == "locked");
-    if let Some(key) = key.filter(|_| is_locked)
+
+    if let Some(key) = key.filter(|_| host.facts.is_locked())
         && host.client.post::<Nothing>("/swarm/unlock", key).await.is_ok()
     {
         host.say("unlocked")?;
@@ -204,9 +204,7 @@ async fn unlocked(host: Result<Host, Failure>, key: Option<&SwarmUnlockKey>) -> 
 /// Why a host is none of the nodes. An interrupted command may have left it so.
 fn no_member(host: &Facts) -> String {
     let reason = match &host.info {
-        Some(info) if info.swarm.local_node_state == "locked" => {
-            "its daemon is locked: run \"skep swarm unlock\" there".to_owned()
-        }
+        _ if host.is_locked() => "its daemon is locked: run \"skep swarm unlock\" there".to_owned(),
         Some(_) => "no node of this swarm runs there".to_owned(),
         None if host.has("replaced") => format!(
             "its daemon has died after an upgrade. To go back, run \"mv {} {}\" there, and start it",

@@ -51,8 +51,11 @@ impl Reboot {
         let nodes: Vec<Node> = client.get("/nodes").await?;
         let chosen: Vec<Node> =
             nodes.iter().filter(|node| self.all || ids.contains(&node.id)).cloned().collect();
+        // One sick node may be rebooted itself. It goes first.
+        let sick = chosen.iter().find(|node| trouble(node).is_some()).map(|node| &node.id);
+        let others = nodes.iter().filter(|node| Some(&node.id) != sick);
         let mut problems: Vec<String> =
-            nodes.iter().filter_map(trouble).map(|it| format!("The swarm is not healthy: {it}")).collect();
+            others.filter_map(trouble).map(|it| format!("The swarm is not healthy: {it}")).collect();
         if !self.force {
             problems.extend(risks(&nodes, &chosen, &client.get::<Vec<SwarmVolume>>("/swarm/volumes").await?));
         }
@@ -91,7 +94,7 @@ impl Reboot {
     async fn reboot<'a>(&self, members: &Members, lock: &Lock<'a>, member: &'a Member) -> Result<(), String> {
         let (host, text) = (&member.host, |failure: Failure| failure.to_string());
         members
-            .until_whole(None, self.timeout)
+            .until_whole(Some(member), self.timeout)
             .await
             .map_err(|reason| format!("not rebooted, since {reason}"))?;
         let before = running(members).await?;

@@ -23,7 +23,9 @@ pub(super) fn problems(request: &Request<'_>, host: &Facts) -> Vec<String> {
 }
 
 fn other_swarm(host: &Facts) -> Option<String> {
-    if host.is_in_swarm() {
+    if host.is_locked() {
+        Some("it is a manager, and locked: run \"skep swarm unlock\" there".into())
+    } else if host.is_in_swarm() {
         Some(format!(
             "it belongs to another swarm. To add hosts to that one, choose it with --context or --host; to move this host, \
              run \"skep swarm leave\" there first (skep -H ssh://{} info)",

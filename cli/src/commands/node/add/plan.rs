@@ -141,7 +141,7 @@ impl Plan {
         let unseen: Vec<&str> = unseen.map(|node| node.description.hostname.as_str()).collect();
         if !unseen.is_empty() && self.hosts.iter().any(HostPlan::is_new) {
             lines.push(format!(
-                "If {} have firewalls, name them too, or open their ports to the new nodes yourself.",
+                "Not checked for firewalls: {}. Name them too, or open their ports to the new nodes yourself.",
                 unseen.join(", ")
             ));
         }

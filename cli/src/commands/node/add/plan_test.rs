@@ -125,6 +125,9 @@ fn a_problem_is_named_with_its_host() {
     let with = |host| plan_with(&[host], vec![member(1, "manager").1], |_| {}).unwrap_err();
     assert!(with(member(2, "worker").0).contains("belongs to another swarm"));
     assert!(with(host(1, "")).contains("already has a node named h1"));
+    let mut locked = member(2, "manager").0;
+    locked.info.iter_mut().for_each(|info| info.swarm.local_node_state = "locked".into());
+    assert!(with(locked).contains("run \"skep swarm unlock\" there"));
     assert!(
         plan(&[host(1, "clock=5000"), host(2, "clock=5000")]).is_ok(),
         "this computer's clock is the wrong one"
