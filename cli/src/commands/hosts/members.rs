@@ -115,8 +115,8 @@ impl Members {
     /// Refuses a plan that another command has overtaken, as while the user was reading it.
     pub(super) async fn check_unchanged(&self) -> Result<(), Failure> {
         let checks = self.all.iter().map(async |Member { host, .. }| {
-            let now = host.run(scripts::SURVEY, &[("digest", host.facts.get("digest"))]).await?;
-            match ["boot", "digest"].into_iter().all(|key| Lines(&now).get(key) == host.facts.get(key)) {
+            let now = host.run(scripts::SURVEY, &[("digest", "")]).await?;
+            match ["boot", "running"].into_iter().all(|key| Lines(&now).get(key) == host.facts.get(key)) {
                 true => Ok(()),
                 false => Err(refuse(&[format!(
                     "{} was rebooted or upgraded meanwhile: run the command again.",
