@@ -9,7 +9,8 @@ use clap::builder::PossibleValuesParser;
 use skep_hosts::{Check, Lab, ROWS, Table};
 
 /// Tests Skep's package on Debian systems in virtual machines. Start it with tests/hosts/run, as root.
-/// SKEP_TEST_BINARY names the program to pack; the default is a debug build.
+/// SKEP_TEST_BINARY names the program to pack; the default is a debug build. With SKEP_TEST_RELEASE, the hosts
+/// and the laptop get the files of the release in that directory instead.
 #[derive(Parser)]
 struct Arguments {
     /// Run only these rows

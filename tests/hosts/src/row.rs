@@ -27,7 +27,11 @@ pub const ROWS: [Row; 8] = [
         checks: EVERYWHERE,
     },
     Row { name: "cgroup-v2", hosts: &[(Debian12, Plain), (Debian13, Plain)], checks: &[Check::Tests] },
-    Row { name: "ssh", hosts: &[(Debian13, UfwOnlySsh), (Debian13, Plain)], checks: &[Check::Laptop] },
+    Row {
+        name: "ssh",
+        hosts: &[(Debian13, UfwOnlySsh), (Debian13, Plain), (Debian13, Plain)],
+        checks: &[Check::Laptop],
+    },
     Row { name: "arm64", hosts: &[(Debian12Arm, Plain)], checks: &[Check::Hello] },
 ];
 

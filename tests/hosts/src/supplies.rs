@@ -27,7 +27,7 @@ impl Supplies {
         let root = work.path().join("root");
         fs::create_dir(&root)?;
         if checks != [Check::Laptop] {
-            fs::rename(package(system, work.path())?, root.join("skep.deb"))?;
+            fs::copy(package(system, work.path())?, root.join("skep.deb"))?;
         }
         for (from, to) in [("stacks-examples", "examples"), ("tests/hosts/web", "web")] {
             output(Command::new("cp").arg("-r").arg(workspace().join(from)).arg(root.join(to)))?;
@@ -48,7 +48,15 @@ impl Supplies {
     }
 }
 
+/// The directory with the files of a release, if those are to be tested.
+pub(crate) fn release() -> Option<PathBuf> {
+    std::env::var_os("SKEP_TEST_RELEASE").map(PathBuf::from)
+}
+
 fn package(system: System, work: &Path) -> Result<PathBuf> {
+    if let Some(files) = release() {
+        return Ok(files.join(format!("skep_{}_{}.deb", env!("CARGO_PKG_VERSION"), system.arch())));
+    }
     let mut build = Command::new(workspace().join("packaging/build"));
     build.args(["--quick", "--arch", system.arch()]).env("PACKAGES", work);
     if system != System::Debian12Arm {

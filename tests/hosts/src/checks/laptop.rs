@@ -1,7 +1,7 @@
 //! From a laptop to fresh hosts, which have sshd and no Skep.
 
 use std::fs;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 use anyhow::{Result, ensure};
 use skep_harness::Laptop;
@@ -10,6 +10,7 @@ use crate::machine::Machine;
 use crate::patience::eventually;
 use crate::program::output;
 use crate::site::Site;
+use crate::supplies::release;
 
 /// Lets root in, and ann, who may use sudo.
 const ADMIT: &str = "useradd --create-home ann; echo 'ann ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/ann
@@ -45,23 +46,32 @@ pub(super) fn manages(site: &Site<'_>) -> Result<String> {
             &machine.run("cat /etc/ssh/ssh_host_ed25519_key.pub")?,
         );
     }
-    run("mkdir shop; cp /bin/busybox shop/; cp bin/skep new; echo >> new")?;
+    run("mkdir shop; cp /bin/busybox shop/; cp bin/skep new")?;
+    if let Some(files) = release() {
+        output(Command::new("cp").arg("-rL").arg(files).arg(laptop.path("files")))?;
+        run("rm bin/skep; SKEP_DOWNLOAD_URL=file://$PWD/files sh files/install.sh --prefix $PWD")?;
+        run("cp lib/skep/skep-linux-amd64 new")?;
+    }
+    run("echo >> new")?;
     PROJECT.iter().try_for_each(|(name, text)| fs::write(laptop.path("shop").join(name), text))?;
-    let [with_ufw, with_sudo] = [0, 1].map(|index| &site.machines[index].name);
+    let [with_ufw, with_sudo, plain] = [0, 1, 2].map(|index| &site.machines[index].name);
 
-    run(&format!("skep node add ann@{with_sudo} root@{with_ufw}"))?;
+    run(&format!("skep node add ann@{with_sudo} root@{with_ufw} root@{plain}"))?;
     run("cd shop; skep up; skep route ca > ../ca.pem")?;
     answers(site, &laptop)?;
 
     let containers = || site.each(|machine| machine.run("skep ps -q"));
     let before = containers()?;
     laptop.make_dying_program();
-    run("! skep swarm upgrade --timeout 5m --binary dying 2> said; cat said; grep -q 'out of order' said")?;
-    run("grep -q 'no node was upgraded' said && skep swarm upgrade --timeout 5m --binary new")?;
+    run("! skep swarm upgrade --binary dying 2> said; cat said; grep -q 'out of order' said")?;
+    run("grep -q 'no node was upgraded' said && skep swarm upgrade --binary new")?;
     ensure!(containers()? == before, "the upgrade has replaced containers");
 
-    run("skep node reboot --all --force --timeout 20m")?;
+    let boots = || site.each(|machine| machine.run("cat /proc/sys/kernel/random/boot_id"));
+    let before = boots()?;
+    run("skep node reboot --all")?;
     site.each(Machine::await_boot)?;
+    ensure!(boots()?.iter().all(|boot| !before.contains(boot)), "a host has not rebooted");
     answers(site, &laptop)?;
     site.machines[0].run("ufw status | grep -x 'Status: active'")?;
     Ok(String::new())
