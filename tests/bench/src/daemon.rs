@@ -2,10 +2,8 @@
 
 use std::any::Any;
 use std::fs::File;
-use std::io::Write;
-use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -33,6 +31,7 @@ const END_LOOKS: u32 = 1000;
 pub(crate) struct Daemon {
     name: &'static str,
     api: Api,
+    client: PathBuf,
     socket: PathBuf,
     child: Child,
     // Fields are dropped in this order: the group after the processes have ended, then directories and
@@ -44,10 +43,12 @@ pub(crate) struct Daemon {
 /// Everything needed to start a daemon.
 #[derive(Debug)]
 pub(crate) struct Start {
-    /// `Skep` or `Docker`.
+    /// The name of its side.
     pub(crate) name: &'static str,
     /// The command that runs the daemon in the foreground, in its namespaces.
     pub(crate) command: Command,
+    /// The program of its command line.
+    pub(crate) client: PathBuf,
     /// The API's socket.
     pub(crate) socket: PathBuf,
     /// The file for the daemon's log.
@@ -61,12 +62,10 @@ pub(crate) struct Start {
 impl Daemon {
     /// Starts the daemon, creates a swarm and imports the image.
     pub(crate) fn start(start: Start) -> Result<Self> {
-        let Start { name, mut command, socket, log, group, place } = start;
-        let messages = File::create(&log)?;
-        command.stdin(Stdio::null()).stdout(messages.try_clone()?).stderr(messages).process_group(0);
-        enter(&mut command, group.entrance()?);
-        let child = command.spawn().with_context(|| format!("start {name}"))?;
-        let mut own = Self { name, api: Api::new(socket.clone()), socket, child, group, _place: place };
+        let Start { name, mut command, client, socket, log, group, place } = start;
+        let child = group.spawn(&mut command, File::create(&log)?)?;
+        let mut own =
+            Self { name, api: Api::new(socket.clone()), client, socket, child, group, _place: place };
         own.set_up()
             .with_context(|| format!("{name}: {}", std::fs::read_to_string(&log).unwrap_or_default()))?;
         Ok(own)
@@ -87,7 +86,7 @@ impl Daemon {
         image::import(&self.api)
     }
 
-    /// `Skep` or `Docker`.
+    /// The name of its side.
     pub(crate) fn name(&self) -> &'static str {
         self.name
     }
@@ -97,17 +96,27 @@ impl Daemon {
         self.child.id()
     }
 
+    /// The file of its network namespace.
+    pub(crate) fn namespace(&self) -> PathBuf {
+        format!("/proc/{}/ns/net", self.process()).into()
+    }
+
+    pub(crate) fn socket(&self) -> &Path {
+        &self.socket
+    }
+
+    pub(crate) fn group(&self) -> &Group {
+        &self.group
+    }
+
     pub(crate) fn api(&self) -> &Api {
         &self.api
     }
 
     /// The daemon's own command line, which calls it.
     pub(crate) fn client(&self) -> Command {
-        let own = self.name == "Skep";
-        let mut command =
-            if own { Command::new(skep_harness::skep_binary()) } else { Command::new("docker") };
-        let variable = if own { "SKEP_HOST" } else { "DOCKER_HOST" };
-        command.env(variable, format!("unix://{}", self.socket.display()));
+        let (mut command, url) = (Command::new(&self.client), format!("unix://{}", self.socket.display()));
+        command.env("SKEP_HOST", &url).env("DOCKER_HOST", &url);
         command
     }
 
@@ -166,15 +175,5 @@ impl Drop for Daemon {
             }
             self.ended();
         }
-    }
-}
-
-/// Makes the command join the cgroup before it runs.
-#[expect(unsafe_code, reason = "a hook between fork and exec")]
-fn enter(command: &mut Command, mut entrance: File) {
-    // SAFETY: between fork and exec the closure only calls write, which is safe there. It owns the
-    // descriptor.
-    unsafe {
-        command.pre_exec(move || entrance.write_all(b"0"));
     }
 }

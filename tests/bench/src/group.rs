@@ -1,7 +1,10 @@
 //! Cgroups that count CPU time and track processes.
 
 use std::fs::{self, File};
+use std::io::Write;
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -21,16 +24,25 @@ pub(crate) struct Group {
 impl Group {
     /// Creates the cgroup.
     pub(crate) fn new(side: &str) -> Result<Self> {
-        let own = Self { name: format!("skep-bench-{}-{side}", std::process::id()) };
+        let own = Self { name: format!("skep-bench-{}-{}", std::process::id(), side.replace(' ', "-")) };
         let path = own.daemon();
         fs::create_dir_all(&path).with_context(|| format!("make {}", path.display()))?;
         Ok(own)
     }
 
-    /// A file through which a process joins the group, by writing 0 to it.
-    pub(crate) fn entrance(&self) -> Result<File> {
+    /// Starts a daemon in this cgroup and in a process group of its own, with its output in `log`.
+    #[expect(unsafe_code, reason = "a hook between fork and exec")]
+    pub(crate) fn spawn(&self, command: &mut Command, log: File) -> Result<Child> {
         let path = self.daemon().join("cgroup.procs");
-        File::options().write(true).open(&path).with_context(|| format!("open {}", path.display()))
+        let mut entrance =
+            File::options().write(true).open(&path).with_context(|| format!("open {}", path.display()))?;
+        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0);
+        // SAFETY: between fork and exec the closure only calls write, which is safe there. It owns the
+        // descriptor.
+        unsafe {
+            command.pre_exec(move || entrance.write_all(b"0"));
+        }
+        command.spawn().with_context(|| format!("start {}", command.get_program().display()))
     }
 
     /// The processes of the daemon: itself and everything it has started outside containers.
@@ -104,7 +116,7 @@ fn collect(group: &Path, found: &mut Vec<u32>) {
 }
 
 /// Removes a cgroup with its children first. Busy ones stay, and the caller tries again.
-fn remove(path: &Path) {
+pub(crate) fn remove(path: &Path) {
     for entry in fs::read_dir(path).into_iter().flatten().flatten() {
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             remove(&entry.path());

@@ -8,7 +8,7 @@ use skep_harness::{Api, encoded};
 pub(crate) const NAME: &str = "skep-bench:1";
 /// The path of busybox from Debian's package busybox-static.
 const BUSYBOX: &str = "/bin/busybox";
-/// Commands in the image that are links to busybox. `true` is for the measure `floor`.
+/// Commands in the image that are links to busybox.
 const APPLETS: &[&str] = &["sh", "sleep", "true"];
 
 /// Imports the image, which only contains one static program.

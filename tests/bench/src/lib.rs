@@ -1,19 +1,23 @@
-//! Measures the speed and size of Skep and Docker Swarm side by side in one run. README.md explains each
+//! Measures the speed and size of Skep and its peers side by side in one run. README.md explains each
 //! measure.
 //!
 //! ```text
 //! main.rs           the program skep-bench
 //! arguments.rs      its command line
-//! release.rs        builds the release binary that is measured
+//! release.rs        builds the release binary that is measured, and enters the sandbox
 //! suite.rs          runs all measures
 //! measure/          one file for each measure
-//! pair.rs           the two daemons, measured in turns
+//! peers.rs          the programs to compare with, and their versions
+//! sides.rs          their daemons, measured in turns
 //! failover/         skep-failover: what happens to writes and tasks if hosts fail
 //! day/              skep-day: a busy day in some minutes
+//! soak/             skep-soak: an hour in which nothing may keep growing
 //! network/          skep-network-bench: speed and reliability of the network between hosts
 //! daemon.rs         a daemon with its socket, cgroup and directories
 //! skep.rs           starts Skep's daemon
-//! docker.rs         starts Docker's daemon
+//! docker.rs         starts Docker's daemon; docker_host.rs: as one of several hosts
+//! podman.rs, crun.rs, nomad.rs   the other peers
+//! command.rs        runs and times command lines
 //! workload.rs       services, created with the same calls on both sides
 //! image.rs          the image, the same on both sides
 //! group.rs          the cgroup that counts a side's CPU time and tracks its processes
@@ -25,16 +29,18 @@
 //! unit.rs           units of the results
 //! table.rs          prints the results
 //! report.rs         writes them as JSON
-//! recorded.rs       recorded results of Docker, for when it is not installed
 //! machine.rs        describes the machine and its load
 //! ```
 
 #![expect(clippy::print_stderr, reason = "it tells how far it is, and what it could not clean up")]
 
 mod arguments;
+mod command;
+mod crun;
 mod daemon;
 pub mod day;
 mod docker;
+mod docker_host;
 pub mod failover;
 mod group;
 mod image;
@@ -43,9 +49,13 @@ mod machine;
 mod measure;
 mod memory;
 pub mod network;
-mod pair;
+mod nomad;
 mod patience;
-mod recorded;
+mod peers;
+mod podman;
+mod sides;
+pub mod soak;
+
 mod release;
 mod report;
 mod row;
@@ -58,7 +68,7 @@ mod workload;
 
 pub use arguments::Arguments;
 pub use interrupt::listen;
-pub use release::measure_release;
+pub use release::measure_in_sandbox;
 pub use report::write;
 pub use row::Row;
 pub use suite::{Outcome, run};

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::Parser;
-use skep_bench::{Arguments, listen, measure_release, print, run, write};
+use skep_bench::{Arguments, listen, measure_in_sandbox, print, run, write};
 
 fn main() -> ExitCode {
     match measured(&Arguments::parse()) {
@@ -24,7 +24,7 @@ fn main() -> ExitCode {
 
 /// Runs the measures. Returns whether all bounds hold.
 fn measured(arguments: &Arguments) -> Result<bool> {
-    measure_release()?;
+    measure_in_sandbox(arguments.binary.as_deref())?;
     listen()?;
     let outcome = run(arguments)?;
     print(&mut std::io::stdout(), &outcome)?;

@@ -17,22 +17,23 @@ pub fn write(path: &Path, outcome: &Outcome) -> Result<()> {
     let report = json!({
         "machine": outcome.machine,
         "load": { "start": outcome.load_start, "end": outcome.load_end },
-        "rows": rows,
+        "versions": Value::from_iter(outcome.versions.iter().cloned()),
+    "rows": rows,
         "notes": outcome.notes,
     });
     std::fs::write(path, format!("{report:#}\n")).with_context(|| format!("write {}", path.display()))
 }
 
 fn row(row: &Row) -> Value {
+    let samples = row.measured.sides().iter().map(|(side, samples)| (*side, samples.all()));
+    let bounds = row.bounds.iter().map(|bound| {
+json!({ "side": bound.side(), "bound": row.bound_text(*bound), "holds": row.verdict(*bound) })
+});
     json!({
         "name": row.name,
         "title": row.title,
         "unit": row.unit.kept_in(),
-        "skep": row.ours().all(),
-        "docker": row.measured.docker.all(),
-        "docker_recorded": row.recorded,
-        "ratio": row.ratio(),
-        "bound": row.bound_text(),
-        "holds": row.holds(),
+        "samples": Value::from_iter(samples),
+        "bounds": Value::from_iter(bounds),
     })
 }

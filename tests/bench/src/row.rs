@@ -1,10 +1,9 @@
 //! The result of a measure.
 
-use crate::pair::Measured;
-use crate::samples::Samples;
+use crate::sides::{Measured, SKEP};
 use crate::unit::Unit;
 
-/// The result of a measure, with its bound.
+/// The result of a measure, with its bounds.
 #[derive(Debug)]
 pub struct Row {
     /// The measure's name for `--only`.
@@ -13,12 +12,10 @@ pub struct Row {
     pub(crate) title: &'static str,
     /// The unit in which numbers are shown.
     pub(crate) unit: Unit,
-    /// The samples of both sides.
+    /// The samples of all sides.
     pub(crate) measured: Measured,
-    /// Docker's recorded result from a quiet machine.
-    pub(crate) recorded: f64,
-    /// The bound for Skep's median.
-    pub(crate) bound: Bound,
+    /// The bounds for Skep's median, at most one for each side.
+    pub(crate) bounds: &'static [Bound],
     /// How it was measured.
     pub(crate) method: &'static str,
 }
@@ -26,45 +23,45 @@ pub struct Row {
 /// The maximum for Skep's median.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Bound {
-    /// A fraction of Docker's median, given as numerator and denominator.
-    Part(f64, f64),
+    /// A fraction of another side's median, given as numerator and denominator.
+    Part(&'static str, f64, f64),
     /// A fixed size, in the unit of the samples. Only for memory, never for time.
     Size(f64),
 }
 
+impl Bound {
+    /// The side in whose line it is shown.
+    pub(crate) fn side(self) -> &'static str {
+        match self {
+            Self::Part(side, ..) => side,
+            Self::Size(_) => SKEP,
+        }
+    }
+}
+
 impl Row {
-    /// Whether Docker was measured in this run.
-    pub(crate) fn side_by_side(&self) -> bool {
-        !self.measured.docker.all().is_empty()
+    /// The ratio of Skep's median to that of a side, if both were measured.
+    pub(crate) fn ratio(&self, side: &str) -> Option<f64> {
+        Some(self.measured.median(SKEP)? / self.measured.median(side)?)
     }
 
-    /// Docker's median from this run, or else its recorded result.
-    pub(crate) fn docker(&self) -> f64 {
-        if self.side_by_side() { self.measured.docker.median() } else { self.recorded }
-    }
-
-    /// The ratio of Skep's median to Docker's.
-    pub(crate) fn ratio(&self) -> f64 {
-        self.ours().median() / self.docker()
-    }
-
-    /// Skep's samples.
-    pub(crate) fn ours(&self) -> &Samples {
-        &self.measured.ours
-    }
-
-    /// Whether the bound holds.
-    pub fn holds(&self) -> bool {
-        match self.bound {
-            Bound::Part(part, of) => self.ratio() <= part / of,
-            Bound::Size(most) => self.ours().median() <= most,
+    /// Whether a bound holds. None if a side that it needs was not measured.
+    pub(crate) fn verdict(&self, bound: Bound) -> Option<bool> {
+        match bound {
+            Bound::Part(side, part, of) => Some(self.ratio(side)? <= part / of),
+            Bound::Size(most) => Some(self.measured.median(SKEP)? <= most),
         }
     }
 
-    /// The bound as text.
-    pub(crate) fn bound_text(&self) -> String {
-        match self.bound {
-            Bound::Part(part, of) => format!("{part}/{of}"),
+    /// Whether no bound is missed.
+    pub fn holds(&self) -> bool {
+        self.bounds.iter().all(|bound| self.verdict(*bound) != Some(false))
+    }
+
+    /// A bound as text.
+    pub(crate) fn bound_text(&self, bound: Bound) -> String {
+        match bound {
+            Bound::Part(_, part, of) => format!("{part}/{of}"),
             Bound::Size(most) => format!("{} {}", self.unit.number(most), self.unit.sign()),
         }
     }
@@ -73,26 +70,26 @@ impl Row {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::sides::{CRUN, DOCKER};
 
-    fn row(ours: f64, docker: Option<f64>, bound: Bound) -> Row {
+    fn row(samples: &[(&'static str, f64)], bounds: &'static [Bound]) -> Row {
         let mut measured = Measured::default();
-        measured.ours.push(ours);
-        docker.into_iter().for_each(|sample| measured.docker.push(sample));
-        let (name, title, method) = ("", "", "");
-        Row { name, title, unit: Unit::Seconds, measured, recorded: 10.0, bound, method }
+        samples.iter().for_each(|(side, sample)| measured.push(side, *sample));
+        Row { name: "", title: "", unit: Unit::Seconds, measured, bounds, method: "" }
     }
 
     #[test]
-    fn parts_are_of_what_was_measured_or_recorded() {
-        assert!(row(2.0, Some(20.0), Bound::Part(1.0, 10.0)).holds());
-        assert!(!row(2.0, None, Bound::Part(1.0, 10.0)).holds());
-        assert!(row(1.0, None, Bound::Part(1.0, 10.0)).holds());
-        assert!(!row(f64::NAN, None, Bound::Part(1.0, 10.0)).holds(), "nothing was measured");
+    fn each_part_is_of_its_own_side() {
+        let bounds = &[Bound::Part(DOCKER, 1.0, 10.0), Bound::Part(CRUN, 1.0, 2.0)];
+        assert!(row(&[(SKEP, 2.0), (DOCKER, 20.0), (CRUN, 4.0)], bounds).holds());
+        assert!(!row(&[(SKEP, 2.0), (DOCKER, 20.0), (CRUN, 3.0)], bounds).holds());
+        assert!(!row(&[(SKEP, f64::NAN), (DOCKER, 20.0)], bounds).holds(), "nothing was measured");
+        assert_eq!(row(&[(SKEP, 2.0)], bounds).verdict(bounds[0]), None);
     }
 
     #[test]
     fn sizes_stand_alone() {
-        assert!(row(1.5, Some(1.0), Bound::Size(1.5)).holds());
-        assert!(!row(1.6, Some(100.0), Bound::Size(1.5)).holds());
+        assert!(row(&[(SKEP, 1.5), (DOCKER, 1.0)], &[Bound::Size(1.5)]).holds());
+        assert!(!row(&[(SKEP, 1.6), (DOCKER, 100.0)], &[Bound::Size(1.5)]).holds());
     }
 }

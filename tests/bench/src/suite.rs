@@ -3,8 +3,9 @@
 use anyhow::Result;
 
 use crate::arguments::Arguments;
-use crate::pair::Pair;
+use crate::nomad::Nomad;
 use crate::row::Row;
+use crate::sides::Sides;
 use crate::{machine, measure};
 
 /// The results of a run.
@@ -12,6 +13,8 @@ use crate::{machine, measure};
 pub struct Outcome {
     /// The machine that was used.
     pub(crate) machine: String,
+    /// Each program, and what it says that it is.
+    pub(crate) versions: Vec<(&'static str, String)>,
     /// Load averages at the start.
     pub(crate) load_start: String,
     /// Load averages at the end.
@@ -34,46 +37,53 @@ impl Outcome {
 /// # Errors
 /// If a daemon fails, or the run is interrupted. Everything that was started is removed by then.
 pub fn run(arguments: &Arguments) -> Result<Outcome> {
-    let mut outcome =
-        Outcome { machine: machine::description(), load_start: machine::load(), ..Outcome::default() };
-    let with_docker = skep_harness::Dockerd::installed() && !arguments.no_peers;
-    if !with_docker {
-        outcome
-            .notes
-            .push("Docker was not measured: compared with what is recorded of a quiet machine".to_owned());
-    }
-    if arguments.asks_for("floor") {
-        outcome.notes.extend(measure::floor(arguments.rounds)?);
+    let arguments = &Arguments { peers: arguments.peers.found()?, ..arguments.clone() };
+    let (machine, versions) = (machine::description(), arguments.peers.versions()?);
+    let mut outcome = Outcome { machine, versions, load_start: machine::load(), ..Outcome::default() };
+    if arguments.small {
+        outcome.notes.push("With --small, sizes are a twentieth of what is said above.".to_owned());
     }
     if arguments.asks_for("idle") || arguments.asks_for("pending") {
-        outcome.rows.extend(measure::fresh(arguments, with_docker)?);
+        outcome.rows.extend(measure::fresh(arguments)?);
     }
     if arguments.asks_for("list") {
-        outcome.rows.extend(measure::list(arguments.rounds, with_docker)?);
+        outcome.rows.extend(measure::list(arguments)?);
     }
     if ["task", "cpu", "hundred", "pull", "run"].iter().any(|name| arguments.asks_for(name)) {
-        running(arguments, &Pair::start(with_docker)?, &mut outcome)?;
+        running(arguments, &Sides::start(&arguments.peers)?, &mut outcome)?;
+    }
+    if arguments.asks_for("edit") {
+        outcome.rows.push(measure::edit(arguments)?);
+    }
+    if arguments.asks_for("stream") {
+        outcome.rows.push(measure::stream(arguments)?);
+    }
+    if !arguments.scale.is_empty() {
+        outcome.rows.extend(measure::scale(arguments)?);
     }
     outcome.load_end = machine::load();
     Ok(outcome)
 }
 
-/// Runs the measures that share one pair of daemons.
-fn running(arguments: &Arguments, pair: &Pair, outcome: &mut Outcome) -> Result<()> {
-    if arguments.asks_for("task") {
-        outcome.rows.push(measure::task(pair, arguments.rounds)?);
+/// Runs the measures that share their daemons.
+fn running(arguments: &Arguments, sides: &Sides, outcome: &mut Outcome) -> Result<()> {
+    if arguments.asks_for("task") || arguments.asks_for("hundred") {
+        let nomad = Nomad::start(&arguments.peers)?;
+        if arguments.asks_for("task") {
+            outcome.rows.push(measure::task(sides, nomad.as_ref(), arguments.rounds)?);
+        }
+        if arguments.asks_for("hundred") {
+            outcome.rows.extend(measure::hundred(sides, nomad.as_ref(), arguments)?);
+        }
     }
     if arguments.asks_for("cpu") {
-        outcome.rows.push(measure::cpu(pair, arguments.long_rounds())?);
-    }
-    if arguments.asks_for("hundred") {
-        outcome.rows.extend(measure::hundred(pair, arguments.long_rounds())?);
+        outcome.rows.push(measure::cpu(sides, arguments)?);
     }
     if arguments.asks_for("pull") {
-        outcome.rows.extend(measure::pull(pair, arguments.long_rounds())?);
+        outcome.rows.extend(measure::pull(sides, arguments)?);
     }
     if arguments.asks_for("run") {
-        let (row, notes) = measure::run(pair, arguments.rounds)?;
+        let (row, notes) = measure::run(sides, arguments)?;
         outcome.rows.push(row);
         outcome.notes.extend(notes);
     }

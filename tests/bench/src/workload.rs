@@ -89,11 +89,21 @@ impl<'a> Service<'a> {
     /// Removes the service and waits until its containers are gone.
     pub(crate) fn remove(self) -> Result<()> {
         self.delete()?;
-        until("the containers are gone", Duration::from_millis(100), || {
-            let left = self.api.get("/containers/json?all=true")?;
-            Ok(left.as_array().is_some_and(Vec::is_empty).then_some(()))
-        })
+        until_no_container(self.api)
     }
+}
+
+/// Waits until a daemon has no containers.
+pub(crate) fn until_no_container(api: &Api) -> Result<()> {
+    until("the containers are gone", Duration::from_millis(100), || {
+        let left = api.get("/containers/json?all=true")?;
+        Ok(left.as_array().is_some_and(Vec::is_empty).then_some(()))
+    })
+}
+
+/// The pause between two checks whether so many tasks run.
+pub(crate) fn pause(count: u32) -> Duration {
+    if count == 1 { TASK_PAUSE } else { COUNT_PAUSE }
 }
 
 fn spec(name: &str, replicas: u32) -> Value {

@@ -1,5 +1,6 @@
 //! Docker's own daemon, in namespaces like those of a test's host.
 
+use std::ffi::OsString;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -34,23 +35,29 @@ pub struct Dockerd {
 }
 
 impl Dockerd {
-    /// Whether Docker's daemon is installed.
-    pub fn installed() -> bool {
-        Path::new(DOCKERD).exists()
-    }
+    /// With this variable, a task does not pull its image.
+    pub const OFFLINE: &str = "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE";
 
-    /// The command that runs dockerd with this host name and network namespace. All its files are below
+    /// The command that runs this dockerd with this host name and network namespace. All its files are below
     /// `directory`, including its socket `docker.sock`. Its containers are in the cgroup `containers`.
-    pub fn command(name: &str, namespace: &Path, directory: &Path, containers: &str) -> Command {
+    pub fn command(
+        dockerd: &Path,
+        name: &str,
+        namespace: &Path,
+        directory: &Path,
+        containers: &str,
+    ) -> Command {
         let path = |name: &str| directory.join(name);
         let mut command = Command::new("unshare");
-        command.args(["--mount", "--uts", "sh", "-c", ENTER]).arg(namespace).arg(name).arg(DOCKERD);
+        command.args(["--mount", "--uts", "sh", "-c", ENTER]).arg(namespace).arg(name).arg(dockerd);
+        // It finds containerd and runc there.
+        command.env("PATH", path_with(dockerd));
         command.arg("--data-root").arg(path("data")).arg("--exec-root").arg(path("exec"));
         command.arg("--pidfile").arg(path("docker.pid"));
         command.arg("--host").arg(format!("unix://{}", path("docker.sock").display()));
         command.arg("--cgroup-parent").arg(containers);
         // Without this variable, every task first asks a registry that does not exist.
-        command.env("DOCKER_SERVICE_PREFER_OFFLINE_IMAGE", "1");
+        command.env(Self::OFFLINE, "1");
         command
     }
 
@@ -72,7 +79,13 @@ impl Dockerd {
         let directory = tempfile::Builder::new().prefix("skep-docker-").tempdir().expect("a directory");
         let instance = stem();
         let log = directory.path().join("daemon.log");
-        let mut command = Self::command("host", namespace, directory.path(), &format!("/skep/{instance}"));
+        let mut command = Self::command(
+            Path::new(DOCKERD),
+            "host",
+            namespace,
+            directory.path(),
+            &format!("/skep/{instance}"),
+        );
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(File::create(&log).expect("a log"));
         let daemon = command.spawn().expect("dockerd starts");
         let mut own = Self { daemon, instance, directory, _namespaces: namespaces, _run: RunDirectory };
@@ -114,6 +127,14 @@ impl Drop for Dockerd {
         drop(self.daemon.wait());
         leftovers::remove_cgroups(&self.instance);
     }
+}
+
+/// This process's `PATH`, after the directory of a program.
+pub fn path_with(program: &Path) -> OsString {
+    let mut path = OsString::from(program.parent().unwrap_or(program));
+    path.push(":");
+    path.push(std::env::var_os("PATH").unwrap_or_default());
+    path
 }
 
 /// dockerd always creates an empty /run/docker/plugins, wherever its own directories are. This removes it

@@ -316,8 +316,7 @@ impl Host {
         let own_disk = self.small_disk.as_ref().map(|_| format!("mount {}", self.path("data").display()));
         let mounts = leftovers::mounts(self.directory.path());
         found.extend(mounts.into_iter().filter(|mount| Some(mount) != own_disk.as_ref()));
-        let groups = leftovers::cgroups(&self.instance());
-        found.extend(groups.iter().map(|path| format!("cgroup {}", path.display())));
+        found.extend(self.cgroups().iter().map(|path| format!("cgroup {}", path.display())));
         let namespace = self.namespaces.host();
         let name = namespace.file_name().unwrap_or_default().to_string_lossy().into_owned();
         found.extend(leftovers::network(&name));
@@ -334,6 +333,11 @@ impl Host {
             let left = self.leftovers();
             if left.is_empty() { Ok(()) } else { Err(format!("left over: {left:#?}\n{}", self.daemon_log())) }
         });
+    }
+
+    /// The cgroup in each hierarchy that holds this host's containers.
+    pub fn cgroups(&self) -> Vec<PathBuf> {
+        leftovers::cgroups(&self.instance())
     }
 
     /// The name of this daemon's cgroups, computed as in node/src/config/directories.rs.

@@ -78,7 +78,7 @@ pub use cluster::Cluster;
 pub use database::Database;
 pub use datagram::Datagrams;
 pub use disk_trap::DiskTrap;
-pub use dockerd::{Dockerd, RunDirectory};
+pub use dockerd::{Dockerd, RunDirectory, path_with};
 pub use host::{Host, Ran};
 pub use http::{Answer, Connection};
 pub use laptop::Laptop;

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::Parser;
 use skep_bench::day::{Arguments, run};
-use skep_bench::{listen, measure_release};
+use skep_bench::{listen, measure_in_sandbox};
 
 fn main() -> ExitCode {
     match lived(&Arguments::parse()) {
@@ -22,7 +22,7 @@ fn main() -> ExitCode {
 }
 
 fn lived(arguments: &Arguments) -> Result<bool> {
-    measure_release()?;
+    measure_in_sandbox(None)?;
     listen()?;
     run(arguments)
 }

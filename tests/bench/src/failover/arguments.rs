@@ -1,5 +1,7 @@
 //! The command line of `skep-failover`.
 
+use std::path::PathBuf;
+
 use clap::Parser;
 
 /// Kill leaders and workers of a swarm with 3 managers and 2 workers under load. Needs root.
@@ -24,6 +26,9 @@ pub struct Arguments {
     /// Maximum number of rounds of each kind with Docker, which takes long.
     #[arg(long, value_name = "N", default_value_t = 5)]
     pub peer_rounds: u32,
+    /// Docker's `dockerd`, 28 or newer [default: that of `tests/bench/get-peers`].
+    #[arg(long, value_name = "PATH", conflicts_with = "no_peers")]
+    pub docker: Option<PathBuf>,
     /// Do not run Docker.
     #[arg(long)]
     pub no_peers: bool,

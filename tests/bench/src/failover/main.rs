@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::Parser;
 use skep_bench::failover::{Arguments, print, run};
-use skep_bench::{listen, measure_release};
+use skep_bench::{listen, measure_in_sandbox};
 
 fn main() -> ExitCode {
     match measured(&Arguments::parse()) {
@@ -26,7 +26,7 @@ fn main() -> ExitCode {
 
 /// Runs the measures. Returns whether all bounds hold.
 fn measured(arguments: &Arguments) -> Result<bool> {
-    measure_release()?;
+    measure_in_sandbox(None)?;
     listen()?;
     run(arguments, |row| print(&mut std::io::stdout(), row))
 }

@@ -7,7 +7,6 @@
 //! suite.rs           runs all measures
 //! swarm.rs           a swarm with several hosts, used through its APIs
 //! machine.rs         what is done to a host: start, kill, freeze
-//! docker_host.rs     a host with Docker
 //! leader_kills.rs    leaders killed while a client writes
 //! freezes.rs         leaders frozen while a client writes
 //! worker_kills.rs    workers killed with everything they run
@@ -19,10 +18,9 @@
 
 mod arguments;
 mod busy;
-mod docker_host;
 mod freezes;
 mod leader_kills;
-mod machine;
+pub(crate) mod machine;
 mod restarts;
 mod row;
 mod suite;

@@ -5,7 +5,7 @@ use skep_harness::{Host, Switch};
 
 use super::arguments::Arguments;
 use super::busy::busy;
-use super::docker_host::DockerHost;
+
 use super::freezes::freezes;
 use super::leader_kills::leader_kills;
 use super::machine::Machine;
@@ -13,6 +13,8 @@ use super::restarts::restarts;
 use super::row::Row;
 use super::swarm::Swarm;
 use super::worker_kills::worker_kills;
+use crate::docker_host::DockerHost;
+use crate::peers::Peers;
 use crate::workload::Service;
 
 /// Number of tasks that must keep running all the time.
@@ -23,15 +25,18 @@ const REPLICAS: u32 = 30;
 /// # Errors
 /// If a daemon fails, or the run is interrupted. Everything that was started is removed by then.
 pub fn run(arguments: &Arguments, mut report: impl FnMut(&Row) -> Result<()>) -> Result<bool> {
+    let peers = Peers { docker: arguments.docker.clone(), no_peers: arguments.no_peers, ..Peers::default() }
+        .found()?;
     let mut well = true;
     let mut judge = |row: Row| {
         well &= row.holds();
         report(&row)
     };
     side("Skep", arguments, &mut judge, |switch, number| Ok(Box::new(Host::on(switch, number))))?;
-    if skep_harness::Dockerd::installed() && !arguments.no_peers {
+    if let Some(dockerd) = &peers.docker {
+        eprintln!("{}", crate::peers::version(dockerd)?);
         let on = |switch: &Switch, number| {
-            anyhow::Ok(Box::new(DockerHost::on(switch, number)?) as Box<dyn Machine>)
+            anyhow::Ok(Box::new(DockerHost::on(switch, number, dockerd)?) as Box<dyn Machine>)
         };
         side("Docker", &arguments.for_peer(), &mut judge, on)?;
     }

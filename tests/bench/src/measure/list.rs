@@ -3,11 +3,13 @@
 use std::time::Instant;
 
 use anyhow::{Result, ensure};
+use serde_json::json;
+use skep_harness::encoded;
 
+use crate::arguments::Arguments;
 use crate::daemon::Daemon;
-use crate::pair::{Measured, Pair};
-use crate::recorded;
 use crate::row::{Bound, Row};
+use crate::sides::{DOCKER, Measured, Sides};
 use crate::unit::Unit;
 use crate::workload::Service;
 
@@ -16,43 +18,44 @@ const SERVICES: u32 = 500;
 const TASKS: u32 = 40;
 
 /// Measures the lists that operators use most, with many tasks. Uses new daemons.
-pub(crate) fn list(rounds: u32, with_docker: bool) -> Result<Vec<Row>> {
-    let pair = Pair::start(with_docker)?;
-    pair.round("list, to make the services", Unit::Seconds, &mut Measured::default(), fill)?;
+pub(crate) fn list(arguments: &Arguments) -> Result<Vec<Row>> {
+    let (rounds, count) = (arguments.rounds, arguments.size(SERVICES));
+    let sides = Sides::start(&arguments.peers)?;
+    sides.round("list, to make the services", Unit::Seconds, &mut Measured::default(), |daemon| {
+        fill(daemon, count)
+    })?;
     let (mut services, mut tasks) = (Measured::default(), Measured::default());
+    let one = format!("/tasks?filters={}", encoded(&json!({ "service": [name(count / 2)] }).to_string()));
     // The two lists are not measured in turns: after a long list, Docker's garbage collection still runs
     // during the next measure.
-    for (what, path, into) in [
-        ("services", "/services?status=true", &mut services),
-        // The filter {"service":["list250"]}.
-        ("tasks", "/tasks?filters=%7B%22service%22%3A%5B%22list250%22%5D%7D", &mut tasks),
-    ] {
+    for (what, path, into) in
+        [("services", "/services?status=true", &mut services), ("tasks", &one, &mut tasks)]
+    {
         for round in 1..=rounds {
             let about = format!("list of {what} {round}/{rounds}");
-            pair.round(&about, Unit::Milliseconds, into, |daemon| time_of(daemon, path))?;
+            sides.round(&about, Unit::Milliseconds, into, |daemon| time_of(daemon, path))?;
         }
     }
-    let row = |title, measured, (recorded, bound), method| Row {
+    let row = |title, measured, bounds, method| Row {
         name: "list",
         title,
         unit: Unit::Milliseconds,
         measured,
-        recorded,
-        bound,
+        bounds,
         method,
     };
     Ok(vec![
         row(
             "list 500 services of 20000 tasks",
             services,
-            (recorded::SERVICES_SECONDS, Bound::Part(1.0, 2.0)),
+            &[Bound::Part(DOCKER, 1.0, 2.0)],
             "GET /services?status=true, until the answer is read, with 500 services of 40 tasks each that no node can take",
         ),
         row(
             "list the tasks of one of them",
             tasks,
             // Both sides take about a millisecond, most of which any call needs.
-            (recorded::TASKS_SECONDS, Bound::Part(3.0, 2.0)),
+            &[Bound::Part(DOCKER, 3.0, 2.0)],
             "GET /tasks of one of these services, by its name, until the answer is read",
         ),
     ])
@@ -68,9 +71,9 @@ fn time_of(daemon: &Daemon, path: &str) -> Result<f64> {
 }
 
 /// Creates the services. Returns the seconds that it took.
-fn fill(daemon: &Daemon) -> Result<f64> {
+fn fill(daemon: &Daemon, count: u32) -> Result<f64> {
     let begun = Instant::now();
-    let made = (1..=SERVICES).map(|number| Service::create_pending(daemon.api(), &name(number), TASKS));
+    let made = (1..=count).map(|number| Service::create_pending(daemon.api(), &name(number), TASKS));
     let made = made.collect::<Result<Vec<_>>>()?;
     made.iter().try_for_each(|service| service.wait_for_pending(TASKS))?;
     Ok(begun.elapsed().as_secs_f64())

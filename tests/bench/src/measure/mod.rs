@@ -1,19 +1,23 @@
-//! The measures, one file for each. Each round measures Skep, then Docker.
+//! The measures, one file for each. Each round measures Skep, then its peers.
 
 mod cpu;
-mod floor;
+mod edit;
 mod fresh;
 mod hundred;
 mod list;
 mod pull;
 mod run;
+mod scale;
+mod stream;
 mod task;
 
 pub(crate) use cpu::cpu;
-pub(crate) use floor::floor;
+pub(crate) use edit::edit;
 pub(crate) use fresh::fresh;
 pub(crate) use hundred::hundred;
 pub(crate) use list::list;
 pub(crate) use pull::pull;
 pub(crate) use run::run;
+pub(crate) use scale::scale;
+pub(crate) use stream::stream;
 pub(crate) use task::task;

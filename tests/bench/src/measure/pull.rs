@@ -1,5 +1,6 @@
 //! Measures pulling a large image.
 
+use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -7,20 +8,22 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
 use sha2::{Digest, Sha256};
+use skep_harness::Namespaces;
 use tempfile::TempDir;
 
+use crate::arguments::Arguments;
 use crate::daemon::Daemon;
-use crate::pair::{Measured, Pair};
-use crate::patience::rest;
-use crate::recorded;
+use crate::patience::{rest, until};
+use crate::podman::Podman;
 use crate::row::{Bound, Row};
+use crate::sides::{DOCKER, Measured, PODMAN, Sides};
 use crate::unit::Unit;
 
 /// The image: ten layers of 100 MB each, with files of 100 KB.
 const LAYERS: usize = 10;
-const LAYER_BYTES: usize = 100_000_000;
+const LAYER_FILES: u32 = 1000;
 const FILE_BYTES: usize = 100_000;
-/// The image's name for both daemons.
+/// The image's name for all sides.
 const REPOSITORY: &str = "127.0.0.1:5000/bench/big";
 /// Time between two measurements of the memory during a pull.
 const LOOK: Duration = Duration::from_millis(20);
@@ -29,26 +32,29 @@ const MEMORY_KIB_MAX: f64 = 64.0 * 1024.0;
 
 /// Measures the time and memory for pulling an image from a registry on loopback, until it is unpacked and on
 /// disk.
-pub(crate) fn pull(pair: &Pair, rounds: u32) -> Result<Vec<Row>> {
+pub(crate) fn pull(sides: &Sides, arguments: &Arguments) -> Result<Vec<Row>> {
     let storage = tempfile::Builder::new().prefix("skep-bench-registry-").tempdir()?;
-    let registries: Vec<Registry> =
-        pair.daemons().map(|daemon| Registry::start(daemon, &storage)).collect::<Result<_>>()?;
-    rest(Duration::from_secs(1))?;
-    fill(pair.daemons().next().context("there is no daemon")?)?;
-    let (mut time, mut memory) = (Measured::default(), Measured::default());
+    let podman = arguments.peers.podman.as_deref().map(Podman::new).transpose()?;
+    let namespaces = sides.daemons().map(Daemon::namespace).chain(podman.as_ref().map(Podman::namespace));
+    let _registries: Vec<Registry> =
+        namespaces.map(|namespace| Registry::start(&namespace, &storage)).collect::<Result<_>>()?;
+    fill(sides.daemons().next().context("there is no daemon")?, arguments.size(LAYER_FILES))?;
+    let (rounds, mut time, mut memory) = (arguments.long_rounds(), Measured::default(), Measured::default());
     for round in 1..=rounds {
-        let mut peaks = Vec::new();
-        pair.round(&format!("pull {round}/{rounds}"), Unit::Seconds, &mut time, |daemon| {
+        let about = format!("pull {round}/{rounds}");
+        sides.round(&about, Unit::Seconds, &mut time, |daemon| {
             let (took, peak) = once(daemon)?;
-            peaks.push(peak);
+            memory.push(daemon.name(), peak);
             Ok(took)
         })?;
-        let mut peaks = peaks.into_iter();
-        pair.round(&format!("memory {round}/{rounds}"), Unit::Mebibytes, &mut memory, |_| {
-            peaks.next().context("nothing was pulled")
-        })?;
+        if let Some(podman) = &podman {
+            let name = format!("{REPOSITORY}:1");
+            time.take(&about, PODMAN, Unit::Seconds, || {
+                podman.timed(&["pull", "--tls-verify=false", &name])
+            })?;
+            podman.timed(&["rmi", &name])?;
+        }
     }
-    drop(registries);
     Ok(vec![time_row(time), memory_row(memory)])
 }
 
@@ -58,8 +64,7 @@ fn time_row(measured: Measured) -> Row {
         title: "pull of 1 GB in 10 gzip layers",
         unit: Unit::Seconds,
         measured,
-        recorded: recorded::PULL_SECONDS,
-        bound: Bound::Part(6.0, 10.0),
+        bounds: &[Bound::Part(DOCKER, 1.0, 3.0)],
         method: "POST /images/create from a registry on loopback, until the answer ends",
     }
 }
@@ -70,8 +75,7 @@ fn memory_row(measured: Measured) -> Row {
         title: "memory for it, beyond idle",
         unit: Unit::Mebibytes,
         measured,
-        recorded: f64::NAN,
-        bound: Bound::Size(MEMORY_KIB_MAX),
+        bounds: &[Bound::Size(MEMORY_KIB_MAX)],
         method: "the highest PSS of the daemon and all that it started, every 20 ms, less the one before",
     }
 }
@@ -98,12 +102,11 @@ fn once(daemon: &Daemon) -> Result<(f64, f64)> {
     Ok((took.as_secs_f64(), peak - before))
 }
 
-/// Debian's docker-registry in the network namespace of a daemon. The registries of both daemons share their
-/// files.
+/// Debian's docker-registry in the network namespace of one side. All registries share their files.
 struct Registry(Child);
 
 impl Registry {
-    fn start(daemon: &Daemon, storage: &TempDir) -> Result<Self> {
+    fn start(namespace: &Path, storage: &TempDir) -> Result<Self> {
         let file = storage.path().join("registry.yml");
         let text = format!(
             "version: 0.1\nlog: {{level: error}}\nstorage: {{filesystem: {{rootdirectory: {}}}}}\n\
@@ -111,11 +114,13 @@ impl Registry {
             storage.path().join("data").display()
         );
         std::fs::write(&file, text)?;
-        let namespace = format!("--net=/proc/{}/ns/net", daemon.process());
-        let mut command = Command::new("nsenter");
-        command.arg(namespace).args([Path::new("docker-registry"), Path::new("serve"), &file]);
-        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        Ok(Self(command.spawn().context("docker-registry (Debian: docker-registry)")?))
+        let mut command = Command::new("docker-registry");
+        command.arg("serve").arg(&file).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        let own = Self(Namespaces::inside(namespace, || command.spawn()).context("start docker-registry")?);
+        until("the registry listens", LOOK, || {
+            Ok(Namespaces::inside(namespace, || TcpStream::connect("127.0.0.1:5000")).ok())
+        })?;
+        Ok(own)
     }
 }
 
@@ -127,16 +132,16 @@ impl Drop for Registry {
 }
 
 /// Pushes the image to the registry through Skep's daemon.
-fn fill(daemon: &Daemon) -> Result<()> {
+fn fill(daemon: &Daemon, files: u32) -> Result<()> {
     let name = format!("{REPOSITORY}:1");
-    daemon.api().upload("/images/load", &image(&name)?)?;
+    daemon.api().upload("/images/load", &image(&name, files)?)?;
     let said = daemon.api().upload(&format!("/images/{REPOSITORY}/push?tag=1"), b"")?.to_string();
     ensure!(!said.contains("errorDetail"), "{said}");
     daemon.api().delete(&format!("/images/{name}?force=1")).map(drop)
 }
 
 /// The image as an archive in the format of `docker save`.
-fn image(name: &str) -> Result<Vec<u8>> {
+fn image(name: &str, files: u32) -> Result<Vec<u8>> {
     let mut archive = tar::Builder::new(Vec::new());
     let mut add = |name: &str, bytes: &[u8]| {
         let mut header = tar::Header::new_gnu();
@@ -146,7 +151,7 @@ fn image(name: &str) -> Result<Vec<u8>> {
     };
     let (mut names, mut diff_ids) = (Vec::new(), Vec::new());
     for number in 0..LAYERS {
-        let layer = layer(number)?;
+        let layer = layer(number, files)?;
         let digits = hex::encode(Sha256::digest(&layer));
         names.push(format!("{digits}/layer.tar"));
         diff_ids.push(format!("sha256:{digits}"));
@@ -164,10 +169,10 @@ fn image(name: &str) -> Result<Vec<u8>> {
 }
 
 /// A layer with files that gzip compresses to about a third, as it does with programs.
-fn layer(number: usize) -> Result<Vec<u8>> {
+fn layer(number: usize, files: u32) -> Result<Vec<u8>> {
     let mut builder = tar::Builder::new(Vec::new());
     let mut state = u64::try_from(number)? + 1;
-    for file in 0..LAYER_BYTES / FILE_BYTES {
+    for file in 0..files {
         let mut content = Vec::with_capacity(FILE_BYTES + 8);
         while content.len() < FILE_BYTES {
             // xorshift64 (Marsaglia 2003). Random bytes alternate with repeated text.

@@ -5,51 +5,47 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 
-use super::floor::Bundle;
+use crate::arguments::Arguments;
+use crate::command::timed;
+use crate::crun::Crun;
 use crate::daemon::Daemon;
 use crate::image;
-use crate::pair::{Measured, Pair};
-use crate::recorded;
+use crate::podman::Podman;
 use crate::row::{Bound, Row};
-use crate::samples::Samples;
+use crate::sides::{CRUN, DOCKER, Measured, PODMAN, Sides};
 use crate::unit::Unit;
 
 /// Containers that are started at once.
 const AT_ONCE: u32 = 100;
 
-/// One container after the other, beside `docker run` and a bare `crun run`; then a hundred at once.
-pub(crate) fn run(pair: &Pair, rounds: u32) -> Result<(Row, Vec<String>)> {
-    let (mut measured, mut bare) = (Measured::default(), Samples::default());
-    let bundle = Bundle::new("crun")?;
-    for round in 1..=rounds {
-        pair.round(&format!("run {round}/{rounds}"), Unit::Milliseconds, &mut measured, once)?;
-        if let Some(bundle) = &bundle {
-            bare.push(bundle.run()?.as_secs_f64());
-        }
+/// One container after the other, also with Podman and a bare `crun run`; then a hundred at once.
+pub(crate) fn run(sides: &Sides, arguments: &Arguments) -> Result<(Row, Vec<String>)> {
+    let (rounds, unit, mut measured) = (arguments.rounds, Unit::Milliseconds, Measured::default());
+    let podman = arguments.peers.podman.as_deref().map(Podman::new).transpose()?;
+    let crun = arguments.peers.crun.as_deref().map(Crun::new).transpose()?;
+    // Round 0 does not count: it starts with cold caches, and makes networks.
+    for round in 0..=rounds {
+        let about = format!("run {round}/{rounds}");
+        let into = if round == 0 { &mut Measured::default() } else { &mut measured };
+        sides.round(&about, unit, into, |daemon| timed(&mut command(daemon)))?;
+        podman.iter().try_for_each(|podman| into.take(&about, PODMAN, unit, || podman.run()))?;
+        crun.iter().try_for_each(|crun| into.take(&about, CRUN, unit, || crun.run()))?;
     }
-    let mut notes = Vec::new();
-    if bundle.is_some() {
-        let ratio = measured.ours.median() / bare.median();
+    let (count, mut notes) = (arguments.size(AT_ONCE), Vec::new());
+    for daemon in sides.daemons() {
+        let rate = f64::from(count) / together(daemon, count)?.as_secs_f64();
         notes.push(format!(
-            "run: {ratio:.2} times a bare crun run ({} ms)",
-            Unit::Milliseconds.number(bare.median())
-        ));
-    }
-    for daemon in pair.daemons() {
-        let rate = f64::from(AT_ONCE) / together(daemon)?.as_secs_f64();
-        notes.push(format!(
-            "run: {} starts and ends {rate:.0} containers a second, {AT_ONCE} at once",
+            "run: {} starts and ends {rate:.0} containers a second, {count} at once",
             daemon.name()
         ));
     }
     let row = Row {
         name: "run",
         title: "`run --rm` of `true`, client included",
-        unit: Unit::Milliseconds,
+        unit,
         measured,
-        recorded: recorded::RUN_SECONDS,
-        bound: Bound::Part(1.0, 20.0),
-        method: "from the start of the command line's program until it has ended",
+        bounds: &[Bound::Part(DOCKER, 1.0, 20.0), Bound::Part(CRUN, 7.0, 10.0)],
+        method: "from the start of the command line's program until it has ended; crun has no image and no network",
     };
     Ok((row, notes))
 }
@@ -60,15 +56,9 @@ fn command(daemon: &Daemon) -> Command {
     command
 }
 
-fn once(daemon: &Daemon) -> Result<f64> {
+fn together(daemon: &Daemon, count: u32) -> Result<Duration> {
     let started = Instant::now();
-    ensure!(command(daemon).status()?.success(), "the container did not run");
-    Ok(started.elapsed().as_secs_f64())
-}
-
-fn together(daemon: &Daemon) -> Result<Duration> {
-    let started = Instant::now();
-    let running = (0..AT_ONCE).map(|_| command(daemon).spawn()).collect::<std::io::Result<Vec<_>>>()?;
+    let running = (0..count).map(|_| command(daemon).spawn()).collect::<std::io::Result<Vec<_>>>()?;
     for mut one in running {
         ensure!(one.wait()?.success(), "one of the containers did not run");
     }

@@ -12,27 +12,31 @@ use crate::memory;
 /// Counts addresses, routes, rules and others of a host's network, and the descriptors of its daemon, by
 /// name.
 pub(crate) fn count(host: &Host) -> Result<BTreeMap<String, usize>> {
+    let pid = host.daemon_pid().context("the daemon does not run")?;
+    let mut counts = descriptors(&Path::new("/proc").join(pid.to_string()))?;
+    counts.extend(of_network(host)?.map(|(name, count)| (name.to_owned(), count)));
+    Ok(counts)
+}
+
+/// The same without the descriptors.
+pub(crate) fn of_network(host: &Host) -> Result<[(&'static str, usize); 10]> {
     let path = host.namespaces().host();
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let lines = |program: &[&str]| Ok::<_, anyhow::Error>(run(&name, program)?.lines().count());
     let rules = run(&name, &["nft", "list", "ruleset"])?;
-    let pid = host.daemon_pid().context("the daemon does not run")?;
-    let process = Path::new("/proc").join(pid.to_string());
-    let mut counts: BTreeMap<String, usize> = descriptors(&process)?;
-    let others = [
+    Ok([
         ("addresses", lines(&["ip", "-o", "address"])?),
         ("routes", lines(&["ip", "route", "show", "table", "all"])?),
         ("ip rules", lines(&["ip", "rule"])?),
         ("links", lines(&["ip", "-o", "link"])?),
         ("neighbours", lines(&["ip", "neigh", "show", "nud", "permanent"])?),
+        ("forwarding entries", lines(&["bridge", "fdb"])?),
         ("nft chains", rules.lines().filter(|line| line.trim().starts_with("chain ")).count()),
         ("nft lines", rules.lines().count()),
         // Commas count the elements of nft sets: each element except the last is followed by one.
         ("nft commas", rules.matches(',').count()),
         ("network namespaces", namespaces_of(host)),
-    ];
-    counts.extend(others.map(|(name, count)| (name.to_owned(), count)));
-    Ok(counts)
+    ])
 }
 
 /// Counts the descriptors of a process by type, such as `socket`, or by path.

@@ -18,9 +18,12 @@ pub(crate) struct Haproxy {
 }
 
 impl Haproxy {
-    /// Starts haproxy, which forwards connections from `listen` to `server`. Installs it if necessary.
+    /// Starts haproxy, which forwards connections from `listen` to `server`.
     pub(crate) fn start(namespace: &Path, listen: SocketAddr, server: SocketAddr) -> Result<Self> {
-        install()?;
+        ensure!(
+            Path::new(PROGRAM).exists(),
+            "there is no haproxy: run tests/prepare --all, or use --no-peers"
+        );
         let directory = tempfile::Builder::new().prefix("skep-bench-haproxy-").tempdir()?;
         let file = directory.path().join("haproxy.cfg");
         let text = format!(
@@ -48,18 +51,4 @@ impl Drop for Haproxy {
         drop(self.child.kill());
         drop(self.child.wait());
     }
-}
-
-fn install() -> Result<()> {
-    if Path::new(PROGRAM).exists() {
-        return Ok(());
-    }
-    eprintln!("installing haproxy; --no-peers leaves it out");
-    let mut command = Command::new("apt-get");
-    command.args(["install", "--yes", "--no-install-recommends", "haproxy"]);
-    command.env("DEBIAN_FRONTEND", "noninteractive").env("RUNLEVEL", "1");
-    let installed = command.output().context("run apt-get")?;
-    let said = String::from_utf8_lossy(&installed.stderr);
-    ensure!(installed.status.success() && Path::new(PROGRAM).exists(), "haproxy was not installed: {said}");
-    Ok(())
 }

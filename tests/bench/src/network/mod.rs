@@ -28,7 +28,7 @@ mod arguments;
 mod bad_links;
 mod client;
 mod connections;
-mod counts;
+pub(crate) mod counts;
 mod cycles;
 mod dns;
 mod faults;

@@ -1,20 +1,19 @@
 //! A host with Docker's daemon, on a switch.
 
 use std::fs::File;
-use std::io::Write;
 use std::net::Ipv4Addr;
-use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use serde_json::json;
 use skep_harness::{Api, Dockerd, Namespaces, RunDirectory, Switch};
 use tempfile::TempDir;
 
-use super::machine::{Machine, freeze};
+use crate::failover::machine::{Machine, freeze};
 use crate::group::Group;
 use crate::patience::until;
 
@@ -26,6 +25,9 @@ const END_LOOKS: u32 = 1000;
 #[derive(Debug)]
 pub(crate) struct DockerHost {
     name: String,
+    dockerd: PathBuf,
+    /// The registry that it pulls from, without TLS.
+    registry: Option<String>,
     child: Option<Child>,
     // Fields are dropped in this order: the group after the processes have ended, then namespaces and
     // directories.
@@ -37,15 +39,41 @@ pub(crate) struct DockerHost {
 
 impl DockerHost {
     /// A host whose daemon is not running yet.
-    pub(crate) fn on(switch: &Switch, number: u8) -> Result<Self> {
+    pub(crate) fn on(switch: &Switch, number: u8, dockerd: &Path) -> Result<Self> {
         Ok(Self {
             name: format!("host{number}"),
+            dockerd: dockerd.to_owned(),
+            registry: None,
             child: None,
             group: Group::new(&format!("docker{number}"))?,
             namespaces: Namespaces::on(switch, number),
-            directory: tempfile::Builder::new().prefix("skep-failover-docker-").tempdir()?,
+            directory: tempfile::Builder::new().prefix("skep-bench-docker-").tempdir()?,
             _run: RunDirectory,
         })
+    }
+
+    /// Lets its tasks pull from a registry, from the daemon's next start on.
+    pub(crate) fn use_registry(&mut self, address: &str) {
+        self.registry = Some(address.to_owned());
+    }
+
+    /// A command of Docker's client on this host, with buildx. The arguments are separated by spaces.
+    pub(crate) fn client(&self, line: &str) -> Result<Command> {
+        let settings = self.directory.path().join("client");
+        std::fs::create_dir_all(&settings)?;
+        std::fs::write(
+            settings.join("config.json"),
+            json!({ "cliPluginsExtraDirs": [self.dockerd.parent()] }).to_string(),
+        )?;
+        let mut command = Command::new("nsenter");
+        command
+            .arg(format!("--net={}", self.namespaces.host().display()))
+            .arg(self.dockerd.with_file_name("docker"));
+        command
+            .env("DOCKER_CONFIG", settings)
+            .env("DOCKER_HOST", format!("unix://{}", self.socket().display()));
+        command.args(line.split(' '));
+        Ok(command)
     }
 
     fn signal_all(&self, signal: Signal) {
@@ -83,14 +111,16 @@ impl Machine for DockerHost {
         let log = self.directory.path().join("daemon.log");
         let messages = File::options().create(true).append(true).open(log)?;
         let mut command = Dockerd::command(
+            &self.dockerd,
             &self.name,
             &self.namespaces.host(),
             self.directory.path(),
             &self.group.containers(),
         );
-        command.stdin(Stdio::null()).stdout(messages.try_clone()?).stderr(messages).process_group(0);
-        enter(&mut command, self.group.entrance()?);
-        let mut child = command.spawn().context("start dockerd")?;
+        if let Some(registry) = &self.registry {
+            command.arg(format!("--insecure-registry={registry}")).env_remove(Dockerd::OFFLINE);
+        }
+        let mut child = self.group.spawn(&mut command, messages)?;
         let api = Api::new(self.socket());
         until("dockerd answers", END_PAUSE, || match child.try_wait()? {
             Some(status) => bail!("dockerd ended: {status}\n{}", self.log()),
@@ -143,15 +173,5 @@ impl Drop for DockerHost {
             self.signal_all(Signal::SIGKILL);
             self.ended();
         }
-    }
-}
-
-/// Makes the command join the cgroup before it runs.
-#[expect(unsafe_code, reason = "a hook between fork and exec")]
-fn enter(command: &mut Command, mut entrance: File) {
-    // SAFETY: between fork and exec the closure only calls write, which is safe there. It owns the
-    // descriptor.
-    unsafe {
-        command.pre_exec(move || entrance.write_all(b"0"));
     }
 }
