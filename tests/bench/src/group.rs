@@ -30,6 +30,11 @@ impl Group {
         Ok(own)
     }
 
+    /// A cgroup that a peer is going to make. None if this machine has it already.
+    pub(crate) fn expected(name: &str) -> Option<Self> {
+        (!places(name).any(|path| path.exists())).then(|| Self { name: name.to_owned() })
+    }
+
     /// Starts a daemon in this cgroup and in a process group of its own, with its output in `log`.
     #[expect(unsafe_code, reason = "a hook between fork and exec")]
     pub(crate) fn spawn(&self, command: &mut Command, log: File) -> Result<Child> {
@@ -87,8 +92,7 @@ impl Group {
 
 impl Drop for Group {
     fn drop(&mut self) {
-        let hierarchies = fs::read_dir(ROOT).into_iter().flatten().flatten().map(|entry| entry.path());
-        for path in hierarchies.chain([PathBuf::from(ROOT)]).map(|path| path.join(&self.name)) {
+        for path in places(&self.name) {
             // A cgroup stays busy for a moment after its last process has ended.
             for _ in 0..100 {
                 remove(&path);
@@ -104,6 +108,12 @@ impl Drop for Group {
     }
 }
 
+/// The paths that a cgroup with this name has in all hierarchies.
+fn places(name: &str) -> impl Iterator<Item = PathBuf> {
+    let hierarchies = fs::read_dir(ROOT).into_iter().flatten().flatten().map(|entry| entry.path());
+    hierarchies.chain([PathBuf::from(ROOT)]).map(move |path| path.join(name))
+}
+
 /// Collects the processes of a cgroup and its children.
 fn collect(group: &Path, found: &mut Vec<u32>) {
     let listed = fs::read_to_string(group.join("cgroup.procs")).unwrap_or_default();
@@ -116,7 +126,7 @@ fn collect(group: &Path, found: &mut Vec<u32>) {
 }
 
 /// Removes a cgroup with its children first. Busy ones stay, and the caller tries again.
-pub(crate) fn remove(path: &Path) {
+fn remove(path: &Path) {
     for entry in fs::read_dir(path).into_iter().flatten().flatten() {
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             remove(&entry.path());

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::path::Path;
+
 use std::process::{Child, Command};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
@@ -13,6 +13,7 @@ use skep_harness::Namespaces;
 use tempfile::TempDir;
 
 use crate::daemon::Daemon;
+use crate::group::Group;
 use crate::patience::until;
 use crate::peers::Peers;
 use crate::sides::NOMAD;
@@ -62,6 +63,7 @@ pub(crate) struct Nomad {
     // It ends the agent's helpers too, before their directory is removed.
     docker: Daemon,
     directory: TempDir,
+    _cgroups: Vec<Group>,
 }
 
 impl Nomad {
@@ -70,13 +72,14 @@ impl Nomad {
         let (Some(program), Some(dockerd)) = (&peers.nomad, &peers.docker) else { return Ok(None) };
         let directory = tempfile::Builder::new().prefix("skep-bench-nomad-").tempdir()?;
         let path = |name: &str| directory.path().join(name);
+        let _cgroups = ["nomad", "nomad.slice"].into_iter().filter_map(Group::expected).collect();
         let docker = docker::start(NOMAD, dockerd)?;
         std::fs::write(path("nomad.hcl"), SETTINGS.replace("SOCKET", &docker.socket().to_string_lossy()))?;
         let mut command = Command::new("nsenter");
         command.args(["--net", "--mount", "--target", &docker.process().to_string()]).arg(program);
         command.args(["agent", "-config"]).arg(path("nomad.hcl")).arg("-data-dir").arg(path("data"));
         let agent = docker.group().spawn(&mut command, File::create(path("log"))?)?;
-        let mut own = Self { agent, docker, directory };
+        let mut own = Self { agent, docker, directory, _cgroups };
         until("Nomad can run tasks", Duration::from_millis(200), || {
             if let Some(status) = own.agent.try_wait()? {
                 bail!(
@@ -129,9 +132,5 @@ impl Nomad {
 impl Drop for Nomad {
     fn drop(&mut self) {
         drop((self.agent.kill(), self.agent.wait()));
-        // Its own cgroups, which are only removed if they are empty.
-        for hierarchy in ["cpuset/nomad", "freezer/nomad", "nomad.slice"] {
-            crate::group::remove(&Path::new("/sys/fs/cgroup").join(hierarchy));
-        }
     }
 }

@@ -12,7 +12,7 @@ use skep_harness::{Api, Cluster, Connection, Host, Registry, Switch};
 use tempfile::TempDir;
 
 use crate::arguments::Arguments;
-use crate::command::output;
+use crate::command::timed;
 use crate::docker_host::DockerHost;
 use crate::failover::machine::Machine;
 use crate::image;
@@ -86,7 +86,9 @@ impl Site {
         let Self { project, outside, targets, release, .. } = self;
         std::thread::scope(|scope| {
             let mut commands = Some(scope.spawn(|| {
-                release.iter_mut().try_for_each(|command| output(command.current_dir(&*project)).map(drop))
+                let took = release.iter_mut().map(|command| timed(command.current_dir(&*project)));
+                eprintln!("its commands took {:.2?} s", took.collect::<Result<Vec<_>>>()?);
+                Ok(())
             }));
             let mut waiting = targets.clone();
             let ended = |thread: std::thread::ScopedJoinHandle<'_, Result<()>>| {
