@@ -17,6 +17,7 @@ use skep_model::{ServiceId, TaskId};
 
 use crate::failures::{self, FailureSeries, TaskFailure};
 use crate::segment::{self, PLAIN, Segment, SegmentFile, if_found};
+use crate::upkeep::Usage;
 
 /// The file with a service's name.
 const NAME: &str = "name";
@@ -74,7 +75,7 @@ pub struct LogStore {
     /// Services that may have new complete segments.
     pub(crate) changed: Mutex<BTreeSet<ServiceId>>,
     /// The disk usage of each service when it was last tidied. Held while segments are compressed or removed.
-    pub(crate) usage: Mutex<BTreeMap<ServiceId, u64>>,
+    pub(crate) usage: Mutex<BTreeMap<ServiceId, Usage>>,
 }
 
 impl LogStore {

@@ -11,6 +11,7 @@ use skep_keeper::log::{PART_MAX, Stream, numbered, write_line};
 use skep_model::{ServiceId, TaskId};
 
 use crate::segment::{BLOCK_BYTES, nanoseconds};
+use crate::upkeep::DIRECTORY_BYTES;
 use crate::{ContainerLog, LogLimits, LogQuery, LogStore, Pattern, Progress, Search, TaskFailure};
 
 const WEB: ServiceId = ServiceId::new(1);
@@ -209,7 +210,7 @@ fn a_noisy_service_loses_only_its_own_lines_and_not_its_first_failure() {
     let quiet = node.start(ServiceId::new(2), 100);
     write(&quiet, 0..1);
     node.remove(&quiet);
-    node.store.set_limits(LogLimits { bytes: 4 * BLOCK_BYTES, ..LogLimits::default() });
+    node.store.set_limits(LogLimits { bytes: 2 * DIRECTORY_BYTES + 4 * BLOCK_BYTES, ..LogLimits::default() });
     for task in 0..10 {
         let log = node.start(WEB, task.into());
         write(&log, task..task + 1);
@@ -220,10 +221,10 @@ fn a_noisy_service_loses_only_its_own_lines_and_not_its_first_failure() {
     }
     assert_eq!(node.read(LogQuery::all(WEB)), ["0", "8", "9"]);
     assert_eq!(node.read(LogQuery::all(quiet.service)), ["0"]);
-    assert_eq!(node.store.usage(), (2, 4 * BLOCK_BYTES));
+    assert_eq!(node.store.usage(), (2, 2 * DIRECTORY_BYTES + 4 * BLOCK_BYTES));
     let [series] = &node.store.find(&WEB.to_string()).unwrap()[0].failures[..] else { panic!("one series") };
     assert_eq!((series.task.parse(), series.count), (Ok(TaskId::new(0)), 10));
-    node.store.shrink_to(2 * BLOCK_BYTES).unwrap();
+    node.store.shrink_to(2 * DIRECTORY_BYTES + 2 * BLOCK_BYTES).unwrap();
     assert_eq!(node.read(LogQuery::all(WEB)), ["0"]);
 }
 
@@ -240,4 +241,21 @@ fn old_logs_go_with_their_directory() {
     node.store.set_limits(LogLimits { age: Duration::from_secs(5 * 24 * 3600), ..LogLimits::default() });
     node.store.tidy_all().unwrap();
     assert_eq!(fs::read_dir(node.store.root()).unwrap().count(), 0);
+}
+
+#[test]
+fn of_many_short_lived_services_the_newest_stay_within_the_budget() {
+    let node = Node::new();
+    let budget = 3 * (DIRECTORY_BYTES + BLOCK_BYTES);
+    node.store.set_limits(LogLimits { bytes: budget, ..LogLimits::default() });
+    for number in 1..=20 {
+        let log = node.start(ServiceId::new(number), number);
+        write(&log, 0..1);
+        node.remove(&log);
+        node.store.tidy().unwrap();
+        let mut kept = node.store.services().unwrap();
+        kept.sort();
+        assert_eq!(kept, Vec::from_iter((number.max(3) - 2..=number).map(ServiceId::new)));
+    }
+    assert_eq!(node.store.usage(), (3, budget));
 }

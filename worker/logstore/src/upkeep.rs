@@ -21,6 +21,16 @@ const UNFINISHED: &str = "compressing";
 const COMPRESSED_AT_ONCE: u64 = 32 << 20;
 /// Higher levels take much longer, and save little on logs.
 const LEVEL: u32 = 2;
+/// What a service's directory and the file with its name take.
+pub(crate) const DIRECTORY_BYTES: u64 = 2 * BLOCK_BYTES;
+
+/// What the complete segments of one service take on disk, with their directory.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Usage {
+    bytes: u64,
+    /// The time of their last line.
+    written_ns: u64,
+}
 
 impl LogStore {
     /// Compresses some of the segments that have become complete, and applies the limits.
@@ -64,30 +74,38 @@ impl LogStore {
     /// The number of services with kept logs, and the bytes that those take, as of the last tidying. It blocks during one.
     pub fn usage(&self) -> (usize, u64) {
         let usage = self.usage.lock();
-        (usage.values().filter(|bytes| **bytes > 0).count(), usage.values().sum())
+        (usage.len(), usage.values().map(|used| used.bytes).sum())
     }
 
-    fn share_out(&self, budget: u64, usage: &mut BTreeMap<ServiceId, u64>) -> io::Result<()> {
-        let share = fair_share(usage.values().copied(), budget);
-        let over: Vec<_> = usage.iter().filter(|(_, bytes)| **bytes > share).map(|(id, _)| *id).collect();
+    fn share_out(&self, budget: u64, usage: &mut BTreeMap<ServiceId, Usage>) -> io::Result<()> {
+        // With too many services, no share would hold a segment. Those that have been silent for longest make room.
+        let room = usize::try_from(budget / (DIRECTORY_BYTES + BLOCK_BYTES)).unwrap_or(usize::MAX);
+        if let Some(excess @ 1..) = usage.len().checked_sub(room) {
+            let mut silent: Vec<_> = usage.iter().map(|(id, used)| (used.written_ns, *id)).collect();
+            silent.sort_unstable();
+            silent.into_iter().take(excess).try_for_each(|(_, service)| self.trim(service, 0, usage))?;
+        }
+        let share = fair_share(usage.values().map(|used| used.bytes), budget);
+        let over: Vec<_> = usage.iter().filter(|(_, used)| used.bytes > share).map(|(id, _)| *id).collect();
         over.into_iter().try_for_each(|service| self.trim(service, share, usage))
     }
 
     /// Removes what is beyond the limits, and measures the rest.
-    fn trim(&self, service: ServiceId, bytes: u64, usage: &mut BTreeMap<ServiceId, u64>) -> io::Result<()> {
+    fn trim(&self, service: ServiceId, bytes: u64, usage: &mut BTreeMap<ServiceId, Usage>) -> io::Result<()> {
         let _names = self.names.lock();
         let directory = self.directory(service);
         let oldest_ns = SystemTime::now().checked_sub(self.limits().age).map_or(0, nanoseconds);
         let (mut files, series) = (segment::stored(&directory)?, failures::expire(&directory, oldest_ns));
-        for file in surplus(&mut files, &series, oldest_ns, bytes) {
+        for file in surplus(&mut files, &series, oldest_ns, bytes.saturating_sub(DIRECTORY_BYTES)) {
             if_found(fs::remove_file(file.path(&directory)))?;
         }
-        if files.is_empty() && series.is_empty() {
-            usage.remove(&service);
-            return skep_files::remove(&directory);
-        }
-        usage.insert(service, files.iter().map(SegmentFile::disk_bytes).sum());
-        Ok(())
+        let complete = files.iter().filter(|file| !file.is_shared);
+        let bytes = DIRECTORY_BYTES + complete.clone().map(SegmentFile::disk_bytes).sum::<u64>();
+        match complete.map(|file| file.written_ns).max() {
+            Some(written_ns) => usage.insert(service, Usage { bytes, written_ns }),
+            None => usage.remove(&service),
+        };
+        if files.is_empty() && series.is_empty() { skep_files::remove(&directory) } else { Ok(()) }
     }
 
     fn compress(&self, service: ServiceId, allowance: &mut u64) -> io::Result<()> {
