@@ -265,7 +265,7 @@ impl<'a> Build<'a> {
         let key = Digest::new("image").with_all(layers.iter().map(|layer| &layer.0)).with(config).finish();
         let known = self.cache.build_host.remembered(&key).filter(|_| self.cache.used);
         let created = known.unwrap_or_else(clock::now);
-        self.cache.build_host.remember(&key, &created);
+        self.cache.build_host.remember(&key, &created, layers.last());
         let mut config = image.finish(&created)?;
         if self.request.inline_cache {
             config[INLINE_FIELD] = self.cache.export(&layers);

@@ -57,8 +57,9 @@ pub trait BuildHost: Send + Sync {
     /// A text that [`BuildHost::remember`] kept under this key, in this build or an earlier one.
     fn remembered(&self, key: &str) -> Option<String>;
 
-    /// Keeps a short text under a key, in place of an older one. It may be forgotten at any time.
-    fn remember(&self, key: &str, value: &str);
+    /// Keeps a short text under a key, in place of an older one. It may be forgotten at any time, and is of no use once
+    /// the layer that it is `about` is gone.
+    fn remember(&self, key: &str, value: &str, about: Option<&LayerId>);
 
     /// A directory that exists, for temporary files. The builder removes what it puts there.
     fn scratch(&self) -> PathBuf;

@@ -82,7 +82,7 @@ impl<'a> Cache<'a> {
             return Ok(self.noted(key, layer));
         }
         let layer = make.await?;
-        self.build_host.remember(key, layer.as_ref().map_or("", |layer| &layer.0));
+        self.build_host.remember(key, layer.as_ref().map_or("", |layer| &layer.0), layer.as_ref());
         *done = true;
         Ok(self.noted(key, layer))
     }

@@ -88,8 +88,8 @@ impl Origin {
             Ok((digest.finish(), tree, found))
         })
         .await?;
-        if let Some(key) = key {
-            build.cache.build_host.remember(&key, &digest);
+        if let (Some(key), Self::Layers(layers)) = (key, self) {
+            build.cache.build_host.remember(&key, &digest, layers.last());
         }
         Ok((digest, Some((tree, found))))
     }

@@ -96,7 +96,7 @@ impl Remote {
         };
         let (file, digest) = received(path, download.modified).await?;
         if let Some(etag) = download.etag {
-            build_host.remember(&key, &format!("{digest} {etag}"));
+            build_host.remember(&key, &format!("{digest} {etag}"), None);
         }
         Ok(Self { url, digest, checked: false, file: Some(file) })
     }

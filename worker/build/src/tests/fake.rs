@@ -216,7 +216,7 @@ impl BuildHost for Fake {
         self.notes.lock().remembered.get(key).cloned()
     }
 
-    fn remember(&self, key: &str, value: &str) {
+    fn remember(&self, key: &str, value: &str, _about: Option<&LayerId>) {
         self.notes.lock().remembered.insert(key.to_owned(), value.to_owned());
     }
 

@@ -1,5 +1,6 @@
 //! The engine as the machine on which images are built.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -22,7 +23,7 @@ use crate::error::EngineError;
 use crate::images::ImageRequest;
 use crate::images::merged_view::{MergedView, view};
 
-/// How long the result of a step is remembered.
+/// How long the result of a step is remembered, unless its layer goes first.
 const STEP_KEPT: Duration = Duration::from_secs(30 * 24 * 3600);
 
 /// Builds one image on this node.
@@ -66,6 +67,8 @@ impl BuildMachine {
         context: UnpackedDirectory,
         keyring: Option<Arc<dyn Keyring>>,
     ) -> Result<Self, EngineError> {
+        // The layers of a build that runs are not in the store yet.
+        let idle_at = Some(SystemTime::now()).filter(|_| engine.builds.try_write().is_ok());
         let running = Arc::clone(&engine.builds).read_owned().await;
         let machine = Self {
             steps: steps(&engine),
@@ -79,7 +82,7 @@ impl BuildMachine {
             network: None,
             engine,
         };
-        skep_runtime::spawn_blocking(move || machine.tidied()).await?
+        skep_runtime::spawn_blocking(move || machine.tidied(idle_at)).await?
     }
 
     /// The image that a Dockerfile gets under this name.
@@ -91,11 +94,13 @@ impl BuildMachine {
     }
 
     /// Makes the directories, and removes old results from them. Blocks.
-    fn tidied(self) -> Result<Self, EngineError> {
+    fn tidied(self, idle_at: Option<SystemTime>) -> Result<Self, EngineError> {
         for dir in [&self.steps, &self.caches] {
             fs::create_dir_all(dir).map_err(EngineError::file(format!("create {}", dir.display())))?;
         }
-        if let Err(error) = forget_old(&self.steps, SystemTime::now()) {
+        let layers: BTreeSet<String> =
+            self.engine.images.store.list().into_iter().flat_map(|image| image.layers).collect();
+        if let Some(Err(error)) = idle_at.map(|now| forget_old(&self.steps, now, &layers)) {
             tracing::warn!(%error, "cannot remove old results of builds");
         }
         Ok(self)
@@ -220,14 +225,15 @@ impl BuildHost for BuildMachine {
     }
 
     fn remembered(&self, key: &str) -> Option<String> {
-        fs::read_to_string(self.steps.join(digits(key))).ok()
+        read_step(&self.steps.join(digits(key))).map(|(value, _)| value)
     }
 
-    fn remember(&self, key: &str, value: &str) {
+    fn remember(&self, key: &str, value: &str, about: Option<&LayerId>) {
+        let text = about.map_or_else(|| value.to_owned(), |layer| format!("{value}\n{}", layer.0));
         let path = self.steps.join(digits(key));
         let new = path.with_extension(format!("{:016x}", self.engine.env.random().id()));
         // What is not remembered is built again.
-        if let Err(error) = fs::write(&new, value).and_then(|()| fs::rename(&new, &path)) {
+        if let Err(error) = fs::write(&new, text).and_then(|()| fs::rename(&new, &path)) {
             tracing::warn!(%error, "cannot remember the result of a build's step");
         }
     }
@@ -255,13 +261,25 @@ impl BuildMachine {
     }
 }
 
-/// Removes the results of steps that were written long ago.
-fn forget_old(steps: &Path, now: SystemTime) -> std::io::Result<()> {
+/// The result of a step, and from the second line the layer that it is about.
+fn read_step(path: &Path) -> Option<(String, Option<String>)> {
+    let text = fs::read_to_string(path).ok()?;
+    let mut lines = text.lines().map(str::to_owned);
+    Some((lines.next().unwrap_or_default(), lines.next()))
+}
+
+/// Removes the results of steps that were written long before `now`, or about another layer than these.
+fn forget_old(steps: &Path, now: SystemTime, layers: &BTreeSet<String>) -> std::io::Result<()> {
     for entry in fs::read_dir(steps)? {
         let entry = entry?;
         // Another build may have removed it.
         let Ok(written) = entry.metadata().and_then(|metadata| metadata.modified()) else { continue };
-        if now.duration_since(written).is_ok_and(|age| age > STEP_KEPT) {
+        let is_gone = || {
+            read_step(&entry.path())
+                .and_then(|(_, about)| about)
+                .is_some_and(|about| !layers.contains(&about))
+        };
+        if now.duration_since(written).is_ok_and(|age| age > STEP_KEPT || is_gone()) {
             let _ = fs::remove_file(entry.path());
         }
     }
@@ -282,10 +300,25 @@ mod tests {
         let steps = tempfile::tempdir().unwrap();
         fs::write(steps.path().join("one"), "layer").unwrap();
         let left = |later: Duration| {
-            forget_old(steps.path(), SystemTime::now() + later).unwrap();
+            forget_old(steps.path(), SystemTime::now() + later, &BTreeSet::new()).unwrap();
             fs::read_dir(steps.path()).unwrap().count()
         };
         assert_eq!(left(STEP_KEPT / 2), 1);
         assert_eq!(left(STEP_KEPT * 2), 0);
+    }
+
+    #[test]
+    fn results_of_steps_go_with_their_layers() {
+        let steps = tempfile::tempdir().unwrap();
+        let began = SystemTime::now() - Duration::from_secs(1);
+        for (name, text) in [("kept", "time\nhere"), ("stale", "time\ngone"), ("plain", "")] {
+            fs::write(steps.path().join(name), text).unwrap();
+        }
+        let left = |now| {
+            forget_old(steps.path(), now, &["here".to_owned()].into()).unwrap();
+            ["kept", "stale", "plain"].map(|name| read_step(&steps.path().join(name)).map(|(value, _)| value))
+        };
+        assert!(left(began).iter().all(Option::is_some), "a build that began later may have written them");
+        assert_eq!(left(SystemTime::now()), [Some("time".to_owned()), None, Some(String::new())]);
     }
 }
