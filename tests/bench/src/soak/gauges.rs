@@ -97,16 +97,20 @@ fn processes(host: &Host) -> Result<BTreeMap<String, (u64, u32)>> {
 
 fn of_process(pid: u32) -> Result<[(&'static str, f64); 7]> {
     let entries = |name: &str| fs::read_dir(format!("/proc/{pid}/{name}")).into_iter().flatten().flatten();
-    let children = entries("task").map(|task| {
-        fs::read_to_string(task.path().join("children")).unwrap_or_default().split_whitespace().count()
-    });
+    let lists =
+        entries("task").map(|task| fs::read_to_string(task.path().join("children")).unwrap_or_default());
+    let children: Vec<u32> =
+        lists.collect::<String>().split_whitespace().filter_map(|child| child.parse().ok()).collect();
+    // A fork has half of the pages, as long as it runs no other program.
+    let forks = children.iter().copied().filter(|child| read(*child, "cmdline") == read(pid, "cmdline"));
+    let all: Vec<u32> = forks.chain([pid]).collect();
     Ok([
-        (PSS, proportional_kib(&[pid])?),
-        (ANONYMOUS, anonymous_kib(&[pid])?),
+        (PSS, proportional_kib(&all)?),
+        (ANONYMOUS, anonymous_kib(&all)?),
         ("mappings", read(pid, "maps").lines().count() as f64),
         ("descriptors", entries("fd").count() as f64),
         ("threads", entries("task").count() as f64),
-        ("children", children.sum::<usize>() as f64),
+        ("children", children.len() as f64),
         ("mounts", read(pid, "mountinfo").lines().count() as f64),
     ])
 }

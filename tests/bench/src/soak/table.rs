@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use super::gauges::{STARTED, Sample};
-use super::verdict::{keys, lowest};
+use super::verdict::{keys, quartile};
 
 /// The times that are shown, in sixths of the run: 10, 30 and 60 minutes of an hour.
 const SIXTHS: [u32; 3] = [1, 3, 6];
-/// Each figure is the lowest of so many samples up to its time, to leave out work in progress.
+/// Each figure is the median of so many samples up to its time, to leave out work in progress.
 const WINDOW: usize = 5;
 
 /// Prints a line for each gauge, and in it a column for each host.
@@ -24,7 +24,7 @@ pub(super) fn print(samples: &[Sample]) {
     let mut lines = BTreeMap::<String, String>::new();
     for key in keys(samples).into_iter().filter(|key| key.gauge != STARTED) {
         let values =
-            windows.map(|window| lowest(&Vec::from_iter(window.iter().map(|sample| sample.get(key)))));
+            windows.map(|window| quartile(&Vec::from_iter(window.iter().map(|sample| sample.get(key))), 2));
         let cells = values.map(|value| format!("{value:>7.0}")).concat();
         let line = lines.entry(format!("{} {}", key.subject, key.gauge)).or_default();
         *line = format!("{line:<0$} |{cells}", usize::from(key.host) * (cells.len() + 2));

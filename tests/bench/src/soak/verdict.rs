@@ -1,7 +1,8 @@
 //! Decides whether the gauges have levelled off.
 //!
-//! The first third of the run is left for caches and histories to fill. A leak raises the lowest value of a gauge,
-//! while work in progress and files that rotate do not. So the lowest values of the other two thirds are compared.
+//! The first third of the run is left for caches and histories to fill. Work in progress and files that rotate make a
+//! gauge swing. It has grown if three quarters of its values in the last third are above three quarters of those in
+//! the second.
 
 use std::collections::BTreeSet;
 
@@ -46,22 +47,26 @@ fn judge(key: &Key, values: &[f64]) -> Option<String> {
             .map(|value| format!("{value:.0} is above {most:.0}"));
     }
     let third = values.len() / 3;
-    let (was, is) = (lowest(&values[third..values.len() - third]), lowest(&values[values.len() - third..]));
+    let was = quartile(&values[third..values.len() - third], 3);
+    let is = quartile(&values[values.len() - third..], 1);
     (is > was + noise(key)).then(|| format!("grew from {was:.0} to {is:.0}"))
 }
 
-pub(super) fn lowest(values: &[f64]) -> f64 {
-    values.iter().copied().fold(f64::INFINITY, f64::min)
+/// The first, second or third quartile.
+pub(super) fn quartile(values: &[f64], number: usize) -> f64 {
+    let mut sorted = values.to_vec();
+    sorted.sort_by(f64::total_cmp);
+    sorted.get(values.len() * number / 4).copied().unwrap_or(f64::NAN)
 }
 
-/// By how much the lowest value may rise. For counts it is less than one in each round of a third.
+/// The growth that does not count.
 fn noise(key: &Key) -> f64 {
     match key.gauge.as_str() {
         // It also changes with the other processes that share the program's pages.
-        PSS => 1024.0,
-        ANONYMOUS => 256.0,
-        _ if key.subject == DISK => 128.0,
-        _ => 4.0,
+        PSS => 512.0,
+        ANONYMOUS => 128.0,
+        _ if key.subject == DISK => 64.0,
+        _ => 2.0,
     }
 }
 
@@ -76,8 +81,11 @@ mod tests {
 
     #[test]
     fn a_leak_is_found_also_under_peaks() {
-        assert_eq!(judged("daemon", "descriptors", |round| 30.0 + round).unwrap(), "grew from 35 to 40");
-        assert!(judged("daemon", ANONYMOUS, |round| round * 100.0 + round % 5.0 * 9000.0).is_some());
+        assert_eq!(judged("daemon", "descriptors", |round| 30.0 + round).unwrap(), "grew from 38 to 41");
+        assert!(
+            judged("daemon", ANONYMOUS, |round| round * 100.0 + (round % 5.0 / 4.0).floor() * 9000.0)
+                .is_some()
+        );
     }
 
     #[test]
