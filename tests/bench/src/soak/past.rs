@@ -12,6 +12,8 @@ use crate::interrupt;
 const AUDIT_CHANGES: u32 = 10_000;
 const AUDIT_ACCESSES: u32 = 2_000;
 const TASK_RECORDS: u32 = 2_000;
+/// So few that a busy machine ends each job in the time that a command has.
+const JOB_TASKS: u32 = 200;
 /// Writes of several clients share their syncs.
 const CLIENTS: u32 = 20;
 
@@ -28,9 +30,13 @@ pub(super) fn fill(swarm: &Swarm) -> Result<()> {
     let entries = swarm.skep(0, "audit --format json")?.lines().count();
     ensure!(entries >= (AUDIT_CHANGES + AUDIT_ACCESSES) as usize, "the audit log has {entries} entries");
     eprintln!("filling the records of tasks");
-    let job = format!("--mode replicated-job --replicas {TASK_RECORDS} --max-concurrent 6");
-    swarm.skep(0, &format!("service create --quiet --name past {job} bb true"))?;
-    swarm.skep(0, "service rm past").map(drop)
+    let job = format!("--mode replicated-job --replicas {JOB_TASKS} --max-concurrent 6");
+    for _ in 0..TASK_RECORDS / JOB_TASKS {
+        interrupt::check()?;
+        swarm.skep(0, &format!("service create --quiet --name past {job} bb true"))?;
+        swarm.skep(0, "service rm past")?;
+    }
+    Ok(())
 }
 
 /// One client's share of the entries.
