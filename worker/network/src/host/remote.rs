@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
+use std::time::Instant;
 
-use skep_model::TunnelKey;
+use skep_model::{NodeId, TunnelKey};
 use tokio::sync::watch;
 
 use super::Host;
-use super::tunnel::Number;
+use super::tunnel::{Kind, Number};
 use crate::sandbox::Address;
 use crate::{Result, TunnelReport};
 
@@ -56,6 +57,11 @@ impl Host {
         self.applied.is_some() && self.tunnels.need_care()
     }
 
+    /// When [`Self::tend`] should be called, if that is sooner than usual.
+    pub(super) fn care_due(&self) -> Option<Instant> {
+        self.tunnels.seal.due()
+    }
+
     /// Periodic work: changes the key for encrypted networks, and repairs routes that could not be added or
     /// that another program removed.
     pub(crate) fn tend(&mut self) {
@@ -71,8 +77,22 @@ impl Host {
     }
 
     /// The state of the routes to other nodes.
-    pub(crate) fn tunnel_report(&self) -> TunnelReport {
-        self.tunnels.seal.report(self.tunnels.faults(&self.tunnel_plan))
+    pub(crate) fn tunnel_report(&mut self) -> TunnelReport {
+        let faults = self.tunnels.faults(&self.tunnel_plan);
+        self.tunnels.seal.report(faults)
+    }
+
+    /// WireGuard's port, and the nodes with tasks on encrypted networks that have no session with this one. Other nodes
+    /// may not use WireGuard at all.
+    pub(crate) fn without_session(&mut self) -> Option<(u16, Vec<(NodeId, Ipv4Addr)>)> {
+        let (port, mut needed) =
+            (self.tunnel_plan.seal()?.outer.port, self.tunnel_plan.behind(Kind::Encrypted));
+        let report = self.tunnels.seal.report(Vec::new());
+        let silent: BTreeSet<_> =
+            report.sealed.iter().filter(|peer| !peer.connected).map(|peer| peer.number).collect();
+        needed.retain(|number| silent.contains(&number.value()));
+        let nodes = self.tunnel_plan.others().into_iter().filter(|(_, (number, _))| needed.contains(number));
+        Some((port, nodes.map(|(node, (_, address))| (node, address)).collect()))
     }
 
     /// The node's key for encrypted networks; the receiver also gets every later key.
