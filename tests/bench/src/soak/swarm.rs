@@ -93,7 +93,11 @@ impl Swarm {
         own.skep(0, &format!("swarm update --encrypt-networks {SNAPSHOT_INTERVAL}"))?;
         own.skep(0, &format!("backup target add {}", path("backups")))?;
         own.cluster.host(0).import_busybox("bb");
-        own.skep(0, "service create --detach --name crashing --restart-delay 15s bb cat /missing")?;
+        // It also keeps the image of the previews from the budget.
+        own.skep(
+            0,
+            "service create -d --name crashing --restart-delay 15s -e WHOAMI_CRASH_AFTER_MS=100 skep/whoami",
+        )?;
         let mut base = tar::Builder::new(fs::File::create(path("base.tar"))?);
         base.append_path_with_name(skep_binary(), "skep")?;
         base.finish()?;
