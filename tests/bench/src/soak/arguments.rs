@@ -20,7 +20,7 @@ pub struct Arguments {
     /// Requests a second, half to a route and half to a published port.
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u32).range(2..))]
     pub requests: u32,
-    /// Do not fill the audit log and the records of tasks first. The managers then grow until those are full.
+    /// Do not fill the audit log and the records of tasks first. Daemons then grow until those are full.
     #[arg(long)]
     pub young: bool,
     /// Also write all samples to this file, as they are taken: seconds, host, subject, gauge and value.
