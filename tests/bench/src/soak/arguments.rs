@@ -17,8 +17,9 @@ pub struct Arguments {
     /// The least time from the start of one round of operations to that of the next.
     #[arg(long, value_name = "SECONDS", default_value_t = 0)]
     pub pace: u32,
-    /// Requests a second, half to a route and half to a published port.
-    #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u32).range(2..))]
+    /// Requests a second, half to a route and half to a published port. With fewer than 20, a task that stops would
+    /// close idle connections.
+    #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u32).range(20..))]
     pub requests: u32,
     /// Do not fill the audit log and the records of tasks first. Daemons then grow until those are full.
     #[arg(long)]
