@@ -1,7 +1,10 @@
 //! Cgroups that count CPU time and track processes.
 
 use std::fs::{self, File};
+use std::io::Write;
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -21,16 +24,30 @@ pub(crate) struct Group {
 impl Group {
     /// Creates the cgroup.
     pub(crate) fn new(side: &str) -> Result<Self> {
-        let own = Self { name: format!("skep-bench-{}-{side}", std::process::id()) };
+        let own = Self { name: format!("skep-bench-{}-{}", std::process::id(), side.replace(' ', "-")) };
         let path = own.daemon();
         fs::create_dir_all(&path).with_context(|| format!("make {}", path.display()))?;
         Ok(own)
     }
 
-    /// A file through which a process joins the group, by writing 0 to it.
-    pub(crate) fn entrance(&self) -> Result<File> {
+    /// A cgroup that a peer is going to make. None if this machine has it already.
+    pub(crate) fn expected(name: &str) -> Option<Self> {
+        (!places(name).any(|path| path.exists())).then(|| Self { name: name.to_owned() })
+    }
+
+    /// Starts a daemon in this cgroup and in a process group of its own, with its output in `log`.
+    #[expect(unsafe_code, reason = "a hook between fork and exec")]
+    pub(crate) fn spawn(&self, command: &mut Command, log: File) -> Result<Child> {
         let path = self.daemon().join("cgroup.procs");
-        File::options().write(true).open(&path).with_context(|| format!("open {}", path.display()))
+        let mut entrance =
+            File::options().write(true).open(&path).with_context(|| format!("open {}", path.display()))?;
+        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0);
+        // SAFETY: between fork and exec the closure only calls write, which is safe there. It owns the
+        // descriptor.
+        unsafe {
+            command.pre_exec(move || entrance.write_all(b"0"));
+        }
+        command.spawn().with_context(|| format!("start {}", command.get_program().display()))
     }
 
     /// The processes of the daemon: itself and everything it has started outside containers.
@@ -75,8 +92,7 @@ impl Group {
 
 impl Drop for Group {
     fn drop(&mut self) {
-        let hierarchies = fs::read_dir(ROOT).into_iter().flatten().flatten().map(|entry| entry.path());
-        for path in hierarchies.chain([PathBuf::from(ROOT)]).map(|path| path.join(&self.name)) {
+        for path in places(&self.name) {
             // A cgroup stays busy for a moment after its last process has ended.
             for _ in 0..100 {
                 remove(&path);
@@ -90,6 +106,12 @@ impl Drop for Group {
             }
         }
     }
+}
+
+/// The paths that a cgroup with this name has in all hierarchies.
+fn places(name: &str) -> impl Iterator<Item = PathBuf> {
+    let hierarchies = fs::read_dir(ROOT).into_iter().flatten().flatten().map(|entry| entry.path());
+    hierarchies.chain([PathBuf::from(ROOT)]).map(move |path| path.join(name))
 }
 
 /// Collects the processes of a cgroup and its children.
