@@ -2,10 +2,10 @@
 //!
 //! Their checksums are not verified, as by the kernel's own WireGuard: what was decrypted is what was sent.
 
+use super::checksum;
 use super::header::{HEADER, Header};
-use super::{
-    ACK, FLAGS, IPV6_HEADER, PSH, SEQUENCE, TCP, TCP_CHECKSUM, checksum, put, sequence, set_length,
-    tcp_header,
+use super::packet::{
+    ACK, FLAGS, IPV6_HEADER, PSH, SEQUENCE, TCP, TCP_CHECKSUM, put, sequence, set_length, tcp_header,
 };
 use crate::seal::userspace::encrypt::ETHERNET;
 

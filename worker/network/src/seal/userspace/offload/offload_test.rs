@@ -1,7 +1,8 @@
 //! Tests that splitting and joining undo each other. The tests of encrypted networks show that the kernel agrees.
 
 use super::header::{HEADER, Header};
-use super::{ACK, FIN, FLAGS, Merger, PSH, SEQUENCE, TCP, TCP_CHECKSUM, checksum, put, set_length, split};
+use super::packet::{ACK, FIN, FLAGS, PSH, SEQUENCE, TCP, TCP_CHECKSUM, put, set_length};
+use super::{Merger, checksum, split};
 use crate::seal::userspace::encrypt::ETHERNET;
 
 /// What the kernel would send: TCP with this much payload, in segments of 1,000 bytes.
@@ -80,7 +81,7 @@ fn segments_that_differ_in_more_than_id_and_checksums_stay_apart_and_unchanged()
     // No packet is longer than IP allows.
     let mut many = packets(&large(false, 60_000, ACK)).unwrap();
     for mut packet in many.clone() {
-        let next = super::sequence(&packet[20..]).unwrap().wrapping_add(60_000);
+        let next = super::packet::sequence(&packet[20..]).unwrap().wrapping_add(60_000);
         packet[20 + SEQUENCE..][..4].copy_from_slice(&next.to_be_bytes());
         many.push(packet);
     }

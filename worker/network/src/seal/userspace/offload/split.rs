@@ -1,7 +1,8 @@
 //! Turns what the kernel sends into ordinary frames.
 
+use super::checksum;
 use super::header::{HEADER, Header};
-use super::{CWR, FIN, FLAGS, PSH, SEQUENCE, TCP_CHECKSUM, checksum, put, sequence, set_length, tcp_header};
+use super::packet::{CWR, FIN, FLAGS, PSH, SEQUENCE, TCP_CHECKSUM, put, sequence, set_length, tcp_header};
 use crate::seal::userspace::encrypt::ETHERNET;
 
 /// Copies each frame to `space`, after `room` bytes, and passes both to `take`. None if `read` is malformed.
