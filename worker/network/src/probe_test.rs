@@ -143,6 +143,20 @@ fn answers_that_were_lost_once_make_no_way_smaller() {
 }
 
 #[test]
+fn a_pause_is_no_loss() {
+    in_lab(|lab| async move {
+        let [one, two] = Node::several(&lab).await;
+        follow(1, &[&one, &two], &[]).await;
+        lab.set_wire_rules("udp dport 4789 drop");
+        let (path, ()) = tokio::join!(path(&one), async {
+            tokio::time::sleep(std::time::Duration::from_millis(300)).await;
+            lab.set_wire_rules("");
+        });
+        assert_eq!(path.sent, path.answered, "{path:?}");
+    });
+}
+
+#[test]
 fn the_background_finds_it_by_itself() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;

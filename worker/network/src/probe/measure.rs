@@ -76,6 +76,10 @@ pub(super) async fn measure(probe_sockets: &ProbeSockets, target: Target) -> Pat
         // Packets without checksums show why the others do not arrive.
         let tried = if round == 0 { 0..3 } else { 0..5 };
         own.burst(&mut classes[tried]).await;
+        // No answer at all is a pause of a busy or starting host, and says nothing about the share of lost packets.
+        if !classes.iter().any(Class::passes) {
+            classes.iter_mut().for_each(|class| class.sent = 0);
+        }
         if classes[..3].iter().all(Class::passes) {
             break;
         }
