@@ -113,8 +113,8 @@ impl BuildHost for ConfinedBuild<'_> {
         self.machine.remembered(&self.own(key))
     }
 
-    fn remember(&self, key: &str, value: &str) {
-        self.machine.remember(&self.own(key), value);
+    fn remember(&self, key: &str, value: &str, about: Option<&LayerId>) {
+        self.machine.remember(&self.own(key), value, about);
     }
 
     fn scratch(&self) -> PathBuf {
