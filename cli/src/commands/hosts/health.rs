@@ -2,7 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use skep_client::Failure;
+use serde::de::DeserializeOwned;
+use skep_client::{Client, Failure};
 use skep_model::NodeMessage;
 use skep_rest::Node;
 
@@ -70,6 +71,29 @@ pub(crate) async fn patiently<T>(mut work: impl AsyncFnMut() -> Result<T, Failur
     })
     .await?;
     value.ok_or_else(String::new)
+}
+
+/// Asks a remote daemon that an interrupted command may just be restarting. A failure of ssh itself is not repeated, since
+/// firewalls ban those who try too often.
+pub(crate) async fn get_after_restart<T: DeserializeOwned>(
+    client: &Client,
+    path: &str,
+) -> Result<T, Failure> {
+    let (end, mut was_away) = (Instant::now() + PATIENCE, false);
+    loop {
+        let answer = client.get(path).await;
+        match &answer {
+            _ if Instant::now() >= end => return answer,
+            Err(Failure::Unreachable { reason, .. })
+                if reason.contains("Cannot connect to the Skep daemon") =>
+            {
+                was_away = true
+            }
+            Err(Failure::Daemon { status: 503, .. }) if was_away => {}
+            _ => return answer,
+        }
+        tokio::time::sleep(POLL_PERIOD).await;
+    }
 }
 
 #[cfg(test)]

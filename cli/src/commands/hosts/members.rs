@@ -9,7 +9,7 @@ use skep_client::contexts::Contexts;
 use skep_client::{Client, Failure, Nothing, Shell};
 use skep_rest::{Info, Node, Swarm, SwarmUnlockKey};
 
-use super::{Facts, Host, Lines, Logins, refuse, scripts, trouble, within};
+use super::{Facts, Host, Lines, Logins, get_after_restart, refuse, scripts, trouble, within};
 
 /// How long a node must stay healthy after its restart. A daemon that crashes soon after its start is not.
 const STEADY: Duration = Duration::from_secs(2);
@@ -49,8 +49,9 @@ impl Members {
         mut logins: Logins,
     ) -> Result<Self, Failure> {
         let named = flags.ssh.iter().map(|it| Shell::parse(it)).collect::<Result<_, _>>()?;
-        let is_locked = client.get::<Swarm>("/swarm").await?.cluster.spec.autolock();
-        let unlock_key = if is_locked { Some(client.get("/swarm/unlockkey").await?) } else { None };
+        let is_locked = get_after_restart::<Swarm>(client, "/swarm").await?.cluster.spec.autolock();
+        let unlock_key =
+            if is_locked { Some(get_after_restart(client, "/swarm/unlockkey").await?) } else { None };
         let (mut hosts, mut problems) = (Vec::new(), Vec::new());
         let mut sort = async |reached: Vec<Result<Host, Failure>>, hosts: &mut Vec<Host>| {
             for host in reached {
@@ -222,7 +223,10 @@ async fn remembered(client: &Client, nodes: impl Iterator<Item = &Node>) -> Resu
     let context = contexts.name_of(client.host()).and_then(|name| contexts.get(name).ok());
     let mut known = context.map(|context| context.nodes.clone()).unwrap_or_default();
     if Shell::parse(client.host()).is_ok() {
-        known.insert(client.get::<Info>("/info").await?.swarm.node_id, client.host().to_owned());
+        known.insert(
+            get_after_restart::<Info>(client, "/info").await?.swarm.node_id,
+            client.host().to_owned(),
+        );
     }
     nodes.filter_map(|node| known.get(&node.id)).map(|it| Shell::parse(it)).collect()
 }

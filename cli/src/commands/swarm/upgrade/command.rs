@@ -11,7 +11,9 @@ use skep_rest::Node;
 
 use super::hold;
 use super::step::Step;
-use crate::commands::hosts::{BinaryFlags, Consent, Lock, Logins, Members, SshFlags, refuse, scripts};
+use crate::commands::hosts::{
+    BinaryFlags, Consent, Lock, Logins, Members, SshFlags, get_after_restart, refuse, scripts,
+};
 use crate::commands::some_time;
 use crate::commands::swarm::backup::save_state;
 use crate::output;
@@ -41,7 +43,7 @@ pub(crate) struct Upgrade {
 impl Upgrade {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let binaries = self.binaries.find()?;
-        let nodes: Vec<Node> = client.get("/nodes").await?;
+        let nodes: Vec<Node> = get_after_restart(client, "/nodes").await?;
         let was_held = nodes.iter().any(hold::is_on);
         let members = Members::reach(client, nodes, &self.ssh, Logins::with_digests()).await?;
         let mut steps = Step::for_all(&members, &binaries)?;
