@@ -35,6 +35,7 @@ mod host;
 mod host_ranges;
 mod listeners;
 mod namespace;
+mod namespace_setup;
 mod netlink;
 mod network;
 mod nft;

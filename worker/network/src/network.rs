@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -12,10 +12,11 @@ use skep_model::{EndpointTable, Finding, PathReport, TaskId, TunnelKey};
 use tokio::sync::watch;
 
 use crate::check;
-use crate::dns::{Directory, DnsClient, NamedAttachment, RunningServer, Upstreams, open_listener, serve};
+use crate::dns::{Directory, DnsClient, NamedAttachment, RunningServer, Upstreams, serve};
 use crate::firewall::{Exceptions, FirewallMode};
 use crate::host::{ContainerLink, Host, HostThread, links};
 use crate::namespace::in_namespace;
+use crate::namespace_setup::NamespaceSetup;
 use crate::probe::Prober;
 use crate::seal::Seal;
 use crate::watch::Watcher;
@@ -464,29 +465,6 @@ impl Network {
         self.directory.add_container(&places);
         self.served().insert(container, Resolver { places, _serving: serving });
         Ok(())
-    }
-}
-
-/// The work to do in a container's namespace.
-struct NamespaceSetup {
-    container: String,
-    namespace: Arc<OwnedFd>,
-    addresses: Vec<Address>,
-    egress_source: Option<Ipv4Addr>,
-    nameservers: Vec<IpAddr>,
-    links: Vec<(String, String)>,
-    network_names: Vec<(skep_model::NetworkId, String)>,
-    adopted: bool,
-}
-
-impl NamespaceSetup {
-    /// Configures links and routes, unless the container was adopted, and opens the DNS sockets. Must be
-    /// called in the namespace.
-    fn ready(&self) -> Result<Vec<OwnedFd>> {
-        if !self.adopted {
-            links::configure_container(&self.addresses, self.egress_source)?;
-        }
-        open_listener(&self.container)
     }
 }
 
