@@ -146,16 +146,24 @@ mod tests {
     #[test]
     fn output_is_kept_as_asked() {
         let host = host();
-        // Only the last lines fit within the size limit.
+        // The container's own files hold only the last lines. The service's log may also have rotated ones.
         let script = "for n in 1 2 3 4 5 6 7 8; do echo line-$n-$(busybox printf %0300d 0); done";
         let driver = json!({ "Name": "json-file", "Options": { "max-size": "1k", "max-file": "2" } });
         let out = ran_with(&host, "short", script, json!({}), driver);
+        assert!(out.contains("line-8-"), "{out}");
+        let logs = |service| {
+            let task = ended(&host, service);
+            host.skep(&[
+                "container",
+                "logs",
+                task["Status"]["ContainerStatus"]["ContainerID"].as_str().unwrap(),
+            ])
+        };
+        let out = logs("short").ok();
         assert!(out.contains("line-8-") && !out.contains("line-1-"), "{out}");
         let none = json!({ "Name": "none" });
         let _ = ran_with(&host, "silent", "echo gone", json!({}), none);
-        let id =
-            ended(&host, "silent")["Status"]["ContainerStatus"]["ContainerID"].as_str().unwrap().to_owned();
-        let reported = host.skep(&["logs", &id]).failed();
+        let reported = logs("silent").failed();
         assert!(reported.contains("configured logging driver does not support reading"), "{reported}");
         let spec = json!({
             "Name": "bad",
