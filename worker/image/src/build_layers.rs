@@ -11,7 +11,8 @@ use skep_model::ImageReference;
 use crate::config::ConfigFile;
 use crate::new_layers::{ExpectedLayer, NewLayers};
 use crate::outline::write_plain;
-use crate::{BUILD_LABEL, Config, Error, ImageId, ImageStore};
+use crate::store::Layer;
+use crate::{BUILD_LABEL, Config, Error, ImageId, ImageStore, digest};
 
 /// The layers of one build. Until this is dropped, none of them is removed. They are written to disk together, when
 /// an image is made of them or the build ends.
@@ -87,10 +88,8 @@ impl BuildLayers {
         layers: &[String],
         names: &[ImageReference],
     ) -> Result<ImageId, Error> {
-        let gone = |name: &String| Error::Layer(format!("the layer {name} is gone: build again"));
-        let found = layers.iter().map(|name| self.layers.find(name).ok_or_else(|| gone(name)));
-        let found = found.collect::<Result<Vec<_>, _>>()?;
-        let diff_ids: Vec<String> = layers.iter().map(|name| format!("sha256:{name}")).collect();
+        let found = layers.iter().map(|name| self.sendable(name)).collect::<Result<Vec<_>, _>>()?;
+        let diff_ids: Vec<String> = found.iter().map(|layer| format!("sha256:{}", layer.name)).collect();
         if let Some(fields) = config.as_object_mut() {
             fields.insert("rootfs".to_owned(), json!({ "type": "layers", "diff_ids": diff_ids }));
         }
@@ -98,6 +97,23 @@ impl BuildLayers {
             .map_err(|error| Error::Archive(format!("the image's configuration: {error}")))?;
         let _change = self.layers.place()?;
         self.store.reported(self.store.keep(&raw, found, names))
+    }
+
+    /// The layer, or a copy of it if its archive cannot be restored. Other nodes check an image by its archives, so one such
+    /// layer of a base image would keep the new image on this node.
+    fn sendable(&self, name: &str) -> Result<Layer, Error> {
+        let find = |name: &str| {
+            self.layers
+                .find(name)
+                .ok_or_else(|| Error::Layer(format!("the layer {name} is gone: build again")))
+        };
+        let layer = find(name)?;
+        if self.layers.place_of(name).is_some() {
+            return Ok(layer);
+        }
+        // An earlier build may have made the copy.
+        let sent = self.store.sent_layer(name)?;
+        find(digest::digits(&sent.diff_id)?).or_else(|_| find(&self.copy(&self.dir(name))?))
     }
 
     /// Keeps the layers that this build made for later ones. An image with the label [`BUILD_LABEL`] holds them.
@@ -151,6 +167,23 @@ mod tests {
         build.remember().unwrap();
         assert_eq!(store.list().iter().filter(|image| image.is_build_layer()).count(), 1);
         assert!(store.send("shop:1").unwrap().is_original());
+    }
+
+    #[test]
+    fn an_image_can_be_sent_even_if_its_base_cannot() {
+        let home = tempfile::tempdir().unwrap();
+        let store = ImageStore::open(&home.path().join("store")).unwrap();
+        let base = store.find(&crate::builtin::ensure(&store).unwrap().to_string()).unwrap();
+        assert!(!store.send(&base.id.to_string()).unwrap().is_original());
+        let config = json!({ "architecture": "amd64", "os": "linux" });
+        let build = || BuildLayers::new(&store).compose(config.clone(), &base.layers, &[]).unwrap();
+        let id = build();
+        let sending = store.send(&id.to_string()).unwrap();
+        assert!(
+            sending.is_original() && store.layer_archive(&sending.layers()[0].diff_id).unwrap().is_some()
+        );
+        assert!(store.layers(sending.image())[0].join("etc/passwd").exists());
+        assert_eq!(build(), id, "the same source gives the same image");
     }
 
     #[test]

@@ -77,7 +77,7 @@ impl ImageStore {
         Ok(OutgoingImage { store: self.clone(), image, id, config, layers, _hold: hold })
     }
 
-    fn sent_layer(&self, name: &str) -> Result<SentLayer, Error> {
+    pub(crate) fn sent_layer(&self, name: &str) -> Result<SentLayer, Error> {
         let archive = store_files::archive(self.root(), name);
         let (name, sources) = (name.to_owned(), provenance::sources(&archive));
         if let Some(size) = provenance::size(&archive).filter(|_| store_files::outline(&archive).exists()) {
