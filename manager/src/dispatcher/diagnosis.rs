@@ -97,14 +97,7 @@ impl Dispatcher {
     ) -> Evidence<'a> {
         let root = view.cluster().map(|cluster| cluster.root_ca.certificate_pem.clone());
         let root_ends = root.and_then(|root| valid_until(&root).ok());
-        Evidence {
-            view,
-            now: self.env.now(),
-            root_ends,
-            connected,
-            answers,
-            proxies: self.proxy_status().problems,
-        }
+        Evidence { view, now: self.env.now(), root_ends, connected, answers, proxies: self.proxy_status() }
     }
 }
 

@@ -29,8 +29,8 @@ pub(crate) struct Evidence<'a> {
     pub(crate) connected: BTreeSet<NodeId>,
     /// The nodes' answers.
     pub(crate) answers: BTreeMap<NodeId, Arc<Answer>>,
-    /// What proxies cannot serve.
-    pub(crate) proxies: Vec<skep_model::NodeProblem>,
+    /// What proxies cannot serve, and the requests that they have counted.
+    pub(crate) proxies: skep_model::ProxyStatus,
 }
 
 impl Evidence<'_> {

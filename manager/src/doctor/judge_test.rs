@@ -81,7 +81,7 @@ fn judged(answers: BTreeMap<NodeId, Answer>, connected: &[u128]) -> Diagnosis {
 
 fn evidence<'a>(view: &'a View, answers: BTreeMap<NodeId, Answer>, connected: &[u128]) -> Evidence<'a> {
     Evidence {
-        proxies: Vec::new(),
+        proxies: Default::default(),
         view,
         now: NOW,
         root_ends: Some(NOW.plus(Duration::from_secs(1 << 30))),

@@ -7,12 +7,14 @@
 //! canaries.rs      has canaries judged by these requests
 //! certificates/    orders and renews certificates
 //! state.rs         the state of one route, and what is wrong with it
-//! client.rs              the caller's side
+//! errors.rs        routes that fail their requests
+//! client.rs        the caller's side
 //! ```
 
 mod canaries;
 mod certificates;
 mod client;
+mod errors;
 mod feed;
 mod forward_auth;
 mod proxies;
@@ -26,6 +28,7 @@ pub(crate) use canaries::judge_canaries;
 pub use certificates::{Acme, AcmeAccount, AcmeError, Challenge, RenewalWindow};
 pub(crate) use certificates::{Rank, certified_name, issuer_for, keep_certificates, serving, web_root};
 pub use client::{follow, status};
+pub use errors::{error_problem, error_problems};
 pub(crate) use feed::{Recipient, feed};
 pub(crate) use forward_auth::asked_route;
 pub use forward_auth::forward_auth_problem;

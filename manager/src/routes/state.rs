@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_identity::web;
-use skep_model::{Certificate, Check, Finding, NodeProblem, Route, Service, Timestamp};
+use skep_model::{Certificate, Check, Finding, NodeProblem, ProxyStatus, Route, Service, Timestamp};
 use skep_store::View;
 
 use super::certificates::{Rank, certified_name, issuer_for, own_secret, serving};
@@ -38,14 +38,15 @@ pub fn route_for<'v>(view: &'v View, host: &str, path: &str) -> Option<(&'v Arc<
 }
 
 /// The problems of all routes.
-pub(crate) fn findings(view: &View, problems: &[NodeProblem], now: Timestamp) -> Vec<Finding> {
+pub(crate) fn findings(view: &View, proxies: &ProxyStatus, now: Timestamp) -> Vec<Finding> {
     view.routes()
         .flat_map(|(service, route)| {
-            route_state(view, service, route, problems, now)
+            route_state(view, service, route, &proxies.problems, now)
                 .findings
                 .into_iter()
                 .chain(super::forward_auth_problem(view, route))
         })
+        .chain(super::error_problems(view, proxies).into_iter().map(|(_, finding)| finding))
         .collect()
 }
 
@@ -82,7 +83,7 @@ pub fn route_state(
         let finding =
             Finding::fault(Check::Services, format!("node {node} cannot serve {what}")).about(what).on([*id]);
         state.findings.push(
-            finding.cause(&problem.reason).fix("remove the cause; the node tries again by itself").at(&node),
+            finding.cause(&problem.reason).fix("fix the cause; the node retries automatically").at(&node),
         );
     }
     state

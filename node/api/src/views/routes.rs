@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use skep_manager::routes::{RouteState, forward_auth_problem, route_state};
+use skep_manager::routes::{RouteState, error_problem, forward_auth_problem, route_state};
 use skep_model::{ProxyStatus, Route, Service, Severity, Timestamp, Traffic};
 use skep_rest::{RouteStatus, rfc3339};
 use skep_store::View;
@@ -23,8 +23,9 @@ pub(crate) async fn all(api: &Api, view: &View) -> Vec<RouteStatus> {
     let traffic: BTreeMap<&String, &Traffic> =
         proxies.traffic.iter().map(|it| (&it.route, &it.traffic)).collect();
     let each = view.routes().map(|(service, route)| {
-        let state = state(api, view, (service, route), &proxies);
-        shown(service, route, &state, traffic.get(&route.name()).copied(), &proxies)
+        let traffic = traffic.get(&route.name()).copied();
+        let state = state(api, view, (service, route), &proxies, traffic);
+        shown(service, route, &state, traffic, &proxies)
     });
     each.collect()
 }
@@ -34,11 +35,13 @@ pub(crate) fn state(
     view: &View,
     (service, route): (&Service, &Route),
     proxies: &ProxyStatus,
+    traffic: Option<&Traffic>,
 ) -> RouteState {
     let mut state = route_state(view, service, route, &proxies.problems, api.env.now());
     // The route that it asks may be of a stack that the caller does not see.
     let whole = api.confined().and_then(|_| api.managing().ok()).map(|it| it.control.view());
     state.findings.extend(forward_auth_problem(whole.as_ref().unwrap_or(view), route));
+    state.findings.extend(traffic.and_then(|traffic| error_problem(view, service, route, traffic)));
     state
 }
 
@@ -51,25 +54,17 @@ pub(crate) fn shown(
 ) -> RouteStatus {
     let traffic = traffic.cloned().unwrap_or_default();
     let Traffic { requests, errors, .. } = traffic;
-    let (word, reason) = match (verdict(service, route, state), state.ports.first()) {
-        (("ok" | "impaired", _), Some(port)) if errors > requests / 2 => {
-            let name = &service.spec.name;
-let speaks = if route.protocol() == "http" { String::new() } else { format!(" and speaks {}", route.protocol()) };
-            (
-                "failing",
-                format!(
-                    "most requests of the last minute failed: check that {name} listens on port {port}{speaks}, and read its logs"
-                ),
-            )
-        }
-        (("ok", _), _)
-            // Refusing is the job of these two.
-if requests >= IMPAIRED_REQUESTS_MIN && !route.internal && !route.deny
+    let (word, reason) = match verdict(service, route, state) {
+        // Refusing is the job of internal and denying routes.
+        ("ok", _)
+            if requests >= IMPAIRED_REQUESTS_MIN
+                && !route.internal
+                && !route.deny
                 && traffic.percent(traffic.unsuccessful()) >= IMPAIRED_PERCENT =>
         {
             ("impaired", format!("hardly any request of the last minute succeeded: {traffic}"))
         }
-        (verdict, _) => verdict,
+        verdict => verdict,
     };
     RouteStatus {
         url: route.url(),

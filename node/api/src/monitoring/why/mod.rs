@@ -13,5 +13,5 @@ mod volumes;
 
 pub(crate) use explain::explain;
 pub(crate) use first_failure::add_first_failure;
-pub(crate) use route::explain_url;
+pub(crate) use route::{add_failing_routes, explain_url};
 pub(crate) use spec_change::{changes, differences};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use skep_manager::routes::route_for;
+use skep_manager::routes::{error_problems, route_for};
 use skep_model::units::compact_duration;
 use skep_model::{RateLimit, Route};
 use skep_rest::{Why, WhyLink, rfc3339};
@@ -28,8 +28,8 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
         return is_url.then(|| Err(Refusal::not_found(format!("no route matches {reference}: {others}"))));
     };
     let (proxies, now) = (api.swarm.proxy_status().await.unwrap_or_default(), api.env.now());
-    let state = state(api, view, (service, route), &proxies);
     let traffic = proxies.traffic.iter().find(|it| it.route == route.name()).map(|it| &it.traffic);
+    let state = state(api, view, (service, route), &proxies, traffic);
     let status = shown(service, route, &state, traffic, &proxies);
     let ports: Vec<String> = BTreeSet::from_iter(&state.ports).iter().map(ToString::to_string).collect();
     let target = match route.forwards() {
@@ -57,7 +57,7 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
         state.findings.iter().map(|finding| ("doctor", format!("{}: {}", finding.failed, finding.cause)));
     let chain = facts.chain(problems).map(|(by, what)| WhyLink { at: rfc3339(now), by: by.into(), what });
     let next = match status.state.as_str() {
-        "paused" => format!("nothing, until you run: skep route resume {}", route.name()),
+        "paused" => format!("to serve it again, run: skep route resume {}", route.name()),
         _ => state
             .findings
             .iter()
@@ -77,6 +77,26 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
         parts: parts.into_iter().collect(),
         ..Why::default()
     }))
+}
+
+/// Corrects the explanation of a service or stack whose tasks run, but fail their requests.
+pub(crate) async fn add_failing_routes(api: &Api, view: &View, why: &mut Why) {
+    if !view.has_routes() || !["service", "stack"].contains(&why.kind.as_str()) {
+        return;
+    }
+    for (service, problem) in error_problems(view, &api.swarm.proxy_status().await.unwrap_or_default()) {
+        let correct = |why: &mut Why| {
+            let is_wrong = why.kind == "service" && why.name == service.spec.name && why.state == "ok";
+            if is_wrong {
+                why.reason = format!("{}: {}; {}", problem.failed, problem.cause, why.reason);
+                (why.state, why.next) = ("failing".into(), problem.fix.clone());
+            }
+            is_wrong
+        };
+        if !correct(why) && why.parts.iter_mut().any(correct) && why.state == "ok" {
+            (why.state, why.reason) = ("not ok".into(), problem.failed);
+        }
+    }
 }
 
 /// What the route does to a request, in that order.

@@ -117,7 +117,7 @@ fn verdict_of(verdict: &Verdict, volume: Option<&String>) -> WhyNode {
                 .map(|volume| format!("; only for a new slot, as it lacks volume {volume}"))
                 .unwrap_or_default();
             format!(
-                "ranks no. {rank}{lacks}; tasks on it: {} of this service, {} in total{failures}",
+                "rank {rank}{lacks}; tasks on it: {} of this service, {} in total{failures}",
                 usage.service_tasks, usage.tasks
             )
         }
@@ -167,20 +167,16 @@ fn next(service: &Service) -> String {
         false => format!("fix the problem, e.g. skep service update --image IMAGE {name}"),
     };
     match service.update.as_deref().map(|update| update.state) {
-        _ if service.failed_steps().is_some() => {
-            "nothing, until you deploy again, which runs all its steps again".into()
-        }
+        _ if service.failed_steps().is_some() => "deploy again, which reruns all its steps".into(),
         _ if service.update.as_ref().is_some_and(|update| update.held) => {
-            format!(
-                "nothing, until you continue (skep service resume {name}) or go back (skep service rollback {name})"
-            )
+            format!("continue (skep service resume {name}) or roll back (skep service rollback {name})")
         }
         Some(UpdateState::Paused) => format!(
-            "nothing, until you roll back (skep service rollback {name}) or {fix}; an update without changes \
+            "roll back (skep service rollback {name}) or {fix}; an update without changes \
              retries the failed tasks"
         ),
         Some(UpdateState::RollbackPaused) => {
-            format!("nothing, until you {fix}; an update without changes continues the rollback")
+            format!("{fix}; an update without changes continues the rollback")
         }
         _ => String::new(),
     }

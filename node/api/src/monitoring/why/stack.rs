@@ -60,7 +60,7 @@ pub(super) fn explain(view: &View, name: &str, now: Timestamp) -> Why {
         reason,
         chain: view.stack_revisions(name).filter(|record| record.revision >= deployed).map(link).collect(),
         next: if is_mixed {
-            format!("nothing, until you deploy a corrected version or go back (skep stack rollback {name})")
+            format!("deploy a corrected version, or roll back (skep stack rollback {name})")
         } else {
             String::new()
         },

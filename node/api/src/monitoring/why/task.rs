@@ -188,7 +188,7 @@ fn next(view: &View, history: &TaskHistory, now: Timestamp) -> String {
             .slot_tasks(history.service, history.slot)
             .find(|task| task.is_wanted() && (history.slot != 0 || task.node == history.node));
         return match newer {
-            Some(task) => format!("task {} took its place", task.id),
+            Some(task) => format!("its slot is served by task {}", task.id),
             None => "it is not replaced".into(),
         };
     }

@@ -6,7 +6,7 @@ use skep_rest::Why;
 
 use crate::context::api::Api;
 use crate::http::refusal::Refusal;
-use crate::monitoring::why::{add_first_failure, explain, explain_url};
+use crate::monitoring::why::{add_failing_routes, add_first_failure, explain, explain_url};
 
 /// `GET /why/{name}`.
 pub(crate) async fn why(api: Api, Path(reference): Path<String>) -> Result<Json<Why>, Refusal> {
@@ -15,5 +15,6 @@ pub(crate) async fn why(api: Api, Path(reference): Path<String>) -> Result<Json<
     let of_url = if explained.is_err() { explain_url(&api, &view, &reference).await } else { None };
     let mut why = of_url.unwrap_or(explained)?;
     add_first_failure(&api, &view, &mut why).await;
+    add_failing_routes(&api, &view, &mut why).await;
     Ok(Json(why))
 }
