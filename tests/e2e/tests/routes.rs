@@ -249,6 +249,25 @@ secrets: {users: {external: true}}";
     }
 
     #[test]
+    fn a_release_that_runs_but_fails_its_requests_is_a_fault() {
+        let cluster = Cluster::new(1, 0);
+        let (host, outside) = (cluster.host(0), outsider(&cluster));
+        let file = "services: {web: {image: skep/whoami, environment: {WHOAMI_FAIL_PERCENT: 100}, \
+                    volumes: ['data:/data'], x-skep: {http: shop.internal}}}\n\
+                    volumes: {data: {x-skep: {backup: daily}}}";
+        let deployed = deploy(host, "shop", file);
+        assert!(deployed.code == 0 && deployed.err.contains("shop_data gets no backups"), "{deployed:?}");
+        assert!(host.skep(&["why", "shop"]).ok().starts_with("stack shop is ok"));
+        let _load = Visitor::of(&outside, host).load("shop.internal", &[host]);
+        let problem = "most requests to https://shop.internal";
+        until("why knows", || host.skep(&["why", "shop_web"]).ok().contains(problem).then_some(()));
+        for command in [&["why", "shop"][..], &["why", "https://shop.internal"], &["doctor"]] {
+            let said = host.skep(command).out;
+            assert!(said.contains(problem) && said.contains("skep stack rollback shop"), "{said}");
+        }
+    }
+
+    #[test]
     fn a_failing_canary_is_rolled_back_and_a_good_one_promoted() {
         let cluster = Cluster::new(1, 0);
         let (host, outside) = (cluster.host(0), outsider(&cluster));

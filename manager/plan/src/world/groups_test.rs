@@ -322,6 +322,19 @@ fn a_backup_that_fails_is_reported_and_tried_again() {
 }
 
 #[test]
+fn a_backup_that_a_user_asked_for_is_tried_again_too() {
+    let mut world = World::protected(Some(hourly()));
+    for error in ["", "the target is full"] {
+        world.request(Request::Backup(String::new())).unwrap();
+        world.order_ends(error);
+    }
+    assert!(world.step().is_none() && world.problems().contains("the target is full"));
+    world.wait(MINUTE);
+    world.order_ends("");
+    assert_eq!(world.problems(), "[]");
+}
+
+#[test]
 fn the_task_of_a_node_that_is_given_up_starts_from_a_copy_or_else_a_backup_but_never_empty() {
     for (count, step) in [(1, VolumeStep::Promote), (0, VolumeStep::Download)] {
         let mut world = World::protected(Some(VolumePolicy { copies: count, ..hourly() }));

@@ -20,4 +20,4 @@ mod volumes;
 pub(crate) use changes::changes;
 pub(crate) use settings::settings;
 pub(crate) use steps::{StackServices, between_revisions, between_views, with_names};
-pub(crate) use volumes::abandoned;
+pub(crate) use volumes::{abandoned, missing_targets};

@@ -1,5 +1,6 @@
 //! What a plan says about the data of services.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use skep_manager::{fit_together, user_of};
@@ -13,25 +14,33 @@ pub(super) fn describe(view: &View, service: &Service, step: &mut PlanStep) {
     step.notes.extend(
         project_files(view, service).into_iter().chain(places(service)).chain(separate(view, service)),
     );
-    let written = spec
-        .slot_volumes(service.id, 1)
-        .into_iter()
-        .filter(|it| it.binds && it.writes && !spec.mode.is_global());
-    let mut names: Vec<String> = written.map(|volume| volume.name).collect();
-    names.sort();
-    names.dedup();
-    for name in names {
+    for name in written_volumes(service) {
         let policy = spec.volume_policy(service.id, 1, &name);
         let backup = policy.and_then(|policy| policy.backup.as_ref());
         if backup.is_none() && policy.is_none_or(|policy| policy.copies == 0) {
             step.notes
                 .push(format!("Volume {name} has neither backups nor copies: it is lost with its node."));
-        } else if backup.is_some_and(|backup| view.backup_target(&backup.target).is_none()) {
-            step.notes.push(format!(
-                "Volume {name} gets no backups until its target exists: see \"skep backup target add\"."
-            ));
         }
     }
+    step.notes.extend(missing_targets(view, service));
+}
+
+/// A sentence for each volume of the service whose backups have nowhere to go.
+pub(crate) fn missing_targets(view: &View, service: &Service) -> Vec<String> {
+    let lacks_target = |name: &String| {
+        let backup =
+            service.spec.volume_policy(service.id, 1, name).and_then(|policy| policy.backup.as_ref());
+        backup.is_some_and(|backup| view.backup_target(&backup.target).is_none())
+    };
+    let sentence = |name| {
+        format!("Volume {name} gets no backups until its target exists: see \"skep backup target add\".")
+    };
+    written_volumes(service).into_iter().filter(lacks_target).map(sentence).collect()
+}
+
+fn written_volumes(service: &Service) -> BTreeSet<String> {
+    let all = service.spec.slot_volumes(service.id, 1).into_iter();
+    all.filter(|it| it.binds && it.writes && !service.spec.mode.is_global()).map(|it| it.name).collect()
 }
 
 /// What is sent with the release, and the read-only paths of the project that are not.

@@ -130,13 +130,14 @@ impl GroupPlan<'_> {
         let (state, policy) = (&volume.backup, self.members.backup(&volume.name));
         let (at, target) = if state.requested.is_empty() {
             let scheduled = self.scheduled(volume, policy?)?;
-            // After a failure, the next tick does not wait for the retry.
+            // A failure is a fault until a backup succeeds, so it is retried even if a user had asked for that backup. The next
+            // tick does not wait for the retry.
             let after_failure = state.retry_at().and_then(|retry| {
                 self.due(state.tried_at, |at| {
                     Some(Ticks::of(&policy?.schedule()).ok()?.after(at)?.min(retry))
                 })
             });
-            (scheduled.max(after_failure.unwrap_or_default()), &policy?.target)
+            (after_failure.unwrap_or(scheduled), &policy?.target)
         } else {
             (self.now, &state.requested)
         };

@@ -64,7 +64,11 @@ pub(crate) async fn deploy(
     let before = managing.control.view();
     let mut warnings = check_ports(&*daemon_host, &before, &request.spec.services).await?;
     let done = managing.control.deploy_stack(request, prune).await?;
-    let left = crate::plan::abandoned(&before, &managing.control.view(), |_| true).into_iter();
+    let after = managing.control.view();
+    let unsaved =
+        after.stack_services(&name).into_iter().flat_map(|it| crate::plan::missing_targets(&after, it));
+    warnings.extend(unsaved.collect::<std::collections::BTreeSet<_>>());
+    let left = crate::plan::abandoned(&before, &after, |_| true).into_iter();
     warnings.extend(
         left.filter(|it| done.updated.contains(&it.0) || done.removed.contains(&it.0)).map(|it| it.1),
     );
