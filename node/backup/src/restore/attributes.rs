@@ -33,9 +33,10 @@ pub(super) fn set_at(directory: impl AsFd, node: &Node) -> io::Result<()> {
     Ok(utimensat(&directory, &node.name, &times(node), AtFlags::SYMLINK_NOFOLLOW)?)
 }
 
-/// The highest number is no owner: to the kernel it means "unchanged".
+/// The highest number is no owner: to the kernel it means "unchanged". Only root can give files away, so other users keep
+/// what they restore, as with tar.
 fn owner(node: &Node) -> (Option<Uid>, Option<Gid>) {
-    let valid = |id: u32| (id != u32::MAX).then_some(id);
+    let valid = |id: u32| (id != u32::MAX && rustix::process::geteuid().is_root()).then_some(id);
     (valid(node.uid).map(Uid::from_raw), valid(node.gid).map(Gid::from_raw))
 }
 

@@ -140,7 +140,10 @@ fn watched(bytes: Bytes, moved: Moved) -> Body {
 
 fn unreachable(call: &S3Request<'_>, url: &Url, reason: &str) -> Error {
     let server = url.origin().ascii_serialization();
-    Error::Unreachable(format!("cannot {} {} at {server}: {reason}", call.action, call.path))
+    // That is how rustls sees an answer in plain HTTP.
+    let hint =
+        if reason.contains("InvalidContentType") { "; if the server has no TLS, use s3+http://" } else { "" };
+    Error::Unreachable(format!("cannot {} {} at {server}: {reason}{hint}", call.action, call.path))
 }
 
 /// The innermost error, which is the one that says something.

@@ -173,3 +173,20 @@ fn one_path_is_restored_at_its_place() {
         assert!(matches!(restored(wrong), Err(Error::Invalid(_))), "{wrong}");
     }
 }
+
+#[test]
+fn a_user_other_than_root_owns_what_is_restored() {
+    const NOBODY: u32 = 65_534;
+    let ((volume, repository), into) = (in_memory(), tempfile::tempdir_in("/tmp").unwrap());
+    volume.write("state", "of root");
+    let id = volume.backup(&repository).unwrap().snapshot.id;
+    std::os::unix::fs::chown(&into, Some(NOBODY), None).unwrap();
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            rustix::thread::set_thread_uid(rustix::fs::Uid::from_raw(NOBODY)).unwrap();
+            repository.restore(&id, into.path(), &Progress::default()).unwrap();
+        });
+    });
+    let file = into.path().join("state");
+    assert_eq!((fs::metadata(&file).unwrap().uid(), fs::read(&file).unwrap()), (NOBODY, b"of root".to_vec()));
+}
