@@ -120,7 +120,8 @@ impl Cli {
                 let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
                 let runtime = runtime.map_err(|error| Failure::operation("cannot start", error))?;
                 let Err(failure) = runtime.block_on(Box::pin(command.run(&client))) else { return Ok(()) };
-                let failure = client.verdict(runtime.block_on(client.explained(failure)));
+                let failure =
+                    client.verdict(hints::with_other_hosts(runtime.block_on(client.explained(failure))));
                 Err(runtime.block_on(hints::with_similar_names(&client, hints::with_flag(failure, &words()))))
             }
         }

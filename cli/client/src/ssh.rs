@@ -22,8 +22,8 @@ use crate::ssh_stream::{SshStream, failed, until_ended};
 const KEPT_SECONDS: u32 = 60;
 /// How long ssh may take to connect, in seconds. It is Docker's limit.
 const CONNECT_SECONDS: u32 = 30;
-/// With these, ssh gives up after a minute on a host that has fallen silent, and soon notices one that has rebooted.
-const KEEP_ALIVE: [&str; 4] = ["-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=12"];
+/// With these, ssh gives up after 15 s on a host that has fallen silent, and soon notices one that has rebooted.
+const KEEP_ALIVE: [&str; 4] = ["-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=3"];
 
 /// A daemon on another host.
 #[derive(Clone, Debug)]

@@ -106,7 +106,7 @@ pub(crate) async fn until_ended<T>(
             _ = reading.as_mut() => ended.await,
         }
     };
-    (ended, String::from_utf8_lossy(&reported).trim().to_owned())
+    (ended, String::from_utf8_lossy(&reported).trim().replace("\r\n", "\n"))
 }
 
 /// The error for an ssh that ended without an answer of the daemon.

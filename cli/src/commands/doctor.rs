@@ -26,6 +26,11 @@ pub(crate) struct Doctor {
 
 impl Doctor {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        self.run_for(client, |_| true).await
+    }
+
+    /// Prints all findings, but fails only for faults at the places that `counts` accepts.
+    pub(crate) async fn run_for(self, client: &Client, counts: impl Fn(&str) -> bool) -> Result<(), Failure> {
         let value: Value =
             if self.repair { client.post("/doctor", &()).await? } else { client.get("/doctor").await? };
         let found: Diagnosis = serde_json::from_value(value.clone())
@@ -39,7 +44,7 @@ impl Doctor {
                 .iter()
                 .try_for_each(|finding| output::line(format!("\n{}", output::finding(finding))))?;
         }
-        let faults = found.findings.iter().any(skep_rest::Finding::is_fault);
+        let faults = found.findings.iter().any(|finding| finding.is_fault() && counts(&finding.place));
         if faults { Err(Failure::FaultsFound) } else { Ok(()) }
     }
 }

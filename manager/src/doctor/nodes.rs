@@ -53,11 +53,22 @@ pub(super) fn silent(evidence: &Evidence<'_>, node: &Node) -> Finding {
         ))
     } else {
         let cause = format!("the host is off or cut off from the others ({seen})");
-        finding
-            .cause(cause)
-            .fix(format!("start the host, or repair its network ({address}){}", removal(evidence, node)))
+        finding.cause(cause).fix(format!(
+            "start the host, or repair its network ({address}){}{}",
+            failover(evidence, node),
+            removal(evidence, node)
+        ))
     };
     finding.at(name)
+}
+
+/// Advice on how to start the services that wait for the node because of their volumes.
+fn failover(evidence: &Evidence<'_>, node: &Node) -> String {
+    let mut groups = evidence.view.volume_groups().filter(|group| group.node == node.id);
+    let volume = groups.find_map(|group| group.whole_copies().next().and(group.volumes.first()));
+    let advice =
+        |name| format!("; if it stays off, its volumes need a failover: skep volume failover {name}");
+    volume.map(|volume| advice(&volume.name)).unwrap_or_default()
 }
 
 /// Advice on how to remove a node that has been down for so long that it may be gone for good. The command

@@ -42,7 +42,7 @@ impl Add {
         let mut logins = Logins::default();
         let mut hosts = all_or_none(logins.reach(shells).await)?;
         let mut target = Target::find(client, self.name.as_deref(), &mut hosts).await?;
-        let named = hosts.len();
+        let (named, is_new) = (hosts.len(), target.swarm.is_none());
         hosts.extend(target.other_hosts(&hosts, &mut logins).await?);
         let request = Request {
             hosts: hosts.iter().map(|host| &host.facts).collect(),
@@ -63,7 +63,10 @@ impl Add {
             _ => Failure::Invalid(format!("{failure}\nAfter fixing that, run the same command again.")),
         })?;
         output::line("")?;
-        Doctor::default().run(&target.users_client()?).await
+        // A swarm that gets a replacement for a lost host has faults which are not this command's.
+        let is_named = |word: &str| hosts.iter().take(named).any(|host| host.facts.name() == word);
+        let counts = |place: &str| is_new || place.split([' ', ',']).any(is_named);
+        Doctor::default().run_for(&target.users_client()?, counts).await
     }
 }
 

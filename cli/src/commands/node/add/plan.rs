@@ -115,12 +115,16 @@ impl Plan {
     pub(super) fn describe(&self, request: &Request<'_>) -> String {
         let (name, traffic) = (request.context.unwrap_or(request.entrance), "traffic between its nodes");
         let mut lines = vec![match (request.swarm, self.encrypts) {
-            (None, true) => format!("A new swarm, with the context {name}. All {traffic} is encrypted."),
+            (None, true) => {
+                format!("This creates a swarm, and a context \"{name}\" for it. All {traffic} is encrypted.")
+            }
             (None, false) => format!(
-                "A new swarm, with the context {name}. Its addresses are private, so {traffic} is not encrypted."
+                "This creates a swarm, and a context \"{name}\" for it. Its addresses are private, so {traffic} is not encrypted."
             ),
             (Some(_), _) => {
-                format!("The swarm at {name} gets these nodes. For a new swarm, add --name CONTEXT.")
+                format!(
+                    "This adds nodes to the existing swarm \"{name}\". To create a new one instead, use --name CONTEXT."
+                )
             }
         }];
         for (plan, host) in self.hosts.iter().zip(&request.hosts) {
