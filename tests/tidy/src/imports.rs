@@ -32,6 +32,7 @@ const TABLE: &[(&str, &[&str])] = &[
     ),
     ("skep-macros", &[]),
     ("skep-usage", &["skep-rest"]),
+    ("skep-allocator", &[]),
     ("skep-names", &[]),
     (
         "skep-data",
@@ -54,6 +55,7 @@ const TABLE: &[(&str, &[&str])] = &[
         "skep-node",
         &[
             "skep-alerts",
+            "skep-allocator",
             "skep-api",
             "skep-build",
             "skep-data",
