@@ -6,6 +6,7 @@ use skep_client::{Client, Failure, Query};
 use skep_model::TASK_ID_LABEL;
 use skep_rest::{ContainerInspect, Why as Explained, WhyLink};
 
+use super::project_names::service_here;
 use crate::output::{self, inspected};
 
 /// Explain the state of a task, service, stack or URL: what was requested, what the scheduler and the node
@@ -21,8 +22,14 @@ pub(crate) struct Why {
 
 impl Why {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let value = match client.get(&format!("/why/{}", Query::segment(&self.name))).await {
-            Err(failure) if failure.is_not_found() => container(client, &self.name).await?.ok_or(failure)?,
+        let ask = async |name: &str| client.get(&format!("/why/{}", Query::segment(name))).await;
+        let value = match ask(&self.name).await {
+            Err(failure) if failure.is_not_found() => {
+                match Box::pin(service_here(client, &self.name)).await {
+                    Some(service) => ask(&service.full).await?,
+                    None => container(client, &self.name).await?.ok_or(failure)?,
+                }
+            }
             answer => answer?,
         };
         if self.format.is_some() {

@@ -21,7 +21,7 @@ fn target(target: &BackupTarget) -> Option<Finding> {
     } else if target.swarm.failures > 0 {
         Finding::fault(Check::Managers, format!("the swarm's state could not be saved to {name}"))
             .cause(&target.swarm.error)
-            .fix("remove the cause, then run \"skep backup now\"")
+            .fix("fix the cause, then run \"skep backup now\"")
             .about("backup")
     } else if target.verify_days > 0 && target.verified.failures > 0 {
         Finding::fault(Check::Managers, format!("the verification of the backup target {name} failed"))

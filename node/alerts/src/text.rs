@@ -40,7 +40,7 @@ pub(crate) fn text(notice: &Notice, bytes_max: usize) -> String {
     format!("{}{note}Swarm {}", entries.concat(), notice.swarm)
 }
 
-/// Faults first, and what is over last.
+/// Faults first, and resolved alerts last.
 fn sorted(notice: &Notice) -> Vec<&Alert> {
     let mut alerts = Vec::from_iter(&notice.alerts);
     alerts.sort_by_key(|alert| (alert.ended_at.is_some(), !alert.is_fault));
@@ -49,7 +49,7 @@ fn sorted(notice: &Notice) -> Vec<&Alert> {
 
 fn headline(alert: &Alert) -> String {
     let state = match alert {
-        Alert { ended_at: Some(_), .. } => "OVER",
+        Alert { ended_at: Some(_), .. } => "RESOLVED",
         Alert { is_fault: true, .. } => "FAULT",
         _ => "WARN",
     };

@@ -106,7 +106,13 @@ pub(super) fn limit(reason: String, wait: Duration) -> AcmeError {
 }
 
 fn unavailable(error: &(dyn std::error::Error + 'static)) -> AcmeError {
-    AcmeError::Unavailable(format!("cannot reach the ACME server: {}", innermost(error)))
+    let reason = innermost(error);
+    let hint = if reason.contains("UnknownIssuer") {
+        "; pass its root certificate to skep swarm update --acme-ca"
+    } else {
+        ""
+    };
+    AcmeError::Unavailable(format!("cannot reach the ACME server: {reason}{hint}"))
 }
 
 pub(super) fn innermost(error: &(dyn std::error::Error + 'static)) -> String {

@@ -143,7 +143,7 @@ impl SwarmImages for MemberImages {
             && self.env.now().since(*at) < FAILURE_SHOWN
         {
             let title = "cannot get an image from other nodes";
-            let fix = "remove the cause; the node tries again by itself";
+            let fix = "fix the cause; the node retries automatically";
             findings.push(Finding::fault(Check::Network, title).cause(reason.clone()).fix(fix));
         }
         let port = self.exchange.port();

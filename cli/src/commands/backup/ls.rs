@@ -92,6 +92,7 @@ pub(super) fn faults(all: &[BackupRepository]) -> Result<(), Failure> {
 fn row(repository: &BackupRepository, backup: &Backup) -> Row {
     let whole_seconds =
         backup.time.split_once('.').map_or(backup.time.clone(), |(seconds, _)| format!("{seconds}Z"));
+    let is_volume = !repository.volume.is_empty();
     vec![
         ("ID", backup.id.chars().take(8).collect()),
         ("Volume", title(repository)),
@@ -101,7 +102,7 @@ fn row(repository: &BackupRepository, backup: &Backup) -> Row {
         ("Files", backup.files.to_string()),
         ("Manual", backup.manual.to_string()),
         ("First", backup.first.to_string()),
-        ("History", backup.data_id.get(..8).unwrap_or("unknown").to_owned()),
+        ("History", backup.data_id.get(..8).unwrap_or(if is_volume { "unknown" } else { "" }).to_owned()),
         ("SwarmID", backup.swarm_id.clone()),
         ("Node", backup.hostname.clone()),
         ("Target", repository.target.clone()),

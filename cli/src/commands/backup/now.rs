@@ -86,7 +86,7 @@ impl Now {
         let of_swarm = async || {
             let all: Vec<BackupTarget> = get_patiently(client, "/backups/targets").await?;
             let asked = all.into_iter().filter(|own| targets.contains(&own.name));
-            Ok(asked.map(|own| (format!("the swarm's state for {}", own.name), own.swarm)).collect())
+            Ok(asked.map(|own| (format!("the swarm's state (target {})", own.name), own.swarm)).collect())
         };
         self.wait(&mut errors, of_swarm).await?;
         if errors.is_empty() { Ok(()) } else { Err(Failure::Invalid(errors.join("\n"))) }

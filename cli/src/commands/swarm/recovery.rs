@@ -38,7 +38,7 @@ impl Recovery {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         if client.get::<Info>("/info").await?.swarm.local_node_state != "inactive" {
             return Err(Failure::Invalid(
-                "This node is already part of a swarm. Leave the swarm first, or restore on another host."
+                "This node is already part of a swarm. Restore on another host, or first run \"skep swarm leave --force\"."
                     .into(),
             ));
         }
@@ -134,7 +134,7 @@ async fn volumes_restored(client: &Client, earlier: &BTreeSet<String>) -> Result
             let reasons: Vec<String> =
                 left.iter().filter_map(|(_, own)| own.problems.first().cloned()).collect();
             let text = format!(
-                "{}\nThe managers keep trying: remove the cause, and see \"skep volume ls --swarm\".",
+                "{}\nThe managers keep trying: fix the cause, and see \"skep volume ls --swarm\".",
                 reasons.join("\n")
             );
             return if left.is_empty() { Ok(()) } else { Err(Failure::Invalid(text)) };

@@ -290,7 +290,9 @@ impl Rollback<'_> {
         }
         let name = &service.spec.name;
         if !service.spec.pre_start.is_empty() && spec.task.container != service.spec.task.container {
-            self.warnings.push(format!("what the pre_start steps of {name} have done since is not undone"));
+            self.warnings.push(format!(
+                "changes made by the pre_start steps of {name}, such as migrations, are not undone"
+            ));
         }
         let message = format!("the stack is rolled back to revision {}", self.target.revision);
         let only_scales = spec.is_same_release(&service.spec);

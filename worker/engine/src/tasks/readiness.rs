@@ -133,7 +133,7 @@ impl Readiness {
         } else if is_obvious || (is_complete && self.has_settled(sockets)) {
             Ok(usual.or(Some(lowest)))
         } else {
-            Err(format!("more ports than {} to open, because the route names none", list(&candidates)))
+            Err(format!("ports other than {} to open, because the route names no port", list(&candidates)))
         }
     }
 

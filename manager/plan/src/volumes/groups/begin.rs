@@ -203,7 +203,7 @@ impl GroupPlan<'_> {
             let host = &self.group.hostname;
             return Err(format!(
                 "volume {volume} is on {host}, which is not down: \"skep volume move {volume}\" moves it without losing anything. \
-                 If its data there is lost, add --force"
+                 If {host} has only just failed, wait a few seconds. If only its data is lost, add --force"
             ));
         }
         let Some(any) =

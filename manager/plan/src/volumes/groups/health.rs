@@ -140,7 +140,7 @@ impl GroupPlan<'_> {
             } else {
                 self.unmovable().unwrap_or_else(|| self.nowhere(name))
             };
-            let fix = format!("remove the cause, or run \"skep node update --availability active {host}\"");
+            let fix = format!("fix the cause, or run \"skep node update --availability active {host}\"");
             (format!("volume {name} cannot leave the drained node {host}"), cause, fix)
         } else if self.needs_recovery() {
             let copies: Vec<_> =
@@ -152,7 +152,7 @@ impl GroupPlan<'_> {
                 None => error.or_else(|| self.destinations().is_empty().then(|| self.nowhere(name)))?,
             };
             let fix = format!(
-                "remove the cause, run \"skep volume restore {name}\", or start empty with \"skep volume rm --force --node {host} {name}\""
+                "fix the cause, run \"skep volume restore {name}\", or start empty with \"skep volume rm --force --node {host} {name}\""
             );
             (format!("volume {name} was lost with {host}, and is not recovered yet"), cause, fix)
         } else {
@@ -165,10 +165,10 @@ impl GroupPlan<'_> {
     fn backup_problem(&self, volume: &GroupVolume, due_at: Timestamp) -> Option<Finding> {
         let (name, state, policy) = (&volume.name, &volume.backup, self.members.backup(&volume.name)?);
         let last = match state.succeeded_at {
-            Timestamp::NEVER => "it has none yet".to_owned(),
+            Timestamp::NEVER => "it has never been backed up".to_owned(),
             at => format!("the last good one is {} old", rounded(self.now.since(at))),
         };
-        let again = format!("remove the cause, then run \"skep backup now {name}\"");
+        let again = format!("fix the cause, then wait for the retry or run \"skep backup now {name}\"");
         let finding = if let Err(reason) = usable_target(self.view, &policy.target) {
             Finding::fault(Check::Services, format!("volume {name} gets no backups; {last}")).cause(reason)
         } else if state.failures > 0 {
@@ -229,7 +229,7 @@ impl GroupPlan<'_> {
         Some(
             Finding::warning(Check::Services, title)
                 .cause(cause)
-                .fix("remove the cause; copies are made again by themselves"),
+                .fix("fix the cause; copying is retried automatically"),
         )
     }
 
@@ -237,7 +237,7 @@ impl GroupPlan<'_> {
         let failed = self.group.leftovers.iter().filter(|order| !order.report.error.is_empty());
         failed.filter(move |order| order.volumes.iter().any(|own| own == name)).map(move |order| {
             let title = format!("{} still has an outdated volume {name}", self.hostname(order.node));
-            let fix = "remove the cause; the node then renames the volume";
+            let fix = "fix the cause; the node then renames the volume";
             Finding::warning(Check::Services, title).cause(&order.report.error).fix(fix)
         })
     }
