@@ -72,7 +72,11 @@ mod tests {
         skep("node update --availability pause host1").ok();
         let file = "services: {db: {image: local, pull_policy: never, command: [sleep, '600'], init: true, volumes: ['rows:/rows']}}\n\
                     volumes: {rows: {}}";
-        cluster.host(0).skep_with_input(&["stack", "deploy", "-c", "-", "shop"], file).ok();
+        // An image that is pinned to its id would soon be copied to host1.
+        cluster
+            .host(0)
+            .skep_with_input(&["stack", "deploy", "--resolve-image=never", "-c", "-", "shop"], file)
+            .ok();
         skep("node update --availability active host1").ok();
         let tasks = skep("service ps -q shop_db").ok();
         let refused = until("the node reports its volume", || {
