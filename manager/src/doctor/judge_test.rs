@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Change, Check, Diagnosis, Finding, ManagerReport, Meta, Node, NodeDescription, NodeId, NodeReport,
-    NodeRole, NodeSpec, NodeState, NodeStatus, PathReport, Severity, Timestamp, Transaction,
+    Change, Check, Diagnosis, Finding, GroupVolume, ManagerReport, Meta, Node, NodeDescription, NodeId,
+    NodeReport, NodeRole, NodeSpec, NodeState, NodeStatus, PathReport, Severity, Timestamp, Transaction,
+    VolumeCopy, VolumeGroup, VolumeGroupId,
 };
 use skep_store::{Store, View};
 
@@ -198,6 +199,24 @@ fn what_is_less_than_silence_has_its_own_cause() {
     answers.get_mut(&NodeId::new(2)).unwrap().report.paths.remove(0);
     let missing = judged(answers, &[1, 2, 3]).findings;
     assert!(missing.len() == 1 && missing[0].place == "host2 -> host1", "{:?}", texts(&missing));
+}
+
+#[test]
+fn a_host_that_is_off_with_a_volume_that_has_a_copy_suggests_a_failover() {
+    let mut answers = healthy();
+    answers.remove(&NodeId::new(3));
+    answers.values_mut().for_each(|answer| answer.report.paths.retain(|path| path.peer.value() != 3));
+    let mut group = VolumeGroup::new(VolumeGroupId::new(1), NodeId::new(3), "host3".into());
+    group.volumes.push(GroupVolume { name: "shop_db".into(), ..GroupVolume::default() });
+    let copy = VolumeCopy { node: NodeId::new(1), taken_at: NOW, error: String::new(), lacks: Vec::new() };
+    for copies in [Vec::new(), vec![copy]] {
+        let (store, has_copy) = (Store::default(), !copies.is_empty());
+        let group = Change::Create(VolumeGroup { copies, ..group.clone() }.into());
+        store.apply(1, NOW, Transaction { changes: (1..=3).map(node).chain([group]).collect() }).unwrap();
+        let found = judge(&evidence(&store.view(), answers.clone(), &[1, 2]), Duration::ZERO).findings;
+        let host = found.iter().find(|finding| finding.place == "host3").unwrap();
+        assert_eq!(host.fix.contains("skep volume failover shop_db"), has_copy, "{host}");
+    }
 }
 
 #[test]

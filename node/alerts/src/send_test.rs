@@ -76,7 +76,7 @@ fn open_problems_come_before_those_that_are_over() {
     let mut notice = notice(2, "no");
     notice.alerts[0].ended_at = Some(Timestamp::from_nanos(300_000_000_000));
     let wanted =
-        "WARN web1: it said no\ncause: no\nfix: mend it\n\nOVER web0: it said no\nlasted: 5 minutes\n\n";
+        "WARN web1: it said no\ncause: no\nfix: mend it\n\nRESOLVED web0: it said no\nlasted: 5 minutes\n\n";
     assert!(text(&notice, 3500).starts_with(wanted));
 }
 
