@@ -186,6 +186,18 @@ mod tests {
     }
 
     #[test]
+    fn down_deletes_a_volume_that_its_node_has_not_reported_yet() {
+        let host = host();
+        let file = format!(
+            "services: {{web: {{image: '{IMAGE}', command: [sleep, '600'], stop_signal: KILL, volumes: ['data:/data'], \
+             deploy: {{mode: global}}}}}}\nvolumes: {{data: }}"
+        );
+        host.skep_with_input(&["stack", "deploy", "-c", "-", "preview"], &file).ok();
+        let said = host.skep(&["down", "--volumes", "preview"]).ok();
+        assert_eq!(host.skep(&["volume", "ls", "-q"]).ok(), "", "{said}");
+    }
+
+    #[test]
     fn volumes_are_made_by_hand_with_a_file_system_in_their_place() {
         let host = host();
         let made = host.skep(&[

@@ -5,6 +5,8 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use futures::{StreamExt, TryStreamExt, stream};
+use serde_json::Value;
 use skep_manager::access::{Disposal, StackVolume};
 use skep_model::{NodeId, limits};
 use skep_rest::{StackVolumes, SwarmVolume};
@@ -13,9 +15,12 @@ use crate::context::api::Api;
 use crate::http::body::JsonBody;
 use crate::http::refusal::Refusal;
 use crate::http::refusal::unavailable;
-use crate::relay::reports::command;
+use crate::relay::reports::{command, read};
 
 const PAUSE: Duration = Duration::from_millis(200);
+const NODES_AT_ONCE: usize = 32;
+/// How long a node may take to list its volumes.
+const PATIENCE: Duration = Duration::from_secs(5);
 
 /// `POST /stacks/{name}/volumes/remove`, and `/plan`, which says what that would do once the services are gone.
 pub(crate) async fn remove<const IS_PLAN: bool>(
@@ -23,10 +28,17 @@ pub(crate) async fn remove<const IS_PLAN: bool>(
     Path(stack): Path<String>,
     JsonBody(StackVolumes { names, services }): JsonBody<StackVolumes>,
 ) -> Result<Json<Vec<SwarmVolume>>, Refusal> {
-    // Services of other stacks keep a volume too.
-    let view = api.reading().await?.control.view();
     let disposal =
         Disposal { stack: &stack, names: &names, services: &services, is_confined: api.confined().is_some() };
+    // Services of other stacks keep a volume too.
+    let control = api.reading().await?.control;
+    if !IS_PLAN && !names.is_empty() && disposal.volumes(&control.view(), false).is_ok() {
+        let nodes: Vec<NodeId> =
+            control.view().nodes().filter(|it| it.may_be_there()).map(|it| it.id).collect();
+        let each = stream::iter(nodes).map(Ok);
+        each.try_for_each_concurrent(NODES_AT_ONCE, |node| until_reported(&api, node, &names)).await?;
+    }
+    let view = control.view();
     let mut listed = Vec::new();
     for StackVolume { name, node: id, kept } in disposal.volumes(&view, IS_PLAN).map_err(Refusal::denied)? {
         let Some(node) = view.node(id) else { continue };
@@ -55,6 +67,30 @@ pub(crate) async fn remove<const IS_PLAN: bool>(
         }
     }
     Ok(Json(listed.into_iter().map(|(_, volume)| volume).collect()))
+}
+
+/// Returns when the swarm knows which of these volumes the node has. Nodes report a new one after a moment, and global
+/// services have no records of theirs. If the node does not answer, its last report counts.
+async fn until_reported(api: &Api, node: NodeId, names: &[String]) -> Result<(), Refusal> {
+    let end = api.env.uptime() + limits::VOLUME_REPORT_WAIT;
+    while let Ok(Ok(list)) = api.env.timeout(PATIENCE, read::<Value>(api, node, "/volumes")).await {
+        let view = api.managing()?.control.view();
+        let Some(node) = view.node(node) else { break };
+        let present = list["Volumes"].as_array().into_iter().flatten().filter_map(|it| it["Name"].as_str());
+        let Some(name) =
+            present.filter(|name| names.iter().any(|it| it == name)).find(|name| !node.has_volume(name))
+        else {
+            break;
+        };
+        if api.env.uptime() > end {
+            return Err(unavailable(format!(
+                "{} has not reported its volume {name}",
+                node.description.hostname
+            )));
+        }
+        api.env.sleep(PAUSE).await;
+    }
+    Ok(())
 }
 
 /// Returns when the swarm has heard of it, so that the next deployment does not look for the data.
