@@ -119,7 +119,7 @@ fn with_skep(binary: &Path) -> Result<Site> {
     let cluster = Cluster::of(binary, 1, HOSTS - 1);
     image::import(&cluster.api(0))?;
     let mut up = cluster.host(0).command();
-    up.args(["up", "--name", "app", "--detach", "--wait"]);
+    up.args(["up", "--name", "app"]);
     Ok(Site {
         project: project("build: .")?,
         outside: cluster.switch().namespace(),
