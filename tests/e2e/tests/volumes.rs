@@ -3,7 +3,7 @@
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
-    use skep_harness::{Api, Host, until};
+    use skep_harness::{Api, Cluster, Host, until};
 
     const IMAGE: &str = "bb:1";
 
@@ -187,14 +187,18 @@ mod tests {
 
     #[test]
     fn down_deletes_a_volume_that_its_node_has_not_reported_yet() {
-        let host = host();
+        let mut cluster = Cluster::new(1, 1);
+        cluster.each_at_once(|host| host.import_busybox(IMAGE));
+        let host = cluster.host(0);
         let file = format!(
             "services: {{web: {{image: '{IMAGE}', command: [sleep, '600'], stop_signal: KILL, volumes: ['data:/data'], \
              deploy: {{mode: global}}}}}}\nvolumes: {{data: }}"
         );
         host.skep_with_input(&["stack", "deploy", "-c", "-", "preview"], &file).ok();
         let said = host.skep(&["down", "--volumes", "preview"]).ok();
-        assert_eq!(host.skep(&["volume", "ls", "-q"]).ok(), "", "{said}");
+        for number in 0..2 {
+            assert_eq!(cluster.host(number).skep(&["volume", "ls", "-q"]).ok(), "", "{said}");
+        }
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Lets managers read a node's reports: what it uses, what is on its disk, its logs and its events.
 //!
 //! A report is a call of the node's own API. Its path travels through the leader's relay, and its answer comes back the
-//! same way. Volumes are removed and renamed like that too, and no other calls of the API can be reached.
+//! same way. Volumes are listed, removed and renamed like that too, and no other calls of the API can be reached.
 
 use std::io;
 

@@ -83,7 +83,6 @@ const NODE: &[Route] = routes! {
     POST "/commit" => containers::operations::commit, Admin All Host "container commit";
     POST "/system/restart" => system::daemon::restart, Admin All Access "system restart";
     POST "/system/drain" => system::daemon::drain, Admin All Access "system drain";
-    GET "/volumes" => volumes::local::list, Admin All Read "volume ls";
     POST "/volumes/create" => volumes::local::create, Admin All Access "volume create";
     POST "/volumes/prune" => volumes::local::prune, Admin All Access "volume prune";
     GET "/volumes/{name}" => volumes::local::inspect, Admin All Read "volume inspect";
@@ -104,6 +103,7 @@ const NODE: &[Route] = routes! {
 /// Calls about this node that managers may also make, through the relay.
 const REPORTS: &[Route] = routes! {
     GET "/events" => events::events, View Own Read "events";
+    GET "/volumes" => volumes::local::list, Admin All Read "volume ls";
     DELETE "/volumes/{name}" => volumes::local::remove, Admin All Access "volume rm";
     POST "/volumes/{name}/rename" => volumes::local::rename, Admin All Access "volume rename";
     GET "/system/df" => system::disk_usage::df, Admin All Read "system df";
