@@ -42,7 +42,9 @@ impl Add {
         let mut logins = Logins::default();
         let mut hosts = all_or_none(logins.reach(shells).await)?;
         let mut target = Target::find(client, self.name.as_deref(), &mut hosts).await?;
-        let (named, is_new) = (hosts.len(), target.swarm.is_none());
+        let named = hosts.len();
+        let has_lost_host =
+            target.swarm.iter().flat_map(|it| &it.nodes).any(|node| node.status.state == "down");
         hosts.extend(target.other_hosts(&hosts, &mut logins).await?);
         let request = Request {
             hosts: hosts.iter().map(|host| &host.facts).collect(),
@@ -65,7 +67,7 @@ impl Add {
         output::line("")?;
         // A swarm that gets a replacement for a lost host has faults which are not this command's.
         let is_named = |word: &str| hosts.iter().take(named).any(|host| host.facts.name() == word);
-        let counts = |place: &str| is_new || place.split([' ', ',']).any(is_named);
+        let counts = |place: &str| !has_lost_host || place.split([' ', ',']).any(is_named);
         Doctor::default().run_for(&target.users_client()?, counts).await
     }
 }
