@@ -6,10 +6,10 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use futures::{StreamExt, TryStreamExt, stream};
-use serde_json::Value;
+
 use skep_manager::access::{Disposal, StackVolume};
 use skep_model::{NodeId, limits};
-use skep_rest::{StackVolumes, SwarmVolume};
+use skep_rest::{StackVolumes, SwarmVolume, Volumes};
 
 use crate::context::api::Api;
 use crate::http::body::JsonBody;
@@ -73,12 +73,11 @@ pub(crate) async fn remove<const IS_PLAN: bool>(
 /// services have no records of theirs. If the node does not answer, its last report counts.
 async fn until_reported(api: &Api, node: NodeId, names: &[String]) -> Result<(), Refusal> {
     let end = api.env.uptime() + limits::VOLUME_REPORT_WAIT;
-    while let Ok(Ok(list)) = api.env.timeout(PATIENCE, read::<Value>(api, node, "/volumes")).await {
+    while let Ok(Ok(list)) = api.env.timeout(PATIENCE, read::<Volumes>(api, node, "/volumes")).await {
         let view = api.managing()?.control.view();
         let Some(node) = view.node(node) else { break };
-        let present = list["Volumes"].as_array().into_iter().flatten().filter_map(|it| it["Name"].as_str());
-        let Some(name) =
-            present.filter(|name| names.iter().any(|it| it == name)).find(|name| !node.has_volume(name))
+        let present = list.volumes.iter().flatten().map(|it| &it.name);
+        let Some(name) = present.filter(|name| names.contains(name)).find(|name| !node.has_volume(name))
         else {
             break;
         };
