@@ -1,12 +1,20 @@
 //! Prepares the daemon's process, and returns free memory to the kernel.
+#![expect(unsafe_code, reason = "tuning glibc's allocator needs FFI calls")]
 
 use std::time::Duration;
 
 use nix::sys::signal::SigSet;
 use skep_runtime::Env;
 
+/// Blocks of at least this size are returned to the kernel when they are freed.
+const MMAP_THRESHOLD_BYTES: i32 = 64 * 1024;
+/// Number of heaps that threads share. Each keeps the memory that was freed in it.
+const ARENAS_MAX: i32 = 2;
 /// How often free memory is checked.
 const LOOK: Duration = Duration::from_secs(3);
+/// How much the amount of free memory must change before it is returned, in bytes. Returning it takes a
+/// millisecond or two.
+const CHANGE_BYTES: i32 = 512 * 1024;
 
 /// Unblocks signals that the parent blocked, raises the limit of open files, and lets the allocator keep
 /// little free memory.
@@ -17,8 +25,12 @@ pub(crate) fn prepare() {
     if let Err(error) = SigSet::empty().thread_set_mask() {
         tracing::warn!(%error, "signals that the parent blocked stay blocked");
     }
-    skep_allocator::keep_heap_small();
-    skep_allocator::cache_freed_blocks();
+    #[cfg(target_env = "gnu")]
+    // SAFETY: mallopt only sets parameters of the allocator, and there are no other threads yet.
+    unsafe {
+        libc::mallopt(libc::M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);
+        libc::mallopt(libc::M_ARENA_MAX, ARENAS_MAX);
+    }
 }
 
 /// Undoes what [`prepare`] changed and another program would inherit.
@@ -26,11 +38,36 @@ pub(crate) fn undo() {
     skep_engine::restore_open_files();
 }
 
-/// Returns free memory to the kernel after each burst of work.
+/// Returns free memory to the kernel after a burst of work. Otherwise glibc keeps free memory between used
+/// blocks; after 10,000 tasks this was as much as the used memory.
 pub(crate) async fn give_back(env: Env) {
-    let mut trimmer = skep_allocator::Trimmer::default();
+    let mut last = 0;
     loop {
         env.sleep(LOOK).await;
-        trimmer.trim();
+        let free = free_bytes();
+        if free.wrapping_sub(last).wrapping_abs() > CHANGE_BYTES {
+            trim();
+            last = free_bytes();
+        }
+    }
+}
+
+/// Bytes that the allocator holds but that are not in use. The counter wraps around, so only differences are
+/// meaningful.
+fn free_bytes() -> i32 {
+    #[cfg(target_env = "gnu")]
+    // SAFETY: mallinfo reads counters under the allocator's own locks.
+    unsafe {
+        libc::mallinfo().fordblks
+    }
+    #[cfg(not(target_env = "gnu"))]
+    0
+}
+
+fn trim() {
+    #[cfg(target_env = "gnu")]
+    // SAFETY: malloc_trim works under the allocator's own locks.
+    unsafe {
+        libc::malloc_trim(0);
     }
 }

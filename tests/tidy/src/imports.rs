@@ -32,7 +32,6 @@ const TABLE: &[(&str, &[&str])] = &[
     ),
     ("skep-macros", &[]),
     ("skep-usage", &["skep-rest"]),
-    ("skep-allocator", &[]),
     ("skep-names", &[]),
     (
         "skep-data",
@@ -55,7 +54,6 @@ const TABLE: &[(&str, &[&str])] = &[
         "skep-node",
         &[
             "skep-alerts",
-            "skep-allocator",
             "skep-api",
             "skep-build",
             "skep-data",

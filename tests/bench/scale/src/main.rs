@@ -37,8 +37,6 @@ use crate::arguments::{Arguments, Task};
 
 #[tokio::main(worker_threads = 2)]
 async fn main() -> ExitCode {
-    // As in the daemon.
-    skep_allocator::cache_freed_blocks();
     match run(Arguments::parse().task).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
