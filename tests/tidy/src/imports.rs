@@ -97,7 +97,6 @@ const TABLE: &[(&str, &[&str])] = &[
     ("skep-log", &[]),
     // The second one only with the feature `sim`.
     ("skep-raft", &["skep-log", "skep-runtime"]),
-    ("base2histogram", &[]),
     ("skep-plan", &["skep-model", "skep-runtime", "skep-store"]),
     (
         "skep-worker",
