@@ -4,7 +4,6 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rustls::crypto::ring;
 use rustls::{ClientConfig, RootCertStore};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -44,7 +43,7 @@ impl Tls {
         let chain = certificates(cert).map_err(|error| failed("client certificate")(&error))?;
         let key =
             PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(|error| failed("client key")(&error))?;
-        let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let config = ClientConfig::builder_with_provider(Arc::new(skep_tls::crypto_provider()))
             .with_safe_default_protocol_versions()
             .map_err(|error| failed("settings")(&error))?
             .with_root_certificates(roots)

@@ -11,6 +11,7 @@
 //! also carries which entries each member is known to have acknowledged, so that a member whose disk was
 //! emptied or restored to an older state is detected before it votes (`witness.rs`, [`RaftNode::disk_lost`]).
 
+mod bodies;
 mod change;
 mod commit_notices;
 mod contact;

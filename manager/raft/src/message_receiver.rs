@@ -1,10 +1,12 @@
 //! The receiving side: checks that a message is from the same cluster and epoch, then does what it asks.
 
 use openraft::Snapshot;
+use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::Fatal;
-use openraft::raft::{AppendEntriesResponse, TransferLeaderRequest};
+use openraft::raft::{TransferLeaderRequest, VoteRequest};
 use tokio::sync::{Mutex, Notify};
 
+use crate::bodies::{Appended, Candidacy, last_entry};
 use crate::fence::Fence;
 use crate::message::{self, MessageKind, Piece, PieceTaken, RaftMessage, Refusal};
 use crate::snapshot_receiver::SnapshotReceiver;
@@ -36,11 +38,11 @@ impl MessageReceiver {
         }
         match message.kind {
             MessageKind::Append => message::answer(&self.append(raft, body).await),
-            MessageKind::Vote => message::answer(&match message::decode(body) {
+            MessageKind::Vote => message::answer(&match vote_request(raft, body) {
                 Ok(request) => raft.vote(request).await.map_err(stopped),
                 Err(refusal) => Err(refusal),
             }),
-            MessageKind::PreVote => message::answer(&match message::decode(body) {
+            MessageKind::PreVote => message::answer(&match vote_request(raft, body) {
                 Ok(request) => raft.pre_vote(request).await.map_err(stopped),
                 Err(refusal) => Err(refusal),
             }),
@@ -54,12 +56,14 @@ impl MessageReceiver {
         }
     }
 
-    async fn append(&self, raft: &Raft, body: &[u8]) -> Result<AppendEntriesResponse<TypeConfig>, Refusal> {
-        let answer = raft.append_entries(message::decode(body)?).await.map_err(stopped)?;
-        if answer.is_success() {
+    async fn append(&self, raft: &Raft, body: &[u8]) -> Result<Appended, Refusal> {
+        let request = message::decode(body)?;
+        let last = last_entry(&request);
+        let result = raft.append_entries(request).await.map_err(stopped)?;
+        if result.is_ok() {
             self.heard.notify_waiters();
         }
-        Ok(answer)
+        Ok(Appended::new(result, last))
     }
 
     fn fence(&self, message: &RaftMessage) -> Result<(), Refusal> {
@@ -101,6 +105,11 @@ impl MessageReceiver {
             .map_err(|error: Fatal<_>| stopped(error))?;
         Ok(PieceTaken { installed: Some(response.vote) })
     }
+}
+
+fn vote_request(raft: &Raft, body: &[u8]) -> Result<VoteRequest<TypeConfig>, Refusal> {
+    let own_vote = raft.server_metrics().borrow_watched().vote;
+    Ok(message::decode::<Candidacy>(body)?.into_request(own_vote))
 }
 
 fn stopped(error: impl std::fmt::Display) -> Refusal {

@@ -12,8 +12,8 @@ use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable};
 use openraft::network::{RPCOption, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
 };
 use openraft::type_config::TypeConfigExt;
 use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
@@ -21,6 +21,7 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::bodies::{Appended, Candidacy};
 use crate::commit_notices::thinned;
 use crate::fence::Fence;
 use crate::message::{MessageKind, Piece, PieceTaken, RaftMessage, Refusal};
@@ -62,7 +63,11 @@ impl RaftNetworkFactory<TypeConfig> for Peers {
 
     async fn new_client(&mut self, target: u64, node: &Member) -> Peer {
         self.0.addresses.lock().insert(target, node.address.clone());
-        Peer { network: self.0.clone(), target, rests: Arc::default() }
+        Peer { network: self.0.clone(), target, rests: Arc::default(), sends_heartbeats: false }
+    }
+
+    async fn new_heartbeat_client(&mut self, target: u64, node: &Member) -> Peer {
+        Peer { sends_heartbeats: true, ..self.new_client(target, node).await }
     }
 }
 
@@ -72,6 +77,7 @@ pub(crate) struct Peer {
     target: u64,
     /// Whether the next entries can wait ([`crate::spare`]).
     rests: Arc<AtomicBool>,
+    sends_heartbeats: bool,
 }
 
 impl Peer {
@@ -131,13 +137,16 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     async fn append_entries(
         &mut self,
         rpc: AppendEntriesRequest<TypeConfig>,
-        _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+        option: RPCOption,
+    ) -> Answer<AppendResult<TypeConfig>> {
         let (term, witness) = (rpc.vote.leader_id().term, &self.network.witness);
         witness.leads(term, rpc.leader_commit.map(|committed| committed.index()));
-        let answer: AppendEntriesResponse<TypeConfig> =
-            self.call(MessageKind::Append, RPCTypes::AppendEntries, &rpc, self.network.append_limit).await?;
-        if let Some(index) = acknowledged(&rpc, &answer) {
+        // openraft sends no heartbeat while the last one is unanswered, so a lost one must not last as long as the lease.
+        let limit = if self.sends_heartbeats { option.hard_ttl() } else { self.network.append_limit };
+        let appended: Appended = self.call(MessageKind::Append, RPCTypes::AppendEntries, &rpc, limit).await?;
+        let answer = appended.into_result(&rpc).map_err(|refusal| NetworkError::new(&refusal))?;
+        if let Ok(Some(stored)) = &answer {
+            let index = stored.index();
             witness.acknowledged(term, self.target, index);
             let rests = !rpc.entries.is_empty() && self.network.spare.stored(self.target, (term, index));
             self.rests.store(rests, Ordering::Relaxed);
@@ -149,7 +158,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         &'s mut self,
         input: S,
         option: RPCOption,
-    ) -> BoxFuture<'s, Answer<BoxStream<'s, Answer<StreamAppendResult<TypeConfig>>>>>
+    ) -> BoxFuture<'s, Answer<BoxStream<'s, Answer<AppendResult<TypeConfig>>>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
@@ -168,7 +177,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(MessageKind::Vote, RPCTypes::Vote, &rpc, option.hard_ttl()).await
+        self.call(MessageKind::Vote, RPCTypes::Vote, &Candidacy::new(&rpc), option.hard_ttl()).await
     }
 
     async fn pre_vote(
@@ -176,7 +185,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(MessageKind::PreVote, RPCTypes::Vote, &rpc, option.hard_ttl()).await
+        self.call(MessageKind::PreVote, RPCTypes::PreVote, &Candidacy::new(&rpc), option.hard_ttl()).await
     }
 
     async fn full_snapshot(
@@ -233,19 +242,4 @@ fn piece(snapshot: &mut SnapshotData) -> Result<Vec<u8>, StreamingError<TypeConf
     let read = (&mut snapshot.reader).take(PIECE_BYTES as u64).read_to_end(&mut bytes);
     read.map_err(|error| NetworkError::new(&error))?;
     Ok(bytes)
-}
-
-/// The last index that a follower has acknowledged with its answer.
-fn acknowledged(
-    request: &AppendEntriesRequest<TypeConfig>,
-    answer: &AppendEntriesResponse<TypeConfig>,
-) -> Option<u64> {
-    let last = match answer {
-        AppendEntriesResponse::Success => {
-            request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id)
-        }
-        AppendEntriesResponse::PartialSuccess(matching) => *matching,
-        AppendEntriesResponse::Conflict | AppendEntriesResponse::HigherVote(_) => None,
-    };
-    last.map(|last| last.index())
 }

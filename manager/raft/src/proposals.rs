@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use openraft::errors::{ClientWriteError, Fatal};
-use openraft::raft::WriteResult;
+use openraft::raft::{WriteOption, WriteResult};
 use openraft::type_config::TypeConfigExt;
 use tokio::sync::{mpsc, oneshot};
 
@@ -36,7 +36,7 @@ pub(crate) async fn run(node: Weak<Inner>, mut proposals: mpsc::Receiver<Proposa
     while proposals.recv_many(&mut group, GROUP_MAX).await > 0 {
         let Some(raft) = node.upgrade().map(|inner| inner.raft().clone()) else { return };
         let (commands, callers): (Vec<_>, Vec<_>) = group.drain(..).unzip();
-        let results = raft.client_write_many(commands).await;
+        let results = raft.client_write_many(commands, WriteOption::default()).await;
         let results = results.unwrap_or_else(|_| futures::stream::empty().boxed());
         // A slow group goes on by itself.
         drop(TypeConfig::timeout(WAIT_MAX, TypeConfig::spawn(answer(node.clone(), results, callers))).await);

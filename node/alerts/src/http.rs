@@ -44,7 +44,7 @@ async fn client(env: &Env, has_tls: bool) -> Result<Client, String> {
         let system = env.spawn_blocking("certificates", || rustls_native_certs::load_native_certs().certs);
         roots.add_parsable_certificates(system.await.unwrap_or_default());
     }
-    let tls = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let tls = ClientConfig::builder_with_provider(Arc::new(skep_tls::crypto_provider()));
     let tls = tls.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
     Client::builder()
         .tls_backend_preconfigured(tls.with_root_certificates(roots).with_no_client_auth())

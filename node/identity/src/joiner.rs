@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rustls::client::Resumption;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, ring, verify_tls13_signature};
+use rustls::crypto::{CryptoProvider, verify_tls13_signature};
 use rustls::version::TLS13;
 use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
@@ -23,7 +23,7 @@ use crate::tls::channel;
 /// When the root certificate cannot be read.
 pub fn joiner_channel(root_pem: Option<&str>, address: String) -> Result<Channel, IdentityError> {
     let unusable = IdentityError::unusable("root certificate");
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(skep_tls::crypto_provider());
     let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_protocol_versions(&[&TLS13])
         .map_err(|error| unusable(&error))?;

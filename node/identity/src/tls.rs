@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
 use rustls::client::Resumption;
-use rustls::crypto::ring;
 use rustls::server::WebPkiClientVerifier;
 use rustls::version::TLS13;
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
@@ -43,7 +42,7 @@ const RAFT_PROTOCOL: &[u8] = b"skep-raft";
 /// When the identity cannot be used.
 pub(crate) fn server_config(identity: &NodeIdentity) -> Result<Arc<ServerConfig>, IdentityError> {
     let unusable = IdentityError::unusable("node certificate");
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(skep_tls::crypto_provider());
     let verifier =
         WebPkiClientVerifier::builder_with_provider(Arc::new(roots(identity)?), Arc::clone(&provider))
             .allow_unauthenticated()
@@ -64,7 +63,7 @@ pub(crate) fn server_config(identity: &NodeIdentity) -> Result<Arc<ServerConfig>
 /// The client's TLS settings: it shows the node's certificate and accepts only servers of the same root.
 pub(crate) fn client_config(identity: &NodeIdentity) -> Result<Arc<ClientConfig>, IdentityError> {
     let unusable = IdentityError::unusable("node certificate");
-    let mut config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let mut config = ClientConfig::builder_with_provider(Arc::new(skep_tls::crypto_provider()))
         .with_protocol_versions(&[&TLS13])
         .map_err(|error| unusable(&error))?
         .with_root_certificates(roots(identity)?)

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rustls::RootCertStore;
-use rustls::crypto::ring;
 use rustls::server::WebPkiClientVerifier;
 use rustls_pki_types::{CertificateDer, UnixTime};
 use x509_parser::prelude::{FromDer, X509Certificate};
@@ -40,7 +39,7 @@ pub(crate) fn hangs_on(
     let at = UnixTime::since_unix_epoch(Duration::from_secs(u64::try_from(middle).unwrap_or_default()));
     let mut roots = RootCertStore::empty();
     roots.add(root).map_err(|error| unusable(&error))?;
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(skep_tls::crypto_provider());
     let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider)
         .build()
         .map_err(|error| unusable(&error))?;

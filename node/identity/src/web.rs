@@ -6,7 +6,6 @@ use rcgen::{
     BasicConstraints, CertificateParams, CidrSubnet, DistinguishedName, DnType, ExtendedKeyUsagePurpose,
     GeneralSubtree, IsCa, Issuer, KeyPair, KeyUsagePurpose, NameConstraints,
 };
-use rustls::crypto::ring::default_provider;
 use rustls::sign::CertifiedKey;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
@@ -42,7 +41,7 @@ pub fn read(bundle: &[u8]) -> Result<Leaf, String> {
         .clone();
     let key = PrivateKeyDer::from_pem_slice(bundle)
         .map_err(|_| "it has no private key: append one in PEM, without a passphrase")?;
-    CertifiedKey::from_der(chain, key, &default_provider()).map_err(|error| match error {
+    CertifiedKey::from_der(chain, key, &skep_tls::crypto_provider()).map_err(|error| match error {
         rustls::Error::InconsistentKeys(_) => {
             "the private key does not belong to the first certificate".to_owned()
         }
@@ -168,9 +167,10 @@ mod tests {
         assert!(root.ends_with(&key.serialize_pem()), "the copies of the old root stay good");
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_slice(chain(&root).as_bytes()).unwrap()).unwrap();
-        let verifier = WebPkiServerVerifier::builder_with_provider(roots.into(), default_provider().into())
-            .build()
-            .unwrap();
+        let verifier =
+            WebPkiServerVerifier::builder_with_provider(roots.into(), skep_tls::crypto_provider().into())
+                .build()
+                .unwrap();
         for (name, trusted) in [
             ("shop.localhost", true),
             ("a.b.internal", true),

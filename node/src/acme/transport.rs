@@ -31,7 +31,7 @@ pub(super) async fn client(env: &Env, roots: &str) -> Result<reqwest::Client, St
     let mut store = RootCertStore::empty();
     store.add_parsable_certificates(system.unwrap_or_default());
     store.add_parsable_certificates(CertificateDer::pem_slice_iter(roots.as_bytes()).flatten());
-    let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let builder = ClientConfig::builder_with_provider(Arc::new(skep_tls::crypto_provider()));
     let builder = builder.with_safe_default_protocol_versions().map_err(|error| innermost(&error))?;
     let client = reqwest::Client::builder()
         .tls_backend_preconfigured(builder.with_root_certificates(store).with_no_client_auth())

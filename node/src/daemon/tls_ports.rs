@@ -8,7 +8,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rustls::crypto::ring;
 use rustls::server::WebPkiClientVerifier;
 use rustls::{RootCertStore, ServerConfig};
 use rustls_pki_types::pem::PemObject;
@@ -85,7 +84,7 @@ fn config(files: &TlsFiles) -> Result<ServerConfig, DaemonError> {
     for root in certificates(&files.ca)? {
         roots.add(root).map_err(|error| unusable(&files.ca, &error))?;
     }
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(skep_tls::crypto_provider());
     let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider))
         .build()
         .map_err(|error| unusable(&files.ca, &error))?;

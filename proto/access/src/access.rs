@@ -123,12 +123,11 @@ impl Access {
             subject_public_key_info: self.root_key.clone().into(),
             name_constraints: None,
         };
-        let mut config =
-            ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
-                .with_protocol_versions(&[&TLS13])
-                .map_err(|error| AccessError::unusable("TLS settings")(&error))?
-                .with_root_certificates(RootCertStore { roots: vec![root] })
-                .with_no_client_auth();
+        let mut config = ClientConfig::builder_with_provider(Arc::new(skep_tls::crypto_provider()))
+            .with_protocol_versions(&[&TLS13])
+            .map_err(|error| AccessError::unusable("TLS settings")(&error))?
+            .with_root_certificates(RootCertStore { roots: vec![root] })
+            .with_no_client_auth();
         config.resumption = Resumption::disabled();
         config.alpn_protocols = vec![API_PROTOCOL.to_vec()];
         Ok(Arc::new(config))

@@ -12,7 +12,7 @@ const TABLE: &[(&str, &[&str])] = &[
     ("skep-wire", &["skep-model"]),
     ("skep-rest", &["skep-model"]),
     ("skep-runtime", &["skep-model"]),
-    ("skep-identity", &["skep-model"]),
+    ("skep-identity", &["skep-model", "skep-tls"]),
     ("skep-durable", &["skep-files"]),
     (
         "skep-api",
@@ -48,8 +48,8 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-wire",
         ],
     ),
-    ("skep-backup", &["skep-files"]),
-    ("skep-alerts", &["skep-model", "skep-rest", "skep-runtime"]),
+    ("skep-backup", &["skep-files", "skep-tls"]),
+    ("skep-alerts", &["skep-model", "skep-rest", "skep-runtime", "skep-tls"]),
     (
         "skep-node",
         &[
@@ -76,6 +76,7 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-files",
             "skep-usage",
             "skep-worker",
+            "skep-tls",
         ],
     ),
     (
@@ -141,9 +142,9 @@ const TABLE: &[(&str, &[&str])] = &[
         &["skep-archive", "skep-compression", "skep-dockerfile", "skep-durable", "skep-files", "skep-model"],
     ),
     ("skep-network", &["skep-files", "skep-model", "skep-process"]),
-    ("skep-proxy", &["skep-files", "skep-model", "skep-process"]),
+    ("skep-proxy", &["skep-files", "skep-model", "skep-process", "skep-tls"]),
     ("skep-process", &[]),
-    ("skep-registry", &[]),
+    ("skep-registry", &["skep-tls"]),
     ("skep-dockerfile", &["skep-model"]),
     ("skep-build", &["skep-compression", "skep-dockerfile", "skep-model", "skep-runtime", "skep-files"]),
     ("skep-compression", &[]),
@@ -177,10 +178,11 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-whoami",
         ],
     ),
+    ("skep-tls", &[]),
     ("skep-whoami", &[]),
-    ("skep-client", &["skep-access", "skep-model", "skep-rest"]),
+    ("skep-client", &["skep-access", "skep-model", "skep-rest", "skep-tls"]),
     ("skep-archive", &["skep-files", "skep-model"]),
-    ("skep-access", &["skep-model"]),
+    ("skep-access", &["skep-model", "skep-tls"]),
 ];
 
 #[test]

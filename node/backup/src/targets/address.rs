@@ -69,7 +69,7 @@ pub fn http_client(location: &Location) -> Result<Client> {
     if matches!(location, Location::S3 { endpoint, .. } if endpoint.starts_with("https:")) {
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     }
-    let tls = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let tls = ClientConfig::builder_with_provider(Arc::new(skep_tls::crypto_provider()));
     let tls = tls.with_safe_default_protocol_versions().map_err(Error::other)?;
     let client = Client::builder()
         .tls_backend_preconfigured(tls.with_root_certificates(roots).with_no_client_auth())

@@ -25,7 +25,7 @@ pub(super) async fn connect(stream: TcpStream, host: &str, http2: bool) -> io::R
 }
 
 fn config(protocol: &str) -> Result<Arc<ClientConfig>, Error> {
-    let mut config = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+    let mut config = ClientConfig::builder_with_provider(Arc::new(skep_tls::crypto_provider()))
         .with_safe_default_protocol_versions()?
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(AnyCertificate))
@@ -69,6 +69,6 @@ impl ServerCertVerifier for AnyCertificate {
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        rustls::crypto::ring::default_provider().signature_verification_algorithms.supported_schemes()
+        skep_tls::crypto_provider().signature_verification_algorithms.supported_schemes()
     }
 }

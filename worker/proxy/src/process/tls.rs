@@ -5,7 +5,7 @@ use std::io;
 use std::sync::{Arc, OnceLock};
 
 use rustls::ServerConfig;
-use rustls::crypto::ring::{Ticketer, cipher_suite, default_provider};
+use rustls::crypto::ring::{Ticketer, cipher_suite};
 use rustls::server::{ClientHello, NoServerSessionStorage, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 pub(super) use tokio_rustls::TlsAcceptor as Acceptor;
@@ -28,7 +28,7 @@ pub(super) fn serve_certificates_of(routing: &Arc<Routing>) {
 }
 
 fn config() -> Result<Arc<ServerConfig>, rustls::Error> {
-    let mut provider = default_provider();
+    let mut provider = skep_tls::crypto_provider();
     // Browsers ask for these first; they take the least time.
     let fastest = [
         cipher_suite::TLS13_AES_128_GCM_SHA256,

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use rustls::crypto::ring;
 use rustls::{ClientConfig, RootCertStore};
 use rustls_pki_types::CertificateDer;
 
@@ -12,7 +11,7 @@ use super::verifier::{Trust, Verifier};
 /// Creates TLS settings that trust the system's authorities and those of the registry. For an insecure
 /// registry any certificate is accepted.
 pub(super) fn config(certificates: Certificates, insecure: bool) -> Result<ClientConfig, rustls::Error> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(skep_tls::crypto_provider());
     let trust = if insecure { Trust::All } else { known(certificates.authorities)? };
     let verifier = Verifier { provider: Arc::clone(&provider), trust };
     let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;

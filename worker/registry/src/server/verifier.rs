@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{WebPkiServerVerifier, verify_server_name};
-use rustls::crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
@@ -26,7 +26,7 @@ impl Trust {
         roots: RootCertStore,
         held: Vec<CertificateDer<'static>>,
     ) -> Result<Self, rustls::Error> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = Arc::new(skep_tls::crypto_provider());
         let built = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build();
         let authorities = built.map_err(|error| rustls::Error::General(error.to_string()))?;
         Ok(Self::Known { authorities, held })
@@ -129,7 +129,7 @@ mod tests {
         roots.add(other.clone()).unwrap();
         let trust =
             Trust::known(roots, if is_held { vec![other, own.clone()] } else { vec![other] }).unwrap();
-        let verifier = Verifier { provider: Arc::new(ring::default_provider()), trust };
+        let verifier = Verifier { provider: Arc::new(skep_tls::crypto_provider()), trust };
         let now = UnixTime::since_unix_epoch(Duration::from_secs((year - 1970) * 31_557_600 + 86_400));
         let verified = verifier.verify_server_cert(&own, &[], &ServerName::try_from(name).unwrap(), &[], now);
         verified.map(drop)

@@ -44,7 +44,7 @@ impl Identity {
     }
 
     fn acceptor(self) -> TlsAcceptor {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(skep_tls::crypto_provider());
         let builder = rustls::ServerConfig::builder_with_provider(provider);
         let builder = builder.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
         TlsAcceptor::from(Arc::new(builder.with_single_cert(self.chain, self.key).unwrap()))

@@ -1,0 +1,5 @@
+//! The cryptography that all TLS connections use.
+
+mod provider;
+
+pub use provider::crypto_provider;
