@@ -27,7 +27,8 @@ pub(super) async fn edit(
 ) -> Result<(), String> {
     let server = Lookup::over_tcp(env, &provider.server).await?;
     let zone = full_name(server.zone_of(&record.name).await?)?;
-    let text = RData::TXT(TXT::new(vec![record.value.clone()]));
+    let text =
+        RData::TXT(TXT::try_new([record.value.as_bytes()].into_iter()).map_err(|error| error.to_string())?);
     let records = RecordSet::from(Record::from_rdata(full_name(&record.name)?, TTL_SECONDS, text));
     let mut update = match edit {
         Edit::Add => update_message::append(records, zone, false, false),
