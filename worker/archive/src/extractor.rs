@@ -314,7 +314,8 @@ impl<'a> Extractor<'a> {
         fchmod(file, mode).map_err(failed_to("set its mode"))?;
         // Rights that the archive gives to its owner are not for somebody else.
         let own = |name: &[u8]| self.options.owners == Owners::Own && name.starts_with(b"security.");
-        let kept = |name: &[u8]| !name.starts_with(OVERLAY_XATTR) && !own(name);
+        let kept =
+            |name: &[u8]| !name.starts_with(OVERLAY_XATTR) && name != skep_files::SELINUX_LABEL && !own(name);
         for (name, value) in entry.xattrs.iter().filter(|(name, _)| kept(name)) {
             match Xattrs::Open(file.as_fd()).set(name, value) {
                 // The file system does not support the attribute, or the kernel lacks the security module for it.

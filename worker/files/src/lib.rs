@@ -8,6 +8,7 @@
 
 mod cursor;
 mod durable;
+mod overlay;
 mod remove;
 mod size;
 mod walk;
@@ -20,7 +21,8 @@ pub use cursor::Cursor;
 #[cfg(target_os = "linux")]
 pub use durable::sync_file_system;
 pub use durable::{rename_synced, replace, replace_private, sync_directory, sync_parent, temporary_path};
+pub use overlay::LowerReferences;
 pub use remove::{remove, remove_at};
 pub use size::size_bytes;
 pub use walk::{Walk, WalkEvent};
-pub use xattrs::{Xattrs, entry_path};
+pub use xattrs::{SELINUX_LABEL, Xattrs, entry_path};

@@ -12,6 +12,9 @@ use rustix::io::Errno;
 /// The kernel's limit for the value of an attribute, and for the list of a file's names (xattr(7)).
 const BYTES_MAX: usize = 64 << 10;
 
+/// The attribute with a file's SELinux label. It belongs to one host's policy, so images neither get nor set it.
+pub const SELINUX_LABEL: &[u8] = b"security.selinux";
+
 /// The extended attributes of one file.
 #[derive(Clone, Copy, Debug)]
 pub enum Xattrs<'a> {

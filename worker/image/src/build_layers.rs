@@ -28,9 +28,9 @@ impl BuildLayers {
         Self { store: store.clone(), layers: NewLayers::new(store) }
     }
 
-    /// Whether this build has made a layer, or the store has it.
+    /// Whether this build has made a layer, or the store has it whole. Otherwise its step runs again.
     pub fn has(&self, name: &str) -> bool {
-        self.layers.find(name).is_some()
+        self.layers.find(name).is_some() && !self.store.is_incomplete(name)
     }
 
     /// The directory with a layer's files.
@@ -60,7 +60,9 @@ impl BuildLayers {
         });
         match written {
             // A broken pipe means that the other end failed, which says why.
-            Ok(Err(error)) if kept.is_ok() => Err(Error::file(format!("read {}", dir.display()))(error)),
+            Ok(Err(error)) if kept.is_ok() || error.kind() != ErrorKind::BrokenPipe => {
+                Err(Error::file(format!("read {}", dir.display()))(error))
+            }
             _ => kept,
         }
     }

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write};
 
+use skep_files::LowerReferences;
+
 use crate::config::ConfigFile;
 use crate::digest::{self, Hashing};
 use crate::layer_hold::LayerHold;
@@ -77,7 +79,15 @@ impl ImageStore {
         Ok(OutgoingImage { store: self.clone(), image, id, config, layers, _hold: hold })
     }
 
+    /// Whether a stored layer needs files of the layers below it, which its archive does not have.
+    pub(crate) fn is_incomplete(&self, layer: &str) -> bool {
+        LowerReferences::of_layer(&self.layer(layer)).is_ok_and(|found| found != LowerReferences::None)
+    }
+
     pub(crate) fn sent_layer(&self, name: &str) -> Result<SentLayer, Error> {
+        if self.is_incomplete(name) {
+            return Err(Error::Layer(outline::INCOMPLETE_LAYER.to_owned()));
+        }
         let archive = store_files::archive(self.root(), name);
         let (name, sources) = (name.to_owned(), provenance::sources(&archive));
         if let Some(size) = provenance::size(&archive).filter(|_| store_files::outline(&archive).exists()) {

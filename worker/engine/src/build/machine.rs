@@ -169,7 +169,8 @@ impl BuildHost for BuildMachine {
         let layers: Vec<LayerId> = image.layers.into_iter().map(LayerId).collect();
         if !self.has(&layers).await {
             return Err(BuildError::build_host(format!(
-                "the image {name} was removed a moment ago: build again"
+                "the image {name} was removed a moment ago, or an older version of Skep has left files out of its \
+                 layers: pull or build it again"
             )));
         }
         Ok(Base { config, layers })

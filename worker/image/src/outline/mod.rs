@@ -21,7 +21,7 @@ mod play;
 mod recorder;
 
 pub(crate) use measure::measure;
-pub(crate) use plain::write_plain;
+pub(crate) use plain::{INCOMPLETE_LAYER, write_plain};
 pub(crate) use play::play;
 pub(crate) use recorder::Recorder;
 

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::{major, minor};
 use skep_archive::pax_time;
-use skep_files::Xattrs;
+use skep_files::{LowerReferences, SELINUX_LABEL, Xattrs};
 use tar::{Builder, EntryType, Header};
 
 /// Attributes that overlayfs uses itself. Archives have marker files instead.
@@ -18,6 +18,10 @@ const OVERLAY_XATTR: &str = "trusted.overlay.";
 const OPAQUE_XATTR: &str = "trusted.overlay.opaque";
 const OPAQUE_MARK: &str = ".wh..wh..opq";
 const REMOVED_MARK: &str = ".wh.";
+
+/// Why a layer that refers to files below it cannot become an archive.
+pub(crate) const INCOMPLETE_LAYER: &str = "an older version of Skep made a layer with overlayfs's redirect_dir or metacopy, so \
+    its archive would lack files: build the image again, or copy a container's files with `skep export` and `skep import`";
 
 /// Writes a new archive of an unpacked layer. Overlayfs's markers for removed names are converted to those of
 /// archives. The same directory always gives the same archive.
@@ -131,7 +135,12 @@ impl<W: Write> LayerPacker<'_, W> {
         if found.mtime() < 0 || found.mtime_nsec() != 0 {
             records.push(("mtime".to_owned(), pax_time(found.mtime(), found.mtime_nsec()).into_bytes()));
         }
-        for (name, value) in Xattrs::At(path).read(|_| true)? {
+        let attributes = Xattrs::At(path).read(|name| name != SELINUX_LABEL)?;
+        let names: Vec<_> = attributes.iter().map(|(name, _)| name.clone()).collect();
+        if LowerReferences::of_file(&names) != LowerReferences::None {
+            return Err(io::Error::other(INCOMPLETE_LAYER));
+        }
+        for (name, value) in attributes {
             let Ok(name) = name.to_str() else { continue };
             let key = if name == OPAQUE_XATTR { name.to_owned() } else { format!("SCHILY.xattr.{name}") };
             records.push((key, value));

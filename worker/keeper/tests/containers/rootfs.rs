@@ -134,6 +134,30 @@ mod tests {
         assert_eq!(out.lines().collect::<Vec<_>>(), ["/private/sub:", "", "/slave/sub:", "later"]);
     }
 
+    #[test]
+    fn layers_that_were_written_with_other_overlay_defaults_still_open() {
+        let mut world = World::new();
+        for features in ["redirect_dir=on,metacopy=off", "redirect_dir=on,metacopy=on,index=on"] {
+            let config = world.sh("cat /moved/file; grep -c web /etc/passwd");
+            let (lower, upper) = (&config.rootfs.lower[0], &config.rootfs.upper);
+            let places = [lower, upper, &config.rootfs.work].map(|path| path.display());
+            let options =
+                format!("lowerdir={},upperdir={},workdir={},{features}", places[0], places[1], places[2]);
+            let (options, flags) =
+                (std::ffi::CString::new(options).unwrap(), rustix::mount::MountFlags::empty());
+            rustix::mount::mount("older", upper, "overlay", flags, Some(options.as_c_str())).unwrap();
+            let mounted = Unmount(upper.clone());
+            fs::rename(upper.join("data"), upper.join("moved")).unwrap();
+            std::os::unix::fs::chown(upper.join("etc/passwd"), Some(33), None).unwrap();
+            drop(mounted);
+            assert_eq!(world.output(&config), (0, "from the image\n1\n".into()), "{features}");
+
+            let mut of_built_image = world.sh("cat /moved/file; grep -c web /etc/passwd");
+            of_built_image.rootfs.lower.insert(0, upper.clone());
+            assert_eq!(world.output(&of_built_image), (0, "from the image\n1\n".into()), "{features}");
+        }
+    }
+
     struct Unmount(std::path::PathBuf);
 
     impl Unmount {
