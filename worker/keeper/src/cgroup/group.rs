@@ -65,7 +65,11 @@ impl<'a> Group<'a> {
             return Ok(());
         }
         self.write_v1(&v1::settings(resources, None))?;
-        let Some(root) = self.hierarchies.v1_root("devices") else { return Ok(()) };
+        let Some(root) = self.hierarchies.v1_root("devices") else {
+            let message = "the devices cgroup is not mounted, so a container could use every device of the node: mount it, or \
+                           boot with cgroup v2";
+            return Err(Failure::new(FailureKind::Limit, message));
+        };
         let write = |file: &str, line: &str| {
             write_file(&root.join(self.path).join(file), line)
                 .step(FailureKind::Limit, || format!("{file} {line:?}"))

@@ -55,6 +55,7 @@ impl Keeper {
         let init = container.pidfd.as_ref().ok_or_else(ended)?.try_clone();
         let init = init.step(FailureKind::System, || "descriptor")?;
         let handle = container.handle.clone();
+        super::seal::check()?;
         let child = self.runtime.exec(&handle, &init, process, stdio)?;
         let exec = self.next_number();
         let token = self

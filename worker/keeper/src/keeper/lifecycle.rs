@@ -40,6 +40,7 @@ impl Keeper {
                 format!("container {} already exists", config.id),
             ));
         }
+        super::seal::check()?;
         let system = FailureKind::System;
         let log = LogWriter::open(config.log.clone())
             .step(system, || format!("log file {}", config.log.path.display()))?;

@@ -4,31 +4,64 @@
 #![expect(unsafe_code, reason = "execveat has no safe wrapper")]
 
 use std::ffi::CString;
+use std::fs::File;
 use std::io;
-use std::os::fd::AsRawFd;
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 
 use nix::sys::statvfs::{FsFlags, statvfs};
-use rustix::fs::CWD;
+use rustix::fs::{CWD, MemfdFlags, SealFlags, fcntl_add_seals, fcntl_get_seals, memfd_create};
 use rustix::mount::{OpenTreeFlags, open_tree};
+
+use crate::{Failure, FailureKind};
 
 /// Marks that this was tried, so that a kernel that does not support it is not asked again and again.
 pub(super) const VARIABLE: &str = "SKEP_KEEPER_SEALED";
 const OWN: &str = "/proc/self/exe";
 
-/// Restarts this program from a detached read-only mount of its binary. If that is not possible (kernels
-/// before 5.12), it continues as it is: the kernel still refuses writes to the binary while the keeper runs.
+/// Restarts this program from a detached read-only mount of its binary, or else from a sealed copy in memory. If both
+/// fail, it goes on for the containers that it has, and [`check`] refuses new ones.
 pub(super) fn run_sealed() {
-    let sealed = statvfs(OWN).is_ok_and(|found| found.flags().contains(FsFlags::ST_RDONLY));
-    if !sealed && std::env::var_os(VARIABLE).is_none() {
-        let _ = try_sealed();
+    // Also if its file system is read-only: that may be mounted writable later.
+    if std::env::var_os(VARIABLE).is_none() {
+        let _ = read_only_mount().and_then(restart);
+        if !is_sealed() {
+            let _ = sealed_copy().and_then(restart);
+        }
     }
 }
 
-fn try_sealed() -> io::Result<()> {
-    let flags = OpenTreeFlags::OPEN_TREE_CLONE | OpenTreeFlags::OPEN_TREE_CLOEXEC;
-    let binary = open_tree(CWD, OWN, flags)?;
+/// Must pass before a process is started in a container.
+pub(super) fn check() -> Result<(), Failure> {
+    if is_sealed() {
+        return Ok(());
+    }
+    let message = "Skep's binary cannot be protected from containers: the kernel or a security policy lets the keeper run \
+                   neither from a read-only mount nor from a copy in memory";
+    Err(Failure::new(FailureKind::System, message))
+}
+
+fn is_sealed() -> bool {
+    let has_seal = |binary: File| fcntl_get_seals(binary).is_ok_and(|seals| seals.contains(SealFlags::WRITE));
+    statvfs(OWN).is_ok_and(|found| found.flags().contains(FsFlags::ST_RDONLY))
+        || File::open(OWN).is_ok_and(has_seal)
+}
+
+fn read_only_mount() -> io::Result<OwnedFd> {
+    let binary = open_tree(CWD, OWN, OpenTreeFlags::OPEN_TREE_CLONE | OpenTreeFlags::OPEN_TREE_CLOEXEC)?;
     crate::runtime::make_mount_readonly(&binary)?;
+    Ok(binary)
+}
+
+/// For a binary that the kernel does not mount, such as one of another mount namespace. It costs the binary's size.
+fn sealed_copy() -> io::Result<OwnedFd> {
+    let mut copy = File::from(memfd_create("skep", MemfdFlags::CLOEXEC | MemfdFlags::ALLOW_SEALING)?);
+    io::copy(&mut File::open(OWN)?, &mut copy)?;
+    fcntl_add_seals(&copy, SealFlags::WRITE | SealFlags::GROW | SealFlags::SHRINK | SealFlags::SEAL)?;
+    Ok(copy.into())
+}
+
+fn restart(binary: OwnedFd) -> io::Result<()> {
     let texts = |items: Vec<Vec<u8>>| -> Vec<CString> {
         items.into_iter().filter_map(|item| CString::new(item).ok()).collect()
     };

@@ -8,6 +8,8 @@ use super::finish::{self, Command};
 use super::root::Root;
 use super::spawn::{self, EXTRA};
 use super::sys::{self, Forked};
+use super::user::Identity;
+use super::user_files::UserFiles;
 use super::{apparmor, terminal, user};
 use crate::cgroup::Group;
 use crate::error::StepContext;
@@ -26,6 +28,7 @@ pub(super) fn run(
     group.join_v1()?;
     // Until exec, processes in the container must not be able to inspect this one, which comes from outside.
     sys::prctl(libc::PR_SET_DUMPABLE, 0).step(system, || "prctl")?;
+    let user_files = UserFiles::new()?;
     let namespaces = libc::CLONE_NEWNS
         | libc::CLONE_NEWPID
         | libc::CLONE_NEWUTS
@@ -34,26 +37,31 @@ pub(super) fn run(
         | libc::CLONE_NEWCGROUP;
     sys::enter(sys::arranged(EXTRA), namespaces)
         .step(FailureKind::WrongState, || "entering the container (is it running?)")?;
+    let root = Root::current().step(system, || "opening the root")?;
+    let identity =
+        user::resolve(user_files, &root, &command.process.user, &command.process.additional_groups)?;
     match sys::clone3(libc::CLONE_PARENT, None).step(system, || "starting a process (clone3)")? {
         Forked::Parent(pid, _) => {
             channel.send(&Report::Process(pid), None);
             sys::exit_now(0)
         }
-        Forked::Child => spawn::run(channel, |channel| inside(command, channel)),
+        Forked::Child => spawn::run(channel, |channel| inside(command, root, &identity, channel)),
     }
 }
 
-fn inside(command: &Command<'_>, channel: &Channel) -> Result<Infallible, Failure> {
+fn inside(
+    command: &Command<'_>,
+    root: Root,
+    identity: &Identity,
+    channel: &Channel,
+) -> Result<Infallible, Failure> {
     let system = FailureKind::System;
     sys::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL as libc::c_ulong)
         .step(system, || "parent death signal")?;
     rustix::process::setsid().step(system, || "new session")?;
-    let root = Root::current().step(system, || "opening the root")?;
-    let identity = user::resolve(&root, &command.process.user, &command.process.additional_groups)?;
     if command.process.terminal {
-        let console = terminal::open(&root, false).step(system, || "terminal")?;
-        terminal::take(console, channel).step(system, || "terminal")?;
+        let opened = terminal::mounted_devpts(&root).and_then(|devpts| terminal::open(&devpts));
+        opened.and_then(|console| terminal::take(console, channel)).step(system, || "terminal")?;
     }
-    drop(root);
-    finish::become_command(command, &identity, None, channel)
+    finish::become_command(command, root, identity, None, channel)
 }

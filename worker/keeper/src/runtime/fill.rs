@@ -16,7 +16,7 @@ use rustix::fs::{
     symlinkat, syncfs, utimensat,
 };
 use rustix::io::Errno;
-use skep_files::{Cursor, Walk, WalkEvent, Xattrs};
+use skep_files::{Cursor, SELINUX_LABEL, Walk, WalkEvent, Xattrs};
 
 use super::root::Root;
 
@@ -145,8 +145,9 @@ fn like(from: impl AsFd, to: impl AsFd) -> io::Result<()> {
     let found = fstat(from)?;
     rustix::fs::fchown(to, Some(Uid::from_raw(found.st_uid)), Some(Gid::from_raw(found.st_gid)))?;
     fchmod(to, Mode::from_raw_mode(found.st_mode))?;
-    // Overlayfs's own attributes describe the layer, not the file.
-    for (name, value) in Xattrs::Open(from).read(|name| !name.starts_with(b"trusted.overlay."))? {
+    // Overlayfs's own attributes describe the layer, not the file. The volume's files get the label of their new place.
+    let is_copied = |name: &[u8]| !name.starts_with(b"trusted.overlay.") && name != SELINUX_LABEL;
+    for (name, value) in Xattrs::Open(from).read(is_copied)? {
         Xattrs::Open(to).set(name.to_bytes(), &value)?;
     }
     Ok(futimens(to, &times(&found))?)

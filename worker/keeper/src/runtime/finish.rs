@@ -12,6 +12,7 @@ use rustix::fs::{Access, FileType, Mode, OFlags};
 use rustix::thread::{CapabilitySet as Bits, CapabilitySets};
 
 use super::channel::{Channel, Report};
+use super::root::Root;
 use super::seccomp::Filters;
 use super::sys;
 use super::user::Identity;
@@ -63,15 +64,19 @@ pub(super) fn set_oom_score(process: &ProcessConfig, channel: &Channel) {
 /// Replaces this process by the command. Returns only on failure.
 pub(super) fn become_command(
     command: &Command<'_>,
+    root: Root,
     identity: &Identity,
     parent: Option<&Parent>,
     channel: &Channel,
 ) -> Result<Infallible, Failure> {
     let process = command.process;
     let system = FailureKind::System;
-    set_limits(command, channel)?;
     let cwd = working_directory(process);
-    rustix::process::chdir(cwd).step(FailureKind::Config, || format!("working directory {cwd}"))?;
+    // chdir(2) would follow the links in /proc, which can lead out of the container.
+    let entered = root.open(cwd, OFlags::PATH | OFlags::DIRECTORY).and_then(rustix::process::fchdir);
+    entered.step(FailureKind::Config, || format!("working directory {cwd}"))?;
+    drop(root);
+    set_limits(command, channel)?;
     rustix::process::umask(Mode::from_raw_mode(process.umask.unwrap_or(0o022)));
     give_stdio(identity);
     // A user's filter of system calls may not know this one, so it comes first.

@@ -1,4 +1,12 @@
 //! What a container's first process does between clone3 and its command.
+//!
+//! It has all privileges until then, while the image and the volumes may be hostile, and other containers may change a
+//! volume at any moment. So it trusts no path in the container:
+//!
+//! - What it needs itself, it opens before the first of the user's mounts, and keeps open (`standard.rs`).
+//! - Everything else is opened inside the root, checked as an open file, and used through that descriptor (`targets.rs`,
+//!   `user_files.rs`, `terminal.rs`).
+//! - A guard that cannot be applied stops the start.
 
 use std::convert::Infallible;
 use std::path::Path;
@@ -8,6 +16,10 @@ use rustix::mount::{MountPropagationFlags, UnmountFlags, mount_change, unmount};
 use super::channel::{Channel, Report};
 use super::finish::{self, Command, Parent};
 use super::root::Root;
+use super::targets::MountTargets;
+use super::terminal::Terminal;
+use super::user::Identity;
+use super::user_files::UserFiles;
 use super::{apparmor, attach, hooks, mounts, neighbours, overlay, paths, standard, sys, terminal, user};
 use crate::cgroup::{Group, Hierarchies};
 use crate::config::{ContainerConfig, DeviceRule, LaterSettings, Network};
@@ -48,6 +60,10 @@ pub(super) fn run(plan: &InitPlan<'_>, channel: &Channel) -> Result<Infallible, 
     rustix::process::setsid().step(system, || "new session")?;
     rustix::process::umask(rustix::fs::Mode::empty());
     finish::set_oom_score(&config.process, channel);
+    if config.neighbours.pid.is_some() {
+        // The other container's processes see this one, whose root is still the node's.
+        sys::prctl(libc::PR_SET_DUMPABLE, 0).step(system, || "prctl")?;
+    }
     if let Some(path) = network_at {
         neighbours::enter_network(path)?;
     }
@@ -62,18 +78,8 @@ pub(super) fn run(plan: &InitPlan<'_>, channel: &Channel) -> Result<Infallible, 
         true => Some(Parent::open().step(system, || "opening the program of the first process")?),
         false => None,
     };
-    let root = build_root(plan)?;
-    hooks::run(config)?;
+    let (root, identity, console) = build_root(plan)?;
     apparmor::enter_at_exec(apparmor.as_deref())?;
-    let identity = user::resolve(&root, &config.process.user, &config.process.additional_groups)?;
-    let console = match config.process.terminal {
-        true => Some(terminal::open(&root, true).step(system, || "terminal")?),
-        false => None,
-    };
-    paths::write_sysctls(&root, config)?;
-    let cwd = finish::working_directory(&config.process);
-    root.directory(Path::new(cwd)).step(FailureKind::Config, || format!("working directory {cwd}"))?;
-    paths::protect(&root, config)?;
     if !config.node_namespaces.uts {
         rustix::system::sethostname(config.hostname.as_bytes()).step(system, || "host name")?;
     }
@@ -81,7 +87,6 @@ pub(super) fn run(plan: &InitPlan<'_>, channel: &Channel) -> Result<Infallible, 
         sys::loopback_up().step(system, || "bringing up lo")?;
     }
     enter_root(&root).step(system, || "changing the root (pivot_root)")?;
-    drop(root);
     if let Some(console) = console {
         terminal::take(console, channel).step(system, || "terminal")?;
     }
@@ -89,23 +94,46 @@ pub(super) fn run(plan: &InitPlan<'_>, channel: &Channel) -> Result<Infallible, 
     if !channel.wait_for_go() {
         sys::exit_now(125);
     }
-    finish::become_command(&plan.command, &identity, parent.as_ref(), channel)
+    finish::become_command(&plan.command, root, &identity, parent.as_ref(), channel)
 }
 
-fn build_root(plan: &InitPlan<'_>) -> Result<Root, Failure> {
+/// Mounts and protects the container's files. Also returns its user, and its terminal if it has one.
+fn build_root(plan: &InitPlan<'_>) -> Result<(Root, Identity, Option<Terminal>), Failure> {
     let config = plan.config;
     let memory = config.neighbours.ipc.map(neighbours::shared_memory).transpose()?;
     let prepared = mounts::prepare(&config.mounts)?;
     mount_change("/", MountPropagationFlags::PRIVATE | MountPropagationFlags::REC)
         .step(FailureKind::Mount, || "making mounts private")?;
     let root = overlay::mount(&config.rootfs)?;
-    standard::mount_all(&root, config, plan.hierarchies)?;
+    mounts::fill_volumes(&prepared, &root)?;
+    let standard = standard::mount_all(&root, config, plan.hierarchies)?;
+
+    let targets =
+        MountTargets::new(&root, Some(&standard.proc)).step(FailureKind::RootFs, || "root file system")?;
     if let Some(memory) = memory {
-        let place = root.directory(Path::new("/dev/shm"));
+        let place = targets.directory(Path::new("/dev/shm"));
         place.and_then(|place| attach::put(&memory, &place)).step(FailureKind::Mount, || "mount /dev/shm")?;
     }
-    prepared.iter().try_for_each(|mount| mounts::attach(mount, &root))?;
-    Ok(root)
+    prepared.iter().try_for_each(|mount| mounts::attach(mount, &targets))?;
+    hooks::run(config)?;
+
+    let process = &config.process;
+    let identity = user::resolve(UserFiles::new()?, &root, &process.user, &process.additional_groups)?;
+    let console = process.terminal.then(|| console(&root, &standard.devpts, &targets));
+    let console = console.transpose().step(FailureKind::System, || "terminal")?;
+    paths::write_sysctls(&standard.proc, config)?;
+    let cwd = finish::working_directory(process);
+    root.directory(Path::new(cwd)).step(FailureKind::Config, || format!("working directory {cwd}"))?;
+    paths::protect(&root, &standard, &targets, config)?;
+    Ok((root, identity, console))
+}
+
+fn console(root: &Root, own_devpts: &Root, targets: &MountTargets<'_>) -> std::io::Result<Terminal> {
+    // Programs look for their terminal in /dev/pts, which is the node's with `-v /dev:/dev`.
+    let mounted = terminal::mounted_devpts(root);
+    let console = terminal::open(mounted.as_ref().unwrap_or(own_devpts))?;
+    terminal::mount_as_console(&console, targets)?;
+    Ok(console)
 }
 
 /// Makes `root` the root of this mount namespace and unmounts the node's.

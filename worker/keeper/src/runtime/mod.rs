@@ -25,9 +25,11 @@ mod seccomp;
 mod spawn;
 mod standard;
 mod sys;
+mod targets;
 mod terminal;
 mod traits;
 mod user;
+mod user_files;
 mod view;
 
 pub(crate) use channel::{Channel, Received, Report};

@@ -10,6 +10,7 @@ use rustix::mount::{MountAttrFlags, OpenTreeFlags, open_tree};
 use super::attach::{new_mount, put};
 use super::fill::fill;
 use super::root::{Root, is_directory};
+use super::targets::MountTargets;
 use super::{overlay, sys};
 use crate::config::{Bind, Mount, Propagation, Recursion};
 use crate::error::StepContext;
@@ -65,14 +66,25 @@ fn missing(bind: &Bind) -> String {
     format!("invalid mount: there is no {} in {}", within.display(), source.display())
 }
 
-/// Attaches a prepared mount inside `root`; creates its target if it is missing.
-pub(super) fn attach(prepared: &DetachedMount<'_>, root: &Root) -> Result<(), Failure> {
+/// Fills the new volumes among the mounts. Nothing may be mounted in `root` yet: the copy is made with all privileges, so
+/// it must reach only the image's files.
+pub(super) fn fill_volumes(prepared: &[DetachedMount<'_>], root: &Root) -> Result<(), Failure> {
+    for DetachedMount { mount, tree } in prepared {
+        if let (Mount::Bind(Bind { fill: true, target, .. }), Some(tree)) = (mount, tree) {
+            fill(root, target, tree).step(FailureKind::Mount, || format!("mount {}", target.display()))?;
+        }
+    }
+    Ok(())
+}
+
+/// Attaches a prepared mount; creates its target if it is missing.
+pub(super) fn attach(prepared: &DetachedMount<'_>, targets: &MountTargets<'_>) -> Result<(), Failure> {
     let target = prepared.mount.target();
     let what = || format!("mount {}", target.display());
     match (prepared.mount, &prepared.tree) {
-        (Mount::Bind(mount), Some(tree)) => bind(tree, root, mount).step(FailureKind::Mount, what),
+        (Mount::Bind(mount), Some(tree)) => bind(tree, targets, mount).step(FailureKind::Mount, what),
         (Mount::Tmpfs { size_bytes, mode, options, .. }, _) => {
-            tmpfs(root, target, (*size_bytes, *mode), options).step(FailureKind::Mount, what)
+            tmpfs(targets, target, (*size_bytes, *mode), options).step(FailureKind::Mount, what)
         }
         (Mount::Image { layers, within, .. }, _) => {
             // The overlay appears on its upper directory, where only this mount namespace sees it.
@@ -81,16 +93,13 @@ pub(super) fn attach(prepared: &DetachedMount<'_>, root: &Root) -> Result<(), Fa
             let tree = open_source(&files).step(FailureKind::MountSource, || {
                 format!("mount {}: /{} in the image", target.display(), within.display())
             })?;
-            bind(&tree, root, &files).step(FailureKind::Mount, what)
+            bind(&tree, targets, &files).step(FailureKind::Mount, what)
         }
         (Mount::Bind(_), None) => Ok(()),
     }
 }
 
-fn bind(tree: &OwnedFd, root: &Root, mount: &Bind) -> io::Result<()> {
-    if mount.fill {
-        fill(root, &mount.target, tree)?;
-    }
+fn bind(tree: &OwnedFd, targets: &MountTargets<'_>, mount: &Bind) -> io::Result<()> {
     let propagation = match mount.propagation {
         Propagation::Private => libc::MS_PRIVATE,
         Propagation::Slave => libc::MS_SLAVE,
@@ -102,12 +111,12 @@ fn bind(tree: &OwnedFd, root: &Root, mount: &Bind) -> io::Result<()> {
         sys::set_mount(tree, libc::MOUNT_ATTR_RDONLY, 0, mount.recursion == Recursion::ReadOnly)?;
     }
     let target = &mount.target;
-    let place = if is_directory(tree)? { root.directory(target)? } else { root.file(target)? };
+    let place = if is_directory(tree)? { targets.directory(target)? } else { targets.file(target)? };
     put(tree, &place)
 }
 
 fn tmpfs(
-    root: &Root,
+    targets: &MountTargets<'_>,
     target: &Path,
     size_mode: (Option<u64>, Option<u32>),
     options: &[String],
@@ -140,7 +149,7 @@ fn tmpfs(
     }
     let values: Vec<(&str, &str)> = values.iter().map(|(key, value)| (*key, value.as_str())).collect();
     let tree = new_mount("tmpfs", flags, &values)?;
-    put(&tree, &root.directory(target)?)
+    put(&tree, &targets.directory(target)?)
 }
 
 /// The ways to keep access times exclude each other.

@@ -6,9 +6,10 @@ use std::os::fd::OwnedFd;
 use std::path::Path;
 use std::time::Duration;
 
-use rustix::fs::CWD;
-use rustix::mount::{OpenTreeFlags, open_tree};
+use rustix::fs::OFlags;
 
+use super::attach::bind_of;
+use super::root::Root;
 use super::sys;
 use crate::Failure;
 use crate::FailureKind;
@@ -70,10 +71,11 @@ pub(super) fn shared_memory(pid: i32) -> Result<OwnedFd, Failure> {
         let (own, other) = (File::open("/proc/self/ns/mnt")?, namespace(pid, "mnt")?);
         // The kernel copies only mounts of the namespace that the caller is in.
         sys::enter(other, libc::CLONE_NEWNS)?;
-        let flags = OpenTreeFlags::OPEN_TREE_CLONE | OpenTreeFlags::OPEN_TREE_CLOEXEC;
-        let tree = open_tree(CWD, "/dev/shm", flags);
+        // A link could lead to its /proc, which would come without the masks.
+        let place = Root::current()?.open_without_links("/dev/shm", OFlags::PATH | OFlags::DIRECTORY)?;
+        let tree = bind_of(&place)?;
         sys::enter(own, libc::CLONE_NEWNS)?;
-        Ok(tree?)
+        Ok(tree)
     };
     open().step(FailureKind::WrongState, || "opening /dev/shm of another container (does it run?)")
 }

@@ -31,10 +31,27 @@ impl Root {
 
     /// Opens `path` inside.
     pub(super) fn open(&self, path: impl AsRef<Path>, flags: OFlags) -> rustix::io::Result<OwnedFd> {
-        let resolve = ResolveFlags::IN_ROOT | ResolveFlags::NO_MAGICLINKS;
+        self.resolve(path.as_ref(), flags, ResolveFlags::IN_ROOT | ResolveFlags::NO_MAGICLINKS)
+    }
+
+    /// Opens `path` inside, unless a part of it is a symbolic link.
+    pub(super) fn open_without_links(&self, path: &str, flags: OFlags) -> rustix::io::Result<OwnedFd> {
+        self.resolve(path.as_ref(), flags, ResolveFlags::IN_ROOT | ResolveFlags::NO_SYMLINKS)
+    }
+
+    /// The same, and unless something is mounted on a part of it.
+    pub(super) fn open_on_this_mount(&self, path: &str, flags: OFlags) -> rustix::io::Result<OwnedFd> {
+        self.resolve(
+            path.as_ref(),
+            flags,
+            ResolveFlags::IN_ROOT | ResolveFlags::NO_SYMLINKS | ResolveFlags::NO_XDEV,
+        )
+    }
+
+    fn resolve(&self, path: &Path, flags: OFlags, resolve: ResolveFlags) -> rustix::io::Result<OwnedFd> {
         loop {
             let flags = flags | OFlags::CLOEXEC;
-            match rustix::fs::openat2(&self.0, path.as_ref(), flags, Mode::empty(), resolve) {
+            match rustix::fs::openat2(&self.0, path, flags, Mode::empty(), resolve) {
                 Err(Errno::AGAIN | Errno::INTR) => {}
                 answer => return answer,
             }
@@ -44,11 +61,6 @@ impl Root {
     /// Opens `path` with `O_PATH`, as a mount point.
     pub(super) fn place(&self, path: impl AsRef<Path>) -> rustix::io::Result<OwnedFd> {
         self.open(path, OFlags::PATH)
-    }
-
-    /// Reads the whole file `path` inside.
-    pub(super) fn read(&self, path: &str) -> io::Result<String> {
-        io::read_to_string(std::fs::File::from(self.open(path, OFlags::RDONLY)?))
     }
 
     /// Opens the directory `path`. Creates missing directories (mode 755), also where a symbolic link points

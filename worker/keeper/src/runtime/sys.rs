@@ -187,14 +187,6 @@ pub(super) fn terminal_peer(master: impl AsFd) -> io::Result<OwnedFd> {
     }
 }
 
-/// Number of a terminal in its devpts file system.
-pub(super) fn terminal_number(master: impl AsFd) -> io::Result<u32> {
-    let mut number: libc::c_uint = 0;
-    // SAFETY: TIOCGPTN writes one unsigned int.
-    let answer = unsafe { libc::ioctl(master.as_fd().as_raw_fd(), libc::TIOCGPTN, &raw mut number) };
-    if answer < 0 { Err(io::Error::last_os_error()) } else { Ok(number) }
-}
-
 /// Brings up `lo` in the network namespace of this process.
 pub(super) fn loopback_up() -> io::Result<()> {
     use rustix::net::{AddressFamily, SocketFlags, SocketType, socket_with};

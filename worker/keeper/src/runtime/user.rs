@@ -3,7 +3,11 @@
 use std::path::Path;
 
 use super::root::Root;
+use super::user_files::UserFiles;
 use crate::{Failure, FailureKind};
+
+/// To setresuid(2), the next number means that the id stays as it is: root.
+const ID_MAX: u32 = u32::MAX - 1;
 
 /// A user's numeric ids.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,9 +21,13 @@ pub(crate) struct Identity {
 }
 
 /// Reads the files in `root` (missing ones count as empty) and resolves `user` as [`find`] does.
-pub(super) fn resolve(root: &Root, user: &str, more_groups: &[String]) -> Result<Identity, Failure> {
-    let read = |path| root.read(path).unwrap_or_default();
-    find(user, more_groups, &read("/etc/passwd"), &read("/etc/group"))
+pub(super) fn resolve(
+    files: UserFiles,
+    root: &Root,
+    user: &str,
+    more_groups: &[String],
+) -> Result<Identity, Failure> {
+    find(user, more_groups, &files.read(root, "/etc/passwd")?, &files.read(root, "/etc/group")?)
 }
 
 /// Like [`resolve`], for a path as root.
@@ -31,7 +39,7 @@ pub(crate) fn resolve_user(
     use rustix::fs::{Mode, OFlags};
     let flags = OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC;
     let root = Root::from_fd(rustix::fs::open(root, flags, Mode::empty())?);
-    Ok(resolve(&root, user, more_groups))
+    Ok(UserFiles::new().and_then(|files| resolve(files, &root, user, more_groups)))
 }
 
 /// Resolves `name|uid[:group|gid]`; numbers need no entry in the files. Without a group, the user's own group
@@ -39,40 +47,79 @@ pub(crate) fn resolve_user(
 fn find(user: &str, more_groups: &[String], passwd: &str, group: &str) -> Result<Identity, Failure> {
     let (name, group_part) = user.split_once(':').map_or((user, None), |(name, group)| (name, Some(group)));
     let name = if name.is_empty() { "0" } else { name };
-    let entries = || passwd.lines().map(|line| line.split(':').collect::<Vec<_>>()).filter(|f| f.len() >= 6);
-    let by_name = entries().find(|fields| fields[0] == name);
-    let number: Option<u32> = name.parse().ok();
-    let entry = by_name.or_else(|| entries().find(|f| number.is_some() && f[2].parse().ok() == number));
-    let missing = |what: &str, name: &str, file: &str| {
-        Failure::new(FailureKind::UserNotFound, format!("{what} {name:?} is not in the image's {file}"))
+    let (uid, account) = match number(name)? {
+        Some(uid) => (uid, accounts(passwd).find(|account| account.uid.parse() == Ok(uid))),
+        None => {
+            let unknown = || missing("user", name, "/etc/passwd");
+            let account = accounts(passwd).find(|account| account.name == name).ok_or_else(unknown)?;
+            (number(account.uid)?.ok_or_else(unknown)?, Some(account))
+        }
     };
-    let (uid, own_gid, home) = match (&entry, number) {
-        (Some(f), _) => (f[2].parse().ok(), f[3].parse().ok(), f[5].to_owned()),
-        (None, number) => (number, Some(0), String::new()),
+    let gid = match (group_part, &account) {
+        (Some(wanted), _) if !wanted.is_empty() => group_id(wanted, group)?,
+        (_, Some(account)) => number(account.gid)?.unwrap_or(0),
+        (_, None) => 0,
     };
-    let uid = uid.ok_or_else(|| missing("user", name, "/etc/passwd"))?;
-    let group_id = |wanted: &str| {
-        let by_name = group.lines().map(|line| line.split(':').collect::<Vec<_>>()).find(|f| f[0] == wanted);
-        let id = by_name.and_then(|f| f.get(2)?.parse().ok()).or_else(|| wanted.parse().ok());
-        id.ok_or_else(|| missing("group", wanted, "/etc/group"))
-    };
-    let gid = match group_part {
-        Some(wanted) if !wanted.is_empty() => group_id(wanted)?,
-        _ => own_gid.unwrap_or(0),
-    };
-    let mut groups: Vec<u32> = more_groups.iter().map(|g| group_id(g)).collect::<Result<_, _>>()?;
-    if let (None, Some(fields)) = (group_part, &entry) {
-        let member = |line: &str| {
-            let f: Vec<&str> = line.split(':').collect();
-            let listed = f.get(3)?.split(',').any(|m| m == fields[0]);
-            if listed { f[2].parse::<u32>().ok() } else { None }
-        };
-        groups.extend(group.lines().filter_map(member));
+    let mut groups: Vec<u32> =
+        more_groups.iter().map(|name| group_id(name, group)).collect::<Result<_, _>>()?;
+    if let (None, Some(account)) = (group_part, &account) {
+        for [_, _, id, members] in entries(group) {
+            if members.split(',').any(|member| member == account.name) {
+                groups.extend(number(id)?);
+            }
+        }
     }
     groups.push(gid);
     groups.sort_unstable();
     groups.dedup();
-    Ok(Identity { uid, gid, groups, home: if home.is_empty() { "/".into() } else { home } })
+    let home = account.map(|account| account.home).filter(|home| !home.is_empty()).unwrap_or("/");
+    Ok(Identity { uid, gid, groups, home: home.to_owned() })
+}
+
+/// A line of `/etc/passwd`.
+struct Account<'a> {
+    name: &'a str,
+    uid: &'a str,
+    gid: &'a str,
+    home: &'a str,
+}
+
+fn accounts(passwd: &str) -> impl Iterator<Item = Account<'_>> {
+    entries(passwd).map(|[name, _, uid, gid, _, home]| Account { name, uid, gid, home })
+}
+
+/// The first fields of each line that has as many.
+fn entries<const FIELDS: usize>(file: &str) -> impl Iterator<Item = [&str; FIELDS]> {
+    file.lines().filter_map(|line| line.split(':').take(FIELDS).collect::<Vec<_>>().try_into().ok())
+}
+
+fn group_id(wanted: &str, file: &str) -> Result<u32, Failure> {
+    if let Some(id) = number(wanted)? {
+        return Ok(id);
+    }
+    let unknown = || missing("group", wanted, "/etc/group");
+    let [_, _, id] = entries(file).find(|[name, _, _]| *name == wanted).ok_or_else(unknown)?;
+    number(id)?.ok_or_else(unknown)
+}
+
+/// The id that a text is; none if it is a name. A number is never taken for a name, or an image could make the user
+/// "1000" root.
+fn number(text: &str) -> Result<Option<u32>, Failure> {
+    let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
+    if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Ok(None);
+    }
+    match text.parse() {
+        Ok(id) if id <= ID_MAX => Ok(Some(id)),
+        _ => Err(Failure::new(
+            FailureKind::UserNotFound,
+            format!("user or group id {text} is not between 0 and {ID_MAX}"),
+        )),
+    }
+}
+
+fn missing(what: &str, name: &str, file: &str) -> Failure {
+    Failure::new(FailureKind::UserNotFound, format!("{what} {name:?} is not in the image's {file}"))
 }
 
 #[cfg(test)]

@@ -10,6 +10,8 @@ use rustix::fs::{CWD, Mode, OFlags, open, openat};
 use rustix::mount::{MountAttrFlags, MountPropagationFlags, OpenTreeFlags, mount_change, open_tree};
 
 use super::root::Root;
+use super::targets::MountTargets;
+use super::user_files::UserFiles;
 use super::{attach, mounts, overlay, sys, user};
 use crate::config::{Mount, RootFs};
 use crate::error::StepContext;
@@ -75,7 +77,7 @@ impl FileView {
     /// # Errors
     /// If there is no such user or group.
     pub fn owner(&self, user: &str) -> Result<(u32, u32), Failure> {
-        user::resolve(&self.root, user, &[]).map(|found| (found.uid, found.gid))
+        user::resolve(UserFiles::new()?, &self.root, user, &[]).map(|found| (found.uid, found.gid))
     }
 
     fn mounted(rootfs: &RootFs, mounts: &[Mount], passing: bool) -> Result<Self, Failure> {
@@ -91,7 +93,9 @@ impl FileView {
             let rootfs = if passing { above(rootfs).step(kind, || "layer in memory")? } else { rootfs };
             let prepared = mounts::prepare(&mounts)?;
             let root = overlay::mount(&rootfs)?;
-            prepared.iter().try_for_each(|mount| mounts::attach(mount, &root))?;
+            mounts::fill_volumes(&prepared, &root)?;
+            let targets = MountTargets::new(&root, None).step(kind, || "root file system")?;
+            prepared.iter().try_for_each(|mount| mounts::attach(mount, &targets))?;
             if rootfs.readonly {
                 sys::make_mount_readonly(&root).step(kind, || "read-only root file system")?;
             }

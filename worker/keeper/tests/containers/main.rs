@@ -24,6 +24,8 @@ mod rootfs;
 #[cfg(test)]
 mod stdio;
 #[cfg(test)]
+mod untrusted;
+#[cfg(test)]
 mod volumes;
 #[cfg(test)]
 mod world;
