@@ -11,12 +11,14 @@ use crate::checks::{Check, EVERYWHERE};
 use crate::lab::Lab;
 use crate::site::Site;
 use crate::supplies::Supplies;
-use crate::system::System::{self, Debian12, Debian12Arm, Debian13};
+use crate::system::System::{self, Debian12, Debian12Arm, Debian13, Debian13Selinux};
 use crate::table::Table;
-use crate::variant::Variant::{self, Docker, Firewalld, NoMemoryController, Plain, Ufw, UfwOnlySsh};
+use crate::variant::Variant::{
+    self, Docker, Firewalld, NetworkManager, NoMemoryController, Plain, Selinux, Ufw, UfwOnlySsh,
+};
 
 /// All rows. Each system meets each variant, and they take turns as the manager.
-pub const ROWS: [Row; 8] = [
+pub const ROWS: [Row; 10] = [
     Row { name: "plain", hosts: &[(Debian12, Plain), (Debian13, Plain)], checks: EVERYWHERE },
     Row { name: "ufw", hosts: &[(Debian13, Ufw), (Debian12, Ufw)], checks: EVERYWHERE },
     Row { name: "firewalld", hosts: &[(Debian12, Firewalld), (Debian13, Firewalld)], checks: EVERYWHERE },
@@ -25,6 +27,16 @@ pub const ROWS: [Row; 8] = [
         name: "no-memory",
         hosts: &[(Debian12, NoMemoryController), (Debian13, NoMemoryController)],
         checks: EVERYWHERE,
+    },
+    Row {
+        name: "network-manager",
+        hosts: &[(Debian13Selinux, NetworkManager); 2],
+        checks: &[Check::Hello, Check::Pull, Check::Networks, Check::Networkd, Check::Reboot],
+    },
+    Row {
+        name: "selinux",
+        hosts: &[(Debian13Selinux, Selinux); 2],
+        checks: &[Check::Hello, Check::Pull, Check::Exec, Check::Build, Check::Networks, Check::Routes],
     },
     Row { name: "cgroup-v2", hosts: &[(Debian12, Plain), (Debian13, Plain)], checks: &[Check::Tests] },
     Row {

@@ -13,6 +13,8 @@ use crate::program::output;
 pub(crate) enum System {
     Debian12,
     Debian13,
+    /// With NetworkManager and SELinux, which take too long to install for the other rows.
+    Debian13Selinux,
     Debian12Arm,
 }
 
@@ -27,6 +29,7 @@ impl System {
         match self {
             Self::Debian12 | Self::Debian12Arm => "12",
             Self::Debian13 => "13",
+            Self::Debian13Selinux => "13-selinux",
         }
     }
 

@@ -12,6 +12,7 @@ pub(crate) const EVERYWHERE: &[Check] = &[
     Check::Privileged,
     Check::Limits,
     Check::Exec,
+    Check::Build,
     Check::Journald,
     Check::Apparmor,
     Check::Voting,
@@ -35,6 +36,8 @@ pub enum Check {
     Limits,
     /// Exec into a container with cgroups of its own
     Exec,
+    /// A build with mv and chown, while overlayfs has redirect_dir, metacopy and index on by default
+    Build,
     /// The log driver journald reaches the journal, with names and priorities
     Journald,
     /// Containers have the AppArmor profile skep-default
@@ -45,7 +48,7 @@ pub enum Check {
     Networks,
     /// A route answers on all hosts, and its proxy outlives a restart of the daemon
     Routes,
-    /// A restart of systemd-networkd under load
+    /// A restart of systemd-networkd or NetworkManager under load
     Networkd,
     /// A reload and a restart of the firewall under load
     Firewall,
@@ -79,6 +82,7 @@ impl Check {
             Self::Privileged => site.each(containers::privileged).map(drop),
             Self::Limits => site.each(containers::limits).map(drop),
             Self::Exec => site.each(containers::exec).map(drop),
+            Self::Build => containers::build(site.manager()),
             Self::Journald => site.each(containers::journald).map(drop),
             Self::Apparmor => site.each(containers::apparmor).map(drop),
             Self::Voting => examples::voting(site),

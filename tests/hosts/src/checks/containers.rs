@@ -20,6 +20,25 @@ pub(super) fn pull(machine: &Machine) -> Result<()> {
     machine.prints("systemctl show --value -p NRestarts skep", "0")
 }
 
+/// The image is checked as other nodes and registries get it: unpacked from its archives.
+pub(super) fn build(machine: &Machine) -> Result<()> {
+    let script = r"modprobe overlay
+        for feature in redirect_dir metacopy index; do echo Y > /sys/module/overlay/parameters/$feature; done
+        cd $(mktemp -d)
+        printf '%s\n' 'FROM busybox' \
+          'RUN busybox mkdir /old && echo moved > /old/file && echo owned > /file' \
+          'RUN busybox mv /old /new && busybox chown 7 /file' > Dockerfile
+        skep build --network none -t changed .
+        skep save -o image.tar changed
+        skep rmi changed
+        skep builder prune -f
+        skep load -i image.tar
+        rm -r $PWD";
+    machine.run(script)?;
+    let inside = "cat /new/file /file; busybox stat -c %u /file";
+    machine.prints(&format!("skep run --rm --network none changed sh -c '{inside}'"), "moved\nowned\n7")
+}
+
 pub(super) fn privileged(machine: &Machine) -> Result<()> {
     let inside = "busybox mount -t tmpfs tmpfs /data && busybox head -c 512 /dev/vda | busybox wc -c";
     machine.prints(&run("--privileged", inside), "512")

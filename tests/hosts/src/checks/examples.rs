@@ -16,7 +16,7 @@ pub(super) fn hello(site: &Site<'_>) -> Result<()> {
     site.manager().run("skep up /mnt/examples/hello/compose.yml")?;
     let page = site.lab.request((site.manager().address, 8080).into(), "GET", "/")?;
     ensure!(page.contains("Task: hello_web."), "the page is not that of a task: {page}");
-    Ok(())
+    site.manager().run("skep down hello").map(drop)
 }
 
 pub(super) fn voting(site: &Site<'_>) -> Result<()> {

@@ -15,7 +15,12 @@ const REQUESTS_PER_SECOND: u32 = 8;
 /// fail, and the host keeps its own addresses.
 pub(super) fn networkd(site: &Site<'_>) -> Result<String> {
     let (note, failures) = under_load(site, |machine| {
-        machine.run("systemctl restart systemd-networkd; /lib/systemd/systemd-networkd-wait-online --any")?;
+        machine.run(match machine.variant {
+            Variant::NetworkManager => {
+                "systemctl restart NetworkManager; nm-online --wait-for-startup -t 300"
+            }
+            _ => "systemctl restart systemd-networkd; /lib/systemd/systemd-networkd-wait-online --any",
+        })?;
         machine.run("busybox ping -c 1 -w 30 ::1").map(drop)
     })?;
     ensure!(failures.is_empty(), "{note}: {failures:#?}");
