@@ -136,6 +136,27 @@ mod tests {
         the_stored_history_rolls_back(&host);
     }
 
+    #[test]
+    fn data_of_format_9_open_whole() {
+        let mut host = host("695622e7.tar.gz", "/var/lib/skep");
+        start_with_data_in_var_lib(&mut host);
+        let pages = "b21018b849833de44b498780cc9cdac9243a9e2a641a5ede0264ff5334f0f8cc";
+        let others = [
+            ("service", "blog_night 0/0 (scheduled)"),
+            ("service", "blog_site 1/1"),
+            ("service", "wiki_app 1/1"),
+            ("network", "blog_default"),
+            ("network", "wiki_default"),
+            ("volume", "blog_files"),
+            ("volume", pages),
+        ];
+        the_shop_is_whole(&host, &others);
+        let written = fs::read_to_string(host.path(&format!("data/volumes/{pages}/_data/a"))).unwrap();
+        assert!(written.starts_with("page1\npage2\n"), "{written}");
+        the_route_answers(&host);
+        the_stored_history_rolls_back(&host);
+    }
+
     fn the_stored_history_rolls_back(host: &Host) {
         let spec = |name, which| inspected(host, "service", name)[which]["TaskTemplate"].clone();
         let first = spec("blog_site", "Spec");

@@ -5,12 +5,15 @@
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
     use std::net::SocketAddr;
     use std::os::unix::fs::MetadataExt;
     use std::path::{Path, PathBuf};
+    use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+    use std::time::Duration;
 
-    use serde_json::Value;
-    use skep_harness::{Census, Cluster, Connection, Host, Load, eventually, skep_binary, until};
+    use serde_json::{Value, json};
+    use skep_harness::{Api, Census, Cluster, Connection, Host, Load, eventually, skep_binary, until};
     use skep_model::limits::{HEARTBEAT_PERIOD_DEFAULT, HEARTBEATS_MISSED_MAX};
 
     const PORT: u16 = 8086;
@@ -191,6 +194,47 @@ mod tests {
         }
     }
 
+    /// Creates configs through one manager until `stop` is dropped. Returns the names of those that were acknowledged.
+    fn write_until(stop: &Receiver<()>, manager: &Api, prefix: u8) -> Vec<String> {
+        let (mut acknowledged, mut count) = (Vec::new(), 0);
+        while stop.recv_timeout(Duration::from_millis(50)) == Err(RecvTimeoutError::Timeout) {
+            count += 1;
+            let name = format!("written-{prefix}-{count}");
+            if manager.post("/configs/create", &json!({ "Name": name, "Data": "eA==" })).is_ok() {
+                acknowledged.push(name);
+            }
+        }
+        acknowledged
+    }
+
+    /// Replaces each daemon while all managers take writes. None that was acknowledged may be lost.
+    fn replace_daemons_under_writes(cluster: &mut Cluster) {
+        let writers = [0, 1, 2].map(|number| {
+            let ((stop, stopped), manager) = (mpsc::channel(), cluster.api(number));
+            (stop, std::thread::spawn(move || write_until(&stopped, &manager, number)))
+        });
+        for number in 0..HOSTS {
+            let host = cluster.host_mut(number);
+            host.stop_daemon();
+            host.install(skep_binary());
+            host.start();
+            cluster.until_ready();
+        }
+        for (stop, writer) in writers {
+            drop(stop);
+            let acknowledged = writer.join().unwrap();
+            println!("{} writes were acknowledged", acknowledged.len());
+            assert!(!acknowledged.is_empty());
+            for number in 0..3 {
+                let stored = cluster.host(number).skep(&["config", "ls", "--format", "{{.Name}}"]).ok();
+                let stored: BTreeSet<&str> = stored.lines().collect();
+                let lost: Vec<_> =
+                    acknowledged.iter().filter(|name| !stored.contains(name.as_str())).collect();
+                assert!(lost.is_empty(), "host{number} lacks {lost:?}");
+            }
+        }
+    }
+
     #[test]
     fn daemons_are_replaced_host_by_host_under_load() {
         let dir = tempfile::tempdir().unwrap();
@@ -210,13 +254,7 @@ mod tests {
             until("the port is published", || Connection::open(&namespace, *address).ok()?.get("/").ok());
         }
         let load = Load::start(&namespace, &targets, 300);
-        for number in 0..HOSTS {
-            let host = cluster.host_mut(number);
-            host.stop_daemon();
-            host.install(skep_binary());
-            host.start();
-            cluster.until_ready();
-        }
+        replace_daemons_under_writes(&mut cluster);
         load.stop();
         assert_eq!(state(&cluster, 1), before);
         the_database_keeps_its_volume(cluster.host(1));
