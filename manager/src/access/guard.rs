@@ -103,15 +103,6 @@ pub(super) fn admit(before: &View, changes: &[Change], call: &Call) -> Result<Ve
         let Some(stack) = deployed(before, old.as_ref(), new, &call.caller)? else { continue };
         let touched = stacks.entry(stack.clone()).or_default();
         touched.runs_other_specs |= matches!(new, Some(Object::Service(_)));
-        if let (Some(Object::Service(old)), Some(Object::Service(new))) = (&old, new)
-            && images::misdirects_login(old, new)
-        {
-            touched.needs.refuse(format!(
-                "service {} has a login for another registry than that of its new image: log in to the new one and add \
-                 --with-registry-auth, or remove the service first",
-                new.spec.name
-            ));
-        }
         new.into_iter()
             .for_each(|new| shared::of_object(before, &stack, old.as_ref(), new, &mut touched.needs));
     }

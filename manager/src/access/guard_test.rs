@@ -15,6 +15,7 @@ use skep_store::testing::DirectProposer;
 use super::{Call, Caller};
 use crate::ca::{FirstNode, new_swarm};
 use crate::controlapi::{ControlApi, ControlError, CredentialRequest, RevisionRequest, ServiceRequest};
+use crate::images::RegistryLogins;
 
 mod names;
 mod pipelines;
@@ -326,8 +327,8 @@ async fn a_stored_login_is_not_sent_to_another_registry() {
     let swarm = Swarm::new().await;
     let ci = swarm.token(Role::Deploy, &["shop"]).await;
     swarm.admin.deploy_stack(stack("shop", |_| {}), true).await.unwrap();
-    let request =
-        ServiceRequest { spec: swarm.spec("shop_web"), registry_login: Some(Content(b"{}".to_vec())) };
+    let logins = RegistryLogins::from_iter([("docker.io".to_owned(), serde_json::json!({}))]);
+    let request = ServiceRequest { spec: swarm.spec("shop_web"), logins };
     swarm.admin.update_service("shop_web", None, request).await.unwrap();
     swarm
         .admin
@@ -335,7 +336,10 @@ async fn a_stored_login_is_not_sent_to_another_registry() {
         .await
         .unwrap();
     let moved = stack("shop", |it| it.task.container.image = "other.example/web".into());
-    assert!(denial(ci.deploy_stack(moved, true).await).contains("has a login for another registry"));
+    ci.deploy_stack(moved, true).await.unwrap();
+    let logins = RegistryLogins::of(swarm.admin.view().service_named("shop_web").unwrap());
+    assert_eq!(logins.for_image("other.example/web"), Content::default());
+    assert_eq!(logins.for_image("web").0, b"{}", "a rollback needs it");
 }
 
 #[tokio::test]

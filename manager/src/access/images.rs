@@ -3,7 +3,7 @@
 //! Nodes keep the images of all stacks in one store, and start what they have without asking a registry. So an image counts
 //! as allowed only if the stack has built it, has run it before, or could pull it with the caller's own login.
 
-use skep_model::{Grant, GrantKind, ImageName, Service, ServiceSpec, StackAccess};
+use skep_model::{Grant, GrantKind, ImageName, ServiceSpec, StackAccess};
 use skep_store::View;
 
 use super::Call;
@@ -16,13 +16,8 @@ pub(super) fn key(image: &str) -> String {
     format!("{}/{} {version}", name.full_registry(), name.full_path())
 }
 
-fn pulled(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
-    let steps = spec.pre_start.iter().map(|step| step.image.as_str()).filter(|image| !image.is_empty());
-    steps.chain([spec.task.container.image.as_str()])
-}
-
 fn images(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
-    pulled(spec).chain(spec.task.container.project_files.iter().map(|file| file.image.as_str()))
+    spec.pulled_images().chain(spec.task.container.project_files.iter().map(|file| file.image.as_str()))
 }
 
 /// The images of the spec that the stack neither has been granted nor has had.
@@ -69,17 +64,6 @@ pub fn is_own_image_name(view: &View, stack: &str, image: &str) -> bool {
 fn longer_stack<'n>(view: &View, stack: &str, image: &'n str) -> Option<&'n str> {
     let ends = image.match_indices(['-', '_']).map(|(at, _)| at).filter(|at| *at > stack.len());
     ends.filter_map(|at| image.get(..at)).find(|other| holds_names(view, other))
-}
-
-/// Whether nodes would send the login that the service has to a registry for which it was not given.
-pub(super) fn misdirects_login(old: &Service, new: &Service) -> bool {
-    let is_known = |image: &str| {
-        pulled(&old.spec)
-            .any(|own| ImageName::split(own).full_registry() == ImageName::split(image).full_registry())
-    };
-    !new.registry_login.0.is_empty()
-        && new.registry_login == old.registry_login
-        && !pulled(&new.spec).all(is_known)
 }
 
 /// Whether a build for the stack may give its image this name. Tasks that name an image without a digest get the newest.

@@ -11,6 +11,7 @@ use skep_runtime::Env;
 use skep_store::testing::DirectProposer;
 
 use super::{ControlApi, ControlError, ServiceRequest, is_leaving};
+use crate::images::RegistryLogins;
 
 fn api() -> ControlApi {
     let env = Env::real();
@@ -213,23 +214,21 @@ async fn only_services_with_a_number_are_scaled() {
 #[tokio::test]
 async fn a_login_stays_until_another_one_comes() {
     let api = api();
-    let login = |text: &str| Some(Content(text.as_bytes().to_vec()));
+    let login = |text: &str| RegistryLogins::from_iter([("docker.io".to_owned(), text.into())]);
     let spec = service("web", 0);
-    api.create_service(ServiceRequest { spec: spec.clone(), registry_login: login("one") }).await.unwrap();
+    api.create_service(ServiceRequest { spec: spec.clone(), logins: login("one") }).await.unwrap();
     let known = || {
         let view = api.view();
         let web = view.service_named("web").unwrap();
-        (web.registry_login.clone(), web.spec_version)
+        (RegistryLogins::of(web), web.spec_version)
     };
-    assert_eq!(known(), (login("one").unwrap(), 1));
+    assert_eq!(known(), (login("one"), 1));
     let mut changed = spec.clone();
     changed.task.container.image = "web:2".into();
     api.update_service("web", None, changed.clone()).await.unwrap();
-    assert_eq!(known(), (login("one").unwrap(), 2), "an update without a login keeps it");
-    api.update_service("web", None, ServiceRequest { spec: changed, registry_login: login("two") })
-        .await
-        .unwrap();
-    assert_eq!(known(), (login("two").unwrap(), 2), "a new login alone is no new spec");
+    assert_eq!(known(), (login("one"), 2), "an update without a login keeps it");
+    api.update_service("web", None, ServiceRequest { spec: changed, logins: login("two") }).await.unwrap();
+    assert_eq!(known(), (login("two"), 2), "a new login alone is no new spec");
 }
 
 #[tokio::test]

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Content, Kind, NetworkTarget, ObjectKey, Role, Service, ServiceId, ServiceMode, ServiceSpec,
-    TaskError, Timestamp, Transaction, free_name, validate_service,
+    Change, Kind, NetworkTarget, ObjectKey, Role, Service, ServiceId, ServiceMode, ServiceSpec, TaskError,
+    Timestamp, Transaction, free_name, validate_service,
 };
 use skep_plan::Transition;
 use skep_store::View;
@@ -15,19 +15,19 @@ use super::network::known_network;
 use super::port::check_ports;
 use super::{ControlApi, ControlError};
 use crate::access::unhidden;
+use crate::images::RegistryLogins;
 
 /// A user's request for a service.
 #[derive(Clone, Debug, Default)]
 pub struct ServiceRequest {
     pub spec: ServiceSpec,
-    /// Registry login for pulling the image (Docker's `AuthConfig` as JSON). With none, the service keeps its
-    /// login.
-    pub registry_login: Option<Content>,
+    /// The service keeps its logins for other registries.
+    pub logins: RegistryLogins,
 }
 
 impl From<ServiceSpec> for ServiceRequest {
     fn from(spec: ServiceSpec) -> Self {
-        Self { spec, registry_login: None }
+        Self { spec, logins: RegistryLogins::default() }
     }
 }
 
@@ -40,7 +40,7 @@ impl ControlApi {
         &self,
         request: impl Into<ServiceRequest>,
     ) -> Result<ServiceId, ControlError> {
-        let ServiceRequest { spec, registry_login } = request.into();
+        let ServiceRequest { spec, logins } = request.into();
         let mut spec = spec.normalized();
         let nameless = spec.name.is_empty().then(|| self.env.random().id());
         if let Some(random) = nameless {
@@ -59,8 +59,7 @@ impl ControlApi {
                 }
                 let spec = resolve_names(view, spec)?;
                 check_ports(view, None, &spec)?;
-                let login = registry_login.clone().unwrap_or_default();
-                Ok((Transaction { changes: created_with_login(id, spec, login, now) }, ()))
+                Ok((Transaction { changes: created_with_login(id, spec, &logins, now) }, ()))
             })
             .await?;
         Ok(id)
@@ -77,7 +76,7 @@ impl ControlApi {
         version: Option<u64>,
         request: impl Into<ServiceRequest>,
     ) -> Result<(), ControlError> {
-        let ServiceRequest { spec, registry_login } = request.into();
+        let ServiceRequest { spec, logins } = request.into();
         let (spec, now) = (spec.normalized(), self.env.now());
         validate_service(&spec)?;
         self.writer
@@ -101,8 +100,10 @@ impl ControlApi {
                     spec = unhidden(&spec, &service.spec).ok_or_else(denied)?;
                 }
                 check_ports(view, Some(service.id), &spec)?;
-                let login = registry_login.as_ref().filter(|_| operator.is_none());
-                let changes = updated_with_login(view, service, spec, login, now);
+                let changes = match operator {
+                    Some(_) => updated(view, service, spec, now),
+                    None => updated_with_login(view, service, spec, &logins, now),
+                };
                 Ok((Transaction { changes }, ()))
             })
             .await
@@ -282,9 +283,10 @@ fn scaled(mode: ServiceMode, replicas: u64) -> Result<ServiceMode, ControlError>
 pub(super) fn created_with_login(
     id: ServiceId,
     spec: ServiceSpec,
-    registry_login: Content,
+    logins: &RegistryLogins,
     now: Timestamp,
 ) -> Vec<Change> {
+    let registry_login = logins.stored_for_new(&spec);
     let (service, release) = Service::new(id, Arc::new(spec), now);
     let service = Service { registry_login, ..service };
     vec![Change::Create(service.into()), Change::Create(release.into())]
@@ -300,19 +302,20 @@ pub(super) fn updated(view: &View, service: &Service, spec: ServiceSpec, now: Ti
     Transition::to(view, service, spec, now).changes()
 }
 
-/// The same, but also replaces the registry login if one is given. A new login alone does not restart tasks;
+/// The same, but also stores registry logins. A new login alone does not restart tasks;
 /// it is used for the next pull.
 pub(super) fn updated_with_login(
     view: &View,
     service: &Service,
     spec: ServiceSpec,
-    registry_login: Option<&Content>,
+    logins: &RegistryLogins,
     now: Timestamp,
 ) -> Vec<Change> {
-    let Some(login) = registry_login.filter(|login| **login != service.registry_login) else {
+    let registry_login = logins.stored_for_update(view, service, &spec);
+    if registry_login == service.registry_login {
         return updated(view, service, spec, now);
-    };
-    let service = Service { registry_login: login.clone(), ..service.clone() };
+    }
+    let service = Service { registry_login, ..service.clone() };
     match updated(view, &service, spec, now) {
         changes if changes.is_empty() => vec![Change::Update(service.into())],
         changes => changes,

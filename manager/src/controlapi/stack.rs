@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, ConfigId, Content, Dependency, DependencyCondition, Meta, Network, NetworkId, NetworkTarget,
-    ObjectKey, PreviousStackSpec, RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service, ServiceId,
+    Change, ConfigId, Dependency, DependencyCondition, Meta, Network, NetworkId, NetworkTarget, ObjectKey,
+    PreviousStackSpec, RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service, ServiceId,
     ServiceSpec, Stack, StackId, StackSpec, Timestamp, Transaction, limits, validate_stack,
 };
 use skep_plan::{
@@ -21,6 +21,7 @@ use super::stack_contents::{
     ContentsDeployed, deploy_contents, prune_contents, unused_contents, without_data,
 };
 use super::{ControlApi, ControlError, RevisionRequest};
+use crate::images::RegistryLogins;
 
 /// The result of a deployment. All names are full names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -61,8 +62,8 @@ pub struct StackRemoved {
 #[derive(Clone, Debug, Default)]
 pub struct StackRequest {
     pub spec: StackSpec,
-    /// Registry logins by service name. Services without an entry keep their login.
-    pub registry_logins: BTreeMap<String, Content>,
+    /// Registry logins by service name. Services keep their logins for other registries.
+    pub registry_logins: BTreeMap<String, RegistryLogins>,
     pub revision: RevisionRequest,
     /// The services whose tasks are replaced even if nothing has changed.
     pub recreate: Vec<String>,
@@ -177,7 +178,7 @@ struct Ids {
 struct Deploy<'a> {
     view: &'a View,
     spec: &'a StackSpec,
-    registry_logins: &'a BTreeMap<String, Content>,
+    registry_logins: &'a BTreeMap<String, RegistryLogins>,
     revision: &'a RevisionRequest,
     recreate: &'a [String],
     now: Timestamp,
@@ -307,7 +308,7 @@ impl<'a> Deploy<'a> {
     }
 
     fn service_changes(&self, id: ServiceId, known: Option<&Arc<Service>>, spec: ServiceSpec) -> Vec<Change> {
-        let login = self.registry_logins.get(&spec.name);
+        let logins = self.registry_logins.get(&spec.name).cloned().unwrap_or_default();
         match known {
             Some(service) => {
                 // Only a forced update changes this counter. A deployment keeps it, but tries a failed
@@ -324,10 +325,10 @@ impl<'a> Deploy<'a> {
                 keep_spelling(&mut spec, &service.spec);
                 let kept = Service { pruned: None, ..Service::clone(service) };
                 let mut changes = Vec::from_iter(service.pruned.map(|_| Change::Update(kept.clone().into())));
-                changes.extend(updated_with_login(&self.scratch.view(), &kept, spec, login, self.now));
+                changes.extend(updated_with_login(&self.scratch.view(), &kept, spec, &logins, self.now));
                 changes
             }
-            None => created_with_login(id, spec, login.cloned().unwrap_or_default(), self.now),
+            None => created_with_login(id, spec, &logins, self.now),
         }
     }
 

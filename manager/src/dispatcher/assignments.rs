@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    AssignedContent, Checkup, Content, ContentKey, Kind, NodeId, NodeRole, RelayedCall, ServiceId, SessionId,
-    SwarmView, Task, TaskAssignment, TaskId, TaskState, Timestamp,
+    AssignedContent, Checkup, Content, ContentKey, Kind, NodeId, NodeRole, RelayedCall, Service, ServiceId,
+    SessionId, SwarmView, Task, TaskAssignment, TaskId, TaskState, Timestamp,
 };
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View};
@@ -18,6 +18,7 @@ use super::affected::Pending;
 use super::endpoints::{EndpointDelta, SentEndpoints};
 use super::session::Sessions;
 use crate::doctor::Checkups;
+use crate::images::RegistryLogins;
 use crate::relay::CallQueue;
 
 /// How long stopping a task waits until other nodes have stopped sending new connections to it.
@@ -331,7 +332,7 @@ fn swarm_view(view: &View, node: NodeId) -> Option<SwarmView> {
         certificate: node.certificate.clone(),
         has_routes: view.has_routes(),
         hands_over: node.status.shutting_down && node.is_draining(),
-        volumes: Some(skep_plan::groups::duties(view, node.id)),
+        volumes: Some(skep_plan::groups::duties(view, node.id, login)),
     })
 }
 
@@ -350,6 +351,11 @@ fn assigned_content(view: &View, key: ContentKey) -> Option<AssignedContent> {
     Some(AssignedContent { key, templated, content: content.clone() })
 }
 
+/// A service's login for the registry of an image.
+fn login(service: &Service, image: &str) -> Content {
+    RegistryLogins::of(service).for_image(image)
+}
+
 /// A task as sent to its node.
 fn assignment(view: &View, task: &Task, node: NodeId) -> Option<TaskAssignment> {
     let spec = Arc::clone(view.task_spec(task)?);
@@ -359,6 +365,8 @@ fn assignment(view: &View, task: &Task, node: NodeId) -> Option<TaskAssignment> 
     let own = spec.task.networks.iter().filter_map(|joined| joined.target.id());
     let egress = networks.iter().any(|place| open(place.0)) || own.count() == 0;
     let quota = view.owner(task.service).and_then(|owner| view.quota_of(owner.spec.stack()?));
+    let registry_login =
+        view.owner(task.service).map(|owner| login(owner, &spec.task.container.image)).unwrap_or_default();
     Some(TaskAssignment {
         id: task.id,
         service: task.service,
@@ -374,8 +382,6 @@ fn assignment(view: &View, task: &Task, node: NodeId) -> Option<TaskAssignment> 
         data: skep_plan::task_data(view, task),
         waits_for_health: skep_plan::waits_for_health(view, task),
         expected_ports: super::ports::expected(view, task),
-        registry_login: view
-            .owner(task.service)
-            .map_or_else(Content::default, |service| service.registry_login.clone()),
+        registry_login,
     })
 }

@@ -1,14 +1,29 @@
-//! Answers nodes about images that no registry has.
+//! Answers nodes about each other's images.
 
-use skep_model::{FoundImage, ImageDuties, NodeId};
+use skep_model::{FoundImage, ImageDuties, NodeId, PulledImage};
 
 use super::Dispatcher;
 use crate::images::{ImageCatalogue, Report, SwarmSnapshot};
 
 impl Dispatcher {
     /// Notes which images a node has, and returns what it should do about their copies.
-    pub(crate) fn images_reported(&self, node: NodeId, report: Report, unfit: &[NodeId]) -> ImageDuties {
-        self.with_images(|images, now| images.report(node, report, unfit, now))
+    pub(crate) fn images_reported(
+        &self,
+        node: NodeId,
+        report: Report,
+        pulled: &[PulledImage],
+        unfit: &[NodeId],
+    ) -> ImageDuties {
+        self.with_images(|images, now| {
+            let mut duties = images.report(node, report, unfit, now);
+            images.report_pulled(node, pulled, unfit, now, &mut duties);
+            duties
+        })
+    }
+
+    /// Finds the nodes from which `node` can get a service's image in place of its registry.
+    pub(crate) fn find_pulled_image(&self, node: NodeId, image: &str) -> FoundImage {
+        self.with_images(|images, now| images.find_pulled(node, image, now))
     }
 
     /// Finds the nodes with an image, which is given by its id or canonical name.

@@ -25,9 +25,11 @@ pub struct Needed {
 
 /// The images of all specs that may run again.
 pub(crate) fn images(view: &View) -> Vec<String> {
-    let images =
-        view.references().filter(Reference::is_needed).flat_map(|it| it.spec.task.container.images());
-    images.collect::<BTreeSet<_>>().into_iter().cloned().collect()
+    let mut images = BTreeSet::new();
+    for Reference { spec, .. } in view.references().filter(Reference::is_needed) {
+        images.extend(spec.task.container.images().map(String::as_str).chain(spec.pulled_images()));
+    }
+    images.into_iter().map(str::to_owned).collect()
 }
 
 /// The volumes that these specs name, and those that a slot of a service has on this node.

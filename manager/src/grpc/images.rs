@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_model::NodeId;
+use skep_model::{NodeId, PulledImage};
 use skep_wire::{Wire, v1};
 use tonic::{Request, Response, Status};
 
@@ -33,16 +33,26 @@ impl ImageDirectoryServer {
 impl v1::image_directory_server::ImageDirectory for ImageDirectoryServer {
     async fn report(&self, request: Request<v1::HeldImages>) -> Result<Response<v1::ImageDuties>, Status> {
         let peer = self.authorizer.original(&request, 0)?;
-        let v1::HeldImages { port, images, unfit } = request.into_inner();
+        let v1::HeldImages { port, images, unfit, pulled } = request.into_inner();
         let port =
             u16::try_from(port).map_err(|_| Status::invalid_argument(format!("{port} is not a port")))?;
         let report = Report { port, images: Vec::from_wire(images)? };
+        let pulled = Vec::<PulledImage>::from_wire(pulled)?;
         let unfit = Vec::<NodeId>::from_wire(unfit)?;
-        Ok(Response::new(self.dispatcher()?.images_reported(peer.node, report, &unfit).to_wire()))
+        Ok(Response::new(self.dispatcher()?.images_reported(peer.node, report, &pulled, &unfit).to_wire()))
     }
 
     async fn find(&self, request: Request<v1::FindImageRequest>) -> Result<Response<v1::FoundImage>, Status> {
         self.authorizer.member(&request)?;
         Ok(Response::new(self.dispatcher()?.find_image(&request.into_inner().image).to_wire()))
+    }
+
+    async fn find_pulled(
+        &self,
+        request: Request<v1::FindImageRequest>,
+    ) -> Result<Response<v1::FoundImage>, Status> {
+        let peer = self.authorizer.member(&request)?;
+        let found = self.dispatcher()?.find_pulled_image(peer.node, &request.into_inner().image);
+        Ok(Response::new(found.to_wire()))
     }
 }

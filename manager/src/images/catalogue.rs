@@ -1,4 +1,4 @@
-//! The leader's list of images that no registry has.
+//! The leader's list of the nodes' images, which keeps each image of a service on two nodes.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,12 +9,16 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use skep_model::{
     Availability, FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder, ImageName, Node, NodeId,
-    NodeRole, NodeState,
+    NodeRole, NodeState, PulledImage, TaskState,
 };
 use skep_store::View;
 
+use super::pulled::{PulledImages, canonical, used_names};
+
 /// Number of nodes that should have an image that a service uses.
 const COPIES: usize = 2;
+/// Number of nodes that are named as sources of an image from a registry.
+const SOURCES_MAX: usize = 16;
 /// When a node reports again if the copies of one of its images depend on it.
 const SOON: Duration = Duration::from_secs(10);
 /// When any other node reports again.
@@ -27,6 +31,7 @@ const CHOICE_LASTS: Duration = Duration::from_secs(600);
 pub(crate) struct Report {
     /// The port on which it sends images.
     pub(crate) port: u16,
+    /// Those that no registry has.
     pub(crate) images: Vec<HeldImage>,
 }
 
@@ -34,6 +39,8 @@ pub(crate) struct Report {
 #[derive(Debug, Default)]
 pub(crate) struct ImageCatalogue {
     reports: Mutex<BTreeMap<NodeId, Report>>,
+    /// Locked after `reports`.
+    pulled: Mutex<PulledImages>,
 }
 
 /// The state of the swarm at the moment.
@@ -59,10 +66,12 @@ impl ImageCatalogue {
         now: SwarmSnapshot<'_>,
     ) -> ImageDuties {
         let mut reports = self.reports.lock();
-        reports.retain(|node, _| now.view.node(*node).is_some());
+        for (removed, _) in reports.extract_if(.., |node, _| now.view.node(*node).is_none()) {
+            self.pulled.lock().replace(removed, &[]);
+        }
         let images = report.images.clone();
         reports.insert(node, report);
-        let mut duties = ImageDuties { copies: Vec::new(), again: LATER };
+        let mut duties = ImageDuties { again: LATER, ..ImageDuties::default() };
         let used: BTreeMap<String, &String> = match images.is_empty() {
             true => BTreeMap::new(),
             false => now.used.iter().map(|name| (key(name), name)).collect(),
@@ -76,7 +85,7 @@ impl ImageCatalogue {
             let name = keys.find_map(|key| used.get(key));
             if let (Some(name), [only]) = (name, holders.as_slice())
                 && only.node == node
-                && let Some(to) = place(&reports, now, (node, image, name), unfit)
+                && let Some(to) = place(&reports, now, (node, &image.id, name), unfit)
             {
                 duties.copies.push(ImageCopy {
                     image: image.id.clone(),
@@ -87,6 +96,54 @@ impl ImageCatalogue {
             }
         }
         duties
+    }
+
+    /// The same for the node's images from registries, whose duties are added to `duties`.
+    pub(crate) fn report_pulled(
+        &self,
+        node: NodeId,
+        images: &[PulledImage],
+        unfit: &[NodeId],
+        now: SwarmSnapshot<'_>,
+        duties: &mut ImageDuties,
+    ) {
+        let used = if images.is_empty() { BTreeSet::new() } else { used_names(now.view) };
+        let (reports, mut pulled) = (self.reports.lock(), self.pulled.lock());
+        pulled.replace(node, images);
+        for PulledImage { name, id, .. } in images {
+            let found = pulled.find(name, COPIES, |other| can_supply(now, other, node));
+            let Some((_, keepers)) = found.filter(|(best, keepers)| best == id && keepers.contains(&node))
+            else {
+                continue;
+            };
+            // Also for an unused image: a service may name it at any moment, and nothing changes on the node then.
+            duties.again = SOON;
+            if !used.contains(name) {
+                continue;
+            }
+            duties.kept.push(id.clone());
+            if keepers.len() < COPIES
+                && let Some(to) = place(&reports, now, (node, id, name), unfit)
+                && !is_pulling(now.view, to.node, name)
+            {
+                let holders = with_addresses(&reports, now, &keepers);
+                duties.pulled_copies.push(ImageCopy { image: id.clone(), name: name.clone(), to, holders });
+            }
+        }
+    }
+
+    /// The nodes from which `node` can get a service's image in place of its registry.
+    pub(crate) fn find_pulled(&self, node: NodeId, image: &str, now: SwarmSnapshot<'_>) -> FoundImage {
+        let name = canonical(image);
+        let is_used = used_names(now.view).contains(&name);
+        let (reports, pulled) = (self.reports.lock(), self.pulled.lock());
+        match pulled.find(&name, SOURCES_MAX, |other| can_supply(now, other, node)) {
+            Some((id, nodes)) if is_used => {
+                let holders = with_addresses(&reports, now, &nodes);
+                FoundImage { id: id.to_owned(), holders, ..FoundImage::default() }
+            }
+            _ => FoundImage::default(),
+        }
     }
 
     /// The address of a node's port for other nodes; none until it has reported.
@@ -102,7 +159,8 @@ impl ImageCatalogue {
         let manages = |node| now.view.node(node).is_some_and(|node| node.role == NodeRole::Manager);
         let images = connected.flat_map(|(node, report)| report.images.iter().map(|image| (*node, image)));
         let ranked = images.filter_map(|(node, image)| {
-            let is_named = image.names.iter().any(|name| name == wanted);
+            // A digest is no name that a node could give to an image of its choice.
+            let is_named = !wanted.starts_with("sha256:") && image.names.iter().any(|name| name == wanted);
             let certain = image.id == wanted || (is_named && manages(node));
             (certain || is_named).then_some((certain, &image.created, Reverse(&image.id), image))
         });
@@ -123,6 +181,20 @@ fn holders(reports: &BTreeMap<NodeId, Report>, now: SwarmSnapshot<'_>, id: &str)
     having.filter_map(|(node, report)| holder(now, *node, report)).collect()
 }
 
+fn with_addresses(
+    reports: &BTreeMap<NodeId, Report>,
+    now: SwarmSnapshot<'_>,
+    nodes: &[NodeId],
+) -> Vec<ImageHolder> {
+    nodes.iter().filter_map(|node| holder(now, *node, reports.get(node)?)).collect()
+}
+
+/// Whether what `source` has pulled is of use to `node`. A registry gives each architecture another image.
+fn can_supply(now: SwarmSnapshot<'_>, source: NodeId, node: NodeId) -> bool {
+    let architecture = |id| now.view.node(id).map(|node| &node.description.architecture);
+    now.connected.contains(&source) && architecture(source) == architecture(node)
+}
+
 fn holder(now: SwarmSnapshot<'_>, node: NodeId, report: &Report) -> Option<ImageHolder> {
     let address: IpAddr = now.view.node(node)?.status.address.parse().ok()?;
     let address = SocketAddr::new(address, report.port).to_string();
@@ -131,23 +203,14 @@ fn holder(now: SwarmSnapshot<'_>, node: NodeId, report: &Report) -> Option<Image
 
 /// What an image is found by when a service names it like this: its digest, or else its canonical name.
 fn key(name: &str) -> String {
-    let name = ImageName::split(name);
-    let canonical = || {
-        format!(
-            "{}/{}:{}",
-            name.full_registry(),
-            name.full_path(),
-            name.tag.unwrap_or(ImageName::DEFAULT_TAG)
-        )
-    };
-    name.digest.map_or_else(canonical, str::to_owned)
+    ImageName::split(name).digest.map_or_else(|| canonical(name), str::to_owned)
 }
 
 /// The node for another copy: one that runs the service, if possible, because it gets the image anyway.
 fn place(
     reports: &BTreeMap<NodeId, Report>,
     now: SwarmSnapshot<'_>,
-    (own, image, name): (NodeId, &HeldImage, &str),
+    (own, id, name): (NodeId, &str, &str),
     unfit: &[NodeId],
 ) -> Option<ImageHolder> {
     let own_description = &now.view.node(own)?.description;
@@ -163,21 +226,36 @@ fn place(
     let fit = fit.filter_map(|(node, report)| holder(now, *node, report));
     fit.max_by_key(|holder| {
         let mut hasher = DefaultHasher::new();
-        (&image.id, holder.node, now.time.as_secs() / CHOICE_LASTS.as_secs()).hash(&mut hasher);
+        (id, holder.node, now.time.as_secs() / CHOICE_LASTS.as_secs()).hash(&mut hasher);
         (runs(now.view, holder.node, name), hasher.finish())
     })
 }
 
 /// Whether the node has a task with this image.
 fn runs(view: &View, node: NodeId, name: &str) -> bool {
-    let mut specs =
+    let releases =
         view.specs_on_node(node).filter_map(|(service, version, _)| view.release(service, version));
-    specs.any(|release| release.spec.task.container.images().any(|image| image == name))
+    let mut images = releases.flat_map(|release| release.spec.task.container.images());
+    let wanted = canonical(name);
+    images.any(|image| canonical(image) == wanted)
+}
+
+/// Whether the node is getting the image with this canonical name for a task.
+fn is_pulling(view: &View, node: NodeId, name: &str) -> bool {
+    let preparing = view
+        .node_tasks(node)
+        .filter(|task| task.status.state <= TaskState::Preparing && task.desired <= TaskState::Running);
+    preparing
+        .filter_map(|task| view.task_spec(task))
+        .any(|spec| canonical(&spec.task.container.image) == name)
 }
 
 #[cfg(test)]
 mod tests {
-    use skep_model::{Change, Meta, NodeDescription, NodeSpec, NodeStatus, Timestamp, Transaction};
+    use skep_model::{
+        Change, Meta, NodeDescription, NodeSpec, NodeStatus, Service, ServiceId, ServiceSpec, Timestamp,
+        Transaction,
+    };
     use skep_store::Store;
 
     use super::*;
@@ -274,6 +352,40 @@ mod tests {
         let connected = BTreeSet::from([NodeId::new(1), NodeId::new(2)]);
         let wanted = copies(&[], SwarmSnapshot { connected: &connected, ..now });
         assert!(wanted.len() == 2 && wanted.iter().all(|copy| copy.to.node == NodeId::new(2)));
+    }
+
+    #[test]
+    fn a_pulled_image_of_a_service_is_kept_twice_and_found_only_by_its_whole_name() {
+        let (store, catalogue) = (store(3), ImageCatalogue::default());
+        let services = [(1, "ghcr.io/shop/web:1@sha256:m"), (2, "other.example/web@sha256:m")];
+        let changes = services.map(|(id, image)| {
+            let mut spec = ServiceSpec { name: format!("web{id}"), ..ServiceSpec::default() };
+            spec.task.container.image = image.into();
+            Change::Create(Service::new(ServiceId::new(id), spec.into(), Timestamp::from_nanos(1)).0.into())
+        });
+        store.apply(2, Timestamp::from_nanos(2), Transaction { changes: changes.into() }).unwrap();
+        let (view, connected) = (store.view(), (1..=3).map(NodeId::new).collect::<BTreeSet<_>>());
+        let now = SwarmSnapshot { view: &view, connected: &connected, used: &[], time: Duration::ZERO };
+        let pulled =
+            |name: &str, id: &str| PulledImage { name: name.into(), id: id.into(), ..Default::default() };
+        let images =
+            [pulled("ghcr.io/shop/web@sha256:m", "sha256:a"), pulled("ghcr.io/unused:1", "sha256:b")];
+        let copies_and_kept = |node, images: &[PulledImage]| {
+            let mut duties = catalogue.report(NodeId::new(node), report(Vec::new()), &[], now);
+            catalogue.report_pulled(NodeId::new(node), images, &[], now, &mut duties);
+            (duties.pulled_copies.len(), duties.kept.join(" "))
+        };
+        assert_eq!(copies_and_kept(2, &[]), (0, String::new()));
+        assert_eq!(copies_and_kept(1, &images), (1, "sha256:a".into()));
+        assert_eq!(copies_and_kept(2, &images), (0, "sha256:a".into()));
+        assert_eq!(copies_and_kept(3, &images), (0, String::new()), "a third node may prune it");
+
+        let sources = |image| catalogue.find_pulled(NodeId::new(3), image, now).holders.len();
+        assert_eq!(sources("ghcr.io/shop/web:1@sha256:m"), 3);
+        assert_eq!((sources("other.example/web@sha256:m"), sources("ghcr.io/unused:1")), (0, 0));
+        assert_eq!(catalogue.find("sha256:a", now), FoundImage::default());
+        catalogue.report(NodeId::new(1), report(vec![held("sha256:own", "sha256:m", "")]), &[], now);
+        assert_eq!(catalogue.find("sha256:m", now), FoundImage::default());
     }
 
     #[test]

@@ -1,8 +1,8 @@
-//! Asks the leader about images that no registry has.
+//! Asks the leader about the nodes' images.
 
 use std::time::Duration;
 
-use skep_model::{FoundImage, HeldImage, ImageDuties, NodeId};
+use skep_model::{FoundImage, HeldImage, ImageDuties, NodeId, PulledImage};
 use skep_wire::v1::image_directory_client::ImageDirectoryClient;
 use skep_wire::{Wire, v1};
 use tonic::Request;
@@ -21,11 +21,13 @@ pub async fn report(
     contacts: &Contacts,
     port: u16,
     images: &[HeldImage],
+    pulled: &[PulledImage],
     unfit: &[NodeId],
 ) -> Result<ImageDuties, NoLeader> {
     let held = v1::HeldImages {
         port: port.into(),
         images: images.iter().map(Wire::to_wire).collect(),
+        pulled: pulled.iter().map(Wire::to_wire).collect(),
         unfit: unfit.iter().map(Wire::to_wire).collect(),
     };
     let asked = contacts.ask_leader(|channel| {
@@ -48,6 +50,21 @@ pub async fn find(contacts: &Contacts, image: &str) -> Result<FoundImage, NoLead
         let request = limited(v1::FindImageRequest { image: image.to_owned() });
         async move {
             let answer = ImageDirectoryClient::new(channel).find(request).await?;
+            Ok(FoundImage::from_wire(answer.into_inner())?)
+        }
+    });
+    asked.await
+}
+
+/// The same for a service's image from a registry, which is given by its name.
+///
+/// # Errors
+/// If no manager leads or answers.
+pub async fn find_pulled(contacts: &Contacts, image: &str) -> Result<FoundImage, NoLeader> {
+    let asked = contacts.ask_leader(|channel| {
+        let request = limited(v1::FindImageRequest { image: image.to_owned() });
+        async move {
+            let answer = ImageDirectoryClient::new(channel).find_pulled(request).await?;
             Ok(FoundImage::from_wire(answer.into_inner())?)
         }
     });

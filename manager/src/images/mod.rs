@@ -1,4 +1,4 @@
-//! Images that no registry has: which node has which, and whether there are enough copies.
+//! The images of services: which node has which, whether there are enough copies, and the logins for their registries.
 //!
 //! Nodes report their images when they connect to a leader and whenever something changes. The leader keeps the
 //! reports in memory only. Its answer says which copies are missing; the node that has the image then asks
@@ -6,6 +6,9 @@
 
 mod catalogue;
 mod client;
+mod logins;
+mod pulled;
 
 pub(crate) use catalogue::{ImageCatalogue, Report, SwarmSnapshot};
-pub use client::{find, report};
+pub use client::{find, find_pulled, report};
+pub use logins::RegistryLogins;

@@ -92,8 +92,13 @@ impl SwarmVault {
             let others =
                 self.others.as_ref().and_then(Weak::upgrade).filter(|_| self.images.find(&name).is_err());
             if let Some(others) = others
-                && let Err(error) =
-                    others.fetch(&name, false, &Latest::new(skep_model::TaskMessage::None)).await
+                && let Err(error) = others
+                    .fetch(
+                        &name,
+                        skep_engine::ImageSearch::Built,
+                        &Latest::new(skep_model::TaskMessage::None),
+                    )
+                    .await
             {
                 missed = Some(format!("the state was saved without the image {name}: {error}"));
             }

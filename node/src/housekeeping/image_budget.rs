@@ -78,7 +78,7 @@ fn names_of(name: &ImageReference) -> Vec<String> {
 
 /// Whether a service names the image.
 pub(crate) fn is_named(image: &Image, named: &BTreeSet<String>) -> bool {
-    let mut names = image.references.iter().chain(&image.repository_digests);
+    let mut names = image.references.iter().chain(&image.repository_digests).chain(&image.copy_of);
     names.any(|name| named.contains(name)) || named.contains(&image.id.to_string())
 }
 

@@ -1,13 +1,12 @@
-//! Images that no registry has: tells managers which ones this node has, and gets others from other nodes.
+//! Tells managers which images this node has, and gets others from other nodes.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use parking_lot::{Mutex, MutexGuard};
-use skep_engine::SwarmImages;
-use skep_exchange::{Exchange, ExchangeError, FetchProgress};
+use skep_engine::{ImageSearch, SwarmImages};
+use skep_exchange::{Exchange, ExchangeError, FetchProgress, ImageSource};
 use skep_identity::LiveIdentity;
 use skep_image::{BUILD_LABEL, Image, ImageId, ImageStore};
 use skep_manager::{Contacts, images};
@@ -17,6 +16,8 @@ use skep_model::{
     is_builtin_image,
 };
 use skep_runtime::{Backoff, Env, Latest};
+
+use super::pulled::{self, UnsendableImages};
 
 /// First delay after the managers could not be reached; it grows.
 const RETRY_FIRST: Duration = Duration::from_millis(500);
@@ -31,7 +32,7 @@ const FAILURE_SHOWN: Duration = Duration::from_secs(600);
 /// Delay before an image is looked up again whose nodes did not send it.
 const ATTEMPT_PAUSE: Duration = Duration::from_secs(2);
 
-/// This node's share in the images that no registry has, while it is a member of a swarm.
+/// This node's share in the images of services, while it is a member of a swarm.
 #[derive(Debug)]
 pub(crate) struct MemberImages {
     pub(crate) env: Env,
@@ -41,8 +42,9 @@ pub(crate) struct MemberImages {
     pub(crate) images: ImageStore,
     /// Changes with each change to the node's images.
     pub(crate) changed: Latest<u64>,
-    /// The images of services with a registry login, which a manager offers to other nodes.
-    pub(crate) private: Latest<BTreeSet<String>>,
+    /// The ids of the images from registries for which the swarm relies on this node.
+    pub(crate) kept: Latest<Vec<String>>,
+    pub(crate) unsendable: Arc<UnsendableImages>,
     /// Why the last image did not arrive, and when.
     pub(crate) failure: Mutex<Option<(Timestamp, String)>>,
 }
@@ -77,15 +79,21 @@ impl MemberImages {
 
     /// Reports the images and returns when to do so again. `unfit` are nodes that could not take a copy.
     async fn tell(&self, unfit: &mut Vec<NodeId>) -> Result<Duration, skep_manager::NoLeader> {
-        let mut held: Vec<HeldImage> = self.images.select(|image| is_offered(image).then(|| held(image)));
-        held.extend(self.private.get().iter().filter_map(|name| {
-            let image = self.images.find(name).ok().filter(|image| !name.ends_with(image.id.digits()))?;
-            Some(HeldImage { names: vec![pulled_as(name)], ..self::held(&image) })
-        }));
-        let duties = images::report(&self.contacts(), self.exchange.port(), &held, unfit).await?;
+        let held: Vec<HeldImage> = self.images.select(|image| is_offered(image).then(|| held(image)));
+        let pulled = pulled::report(&self.images);
+        let duties = images::report(&self.contacts(), self.exchange.port(), &held, &pulled, unfit).await?;
+        self.kept.set(duties.kept);
         unfit.clear();
-        for copy in duties.copies {
-            if let Err(error) = self.exchange.give(&copy).await {
+
+        let (unsendable, store) = (Arc::clone(&self.unsendable), self.images.clone());
+        let sendable =
+            self.env.spawn_blocking("images", move || unsendable.sort_out(&store, duties.pulled_copies));
+        let of_registries =
+            sendable.await.unwrap_or_default().into_iter().map(|copy| (copy, ImageSource::Registry));
+        let copies: Vec<_> =
+            duties.copies.into_iter().map(|copy| (copy, ImageSource::Node)).chain(of_registries).collect();
+        for (copy, source) in copies {
+            if let Err(error) = self.exchange.give(&copy, source).await {
                 tracing::warn!(
                     image = copy.name, node = %copy.to.node, address = copy.to.address, %error,
                     "a node could not be asked to keep a copy of an image that only this node has"
@@ -104,13 +112,14 @@ impl MemberImages {
     async fn get(
         &self,
         found: &FoundImage,
+        source: ImageSource,
         name: &str,
         progress: &Latest<TaskMessage>,
     ) -> Result<ImageId, ExchangeError> {
         progress.set(TaskMessage::Fetching { image: name.into(), bytes: 0, total: 0 });
         let moved = FetchProgress::default();
         let repository = name.parse::<ImageReference>().ok();
-        let mut fetching = std::pin::pin!(self.exchange.fetch(found, repository.as_ref(), &moved));
+        let mut fetching = std::pin::pin!(self.exchange.fetch(found, source, repository.as_ref(), &moved));
         loop {
             match self.env.timeout(PROGRESS_PAUSE, &mut fetching).await {
                 Ok(outcome) => return outcome,
@@ -128,17 +137,17 @@ impl SwarmImages for MemberImages {
     async fn fetch(
         &self,
         image: &str,
-        certain: bool,
+        search: ImageSearch,
         progress: &Latest<TaskMessage>,
     ) -> Result<Option<ImageId>, String> {
-        let fetched = self.look_for(image, certain, progress).await.map_err(|error| error.to_string());
+        let fetched = self.look_for(image, search, progress).await.map_err(|error| error.to_string());
         let failure = fetched.as_ref().err().map(|reason| (self.env.now(), reason.clone()));
         *self.failure() = failure;
         fetched
     }
 
     fn findings(&self) -> Vec<Finding> {
-        let mut findings = Vec::new();
+        let mut findings = self.unsendable.findings();
         if let Some((at, reason)) = &*self.failure()
             && self.env.now().since(*at) < FAILURE_SHOWN
         {
@@ -165,20 +174,19 @@ impl MemberImages {
     async fn look_for(
         &self,
         image: &str,
-        certain: bool,
+        search: ImageSearch,
         progress: &Latest<TaskMessage>,
     ) -> Result<Option<ImageId>, ExchangeError> {
         let mut failed = None;
         loop {
-            let mut found = self.locate(&wanted(image)).await;
-            // The registry has failed. A manager that has pulled the image knows better than a worker.
-            if !certain && !found.certain {
-                found = Some(self.locate(&pulled_as(image)).await).filter(|it| it.certain).unwrap_or(found);
-            }
-            if found.holders.is_empty() || (certain && !found.certain) {
+            let (found, source) = self.locate(image, search).await.unwrap_or_else(|error| {
+                tracing::debug!(image, %error, "no manager says which nodes have the image");
+                (FoundImage::default(), ImageSource::Node)
+            });
+            if found.holders.is_empty() || (search == ImageSearch::Certain && !found.certain) {
                 return failed.map_or(Ok(None), Err);
             }
-            match self.get(&found, image, progress).await {
+            match self.get(&found, source, image, progress).await {
                 // Managers soon know which nodes are left. After a second failure, the task's next attempt goes on.
                 Err(error @ ExchangeError::Peers(_)) if failed.is_none() => failed = Some(error),
                 outcome => return outcome.map(Some),
@@ -187,11 +195,22 @@ impl MemberImages {
         }
     }
 
-    async fn locate(&self, image: &str) -> FoundImage {
-        images::find(&self.contacts(), image).await.unwrap_or_else(|error| {
-            tracing::debug!(image, %error, "no manager says which nodes have the image");
-            FoundImage::default()
-        })
+    async fn locate(
+        &self,
+        image: &str,
+        search: ImageSearch,
+    ) -> Result<(FoundImage, ImageSource), skep_manager::NoLeader> {
+        let contacts = self.contacts();
+        let built = images::find(&contacts, &wanted(image)).await?;
+        // Once the registry has failed, what nodes have pulled from it ranks above a name that a worker has given.
+        if search == ImageSearch::Any
+            && !built.certain
+            && let Ok(pulled) = images::find_pulled(&contacts, image).await
+            && !pulled.holders.is_empty()
+        {
+            return Ok((pulled, ImageSource::Registry));
+        }
+        Ok((built, ImageSource::Node))
     }
 
     fn failure(&self) -> MutexGuard<'_, Option<(Timestamp, String)>> {
@@ -200,7 +219,7 @@ impl MemberImages {
 }
 
 /// An image that no registry has: one of this node, or else one of another node. With `certain`, see
-/// [`SwarmImages::fetch`].
+/// [`ImageSearch::Certain`].
 pub(crate) async fn find(
     env: &Env,
     store: &ImageStore,
@@ -231,11 +250,6 @@ fn wanted(name: &str) -> String {
         Ok(name) => name.digest().map_or_else(|| name.canonical(), str::to_owned),
         Err(_) => format!("sha256:{}", name.strip_prefix("sha256:").unwrap_or(name)),
     }
-}
-
-/// The name under which managers offer an image from a registry. The same digest gives each architecture another image.
-fn pulled_as(name: &str) -> String {
-    format!("{} pulled on {}", wanted(name), std::env::consts::ARCH)
 }
 
 /// Whether other nodes may need the image from this one. Every node has the built-in image, and layers that are

@@ -1,4 +1,5 @@
-//! Images that the swarm has in place of a registry: those that none has, and those whose login may expire.
+//! This node's part in keeping the images of services available.
 
 pub(crate) mod exchange;
-pub(crate) mod private;
+pub(crate) mod jobs;
+pub(crate) mod pulled;

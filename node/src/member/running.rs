@@ -1,6 +1,5 @@
 //! The parts of a swarm member: engine, manager and worker, started and stopped together.
 
-use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
@@ -69,9 +68,9 @@ pub(crate) struct Member {
     sharing: Option<Task<()>>,
     /// Gets images from other nodes, while this node shares its own.
     pub(crate) swarm_images: Option<Weak<dyn SwarmImages>>,
-    /// The images of services with a registry login, which a manager offers to other nodes.
-    pub(crate) private_images: Latest<BTreeSet<String>>,
-    /// Keeps that list up to date, and pulls the images of scheduled jobs.
+    /// The ids of the images from registries for which the swarm relies on this node.
+    pub(crate) kept_images: Latest<Vec<String>>,
+    /// Pulls the images of scheduled jobs.
     pub(crate) pulling: Option<Task<()>>,
     /// Keeps the node's proxy up to date.
     pub(crate) routing: Option<Task<()>>,
@@ -172,7 +171,7 @@ impl Member {
             locking,
             sharing,
             swarm_images: None,
-            private_images: Latest::new(BTreeSet::new()),
+            kept_images: Latest::new(Vec::new()),
             pulling: None,
             routing: None,
             worker: Some(worker),
@@ -182,7 +181,7 @@ impl Member {
         member.follow_lock(&setup.keys);
         member.sharing = member.share_images(setup, &volumes);
         member.look_after_backups(setup);
-        member.keep_private_images(setup);
+        member.prefetch_job_images();
         member.routing = Some(member.follow_routes(setup.proxy.clone()));
         let keeping = member.attachments().keep(member.env.clone());
         member.attaching = Some(member.env.spawn("attachments", keeping));

@@ -1,6 +1,5 @@
 //! Starts a member's background tasks for images and routes.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -11,7 +10,7 @@ use skep_runtime::Task;
 
 use super::running::{Member, MemberSetup};
 use crate::images::exchange::MemberImages;
-use crate::images::private;
+use crate::images::jobs;
 use crate::proxy::{ProxySetup, RouteFollower};
 
 impl Member {
@@ -46,7 +45,8 @@ impl Member {
             managers,
             images,
             changed,
-            private: self.private_images.clone(),
+            kept: self.kept_images.clone(),
+            unsendable: Arc::default(),
             failure: Mutex::default(),
         };
         let own = Arc::new(own);
@@ -69,15 +69,13 @@ impl Member {
         }
     }
 
-    /// Keeps the images of services with a registry login while this member is a manager.
-    pub(crate) fn keep_private_images(&mut self, setup: &MemberSetup) {
+    /// Pulls the images of scheduled jobs while this member is a manager.
+    pub(crate) fn prefetch_job_images(&mut self) {
         self.pulling = None;
-        self.private_images.set(BTreeSet::new());
         let Some(manager) = &self.manager else { return };
         let (store, images) = (Arc::clone(manager.control().store()), Arc::clone(&self.engine.images));
-        let (offered, changed) = (self.private_images.clone(), setup.images_changed.clone());
-        let keeping = private::keep(self.env.clone(), store, images, offered, changed);
-        self.pulling = Some(self.env.spawn("private images", keeping));
+        self.pulling =
+            Some(self.env.spawn("images of jobs", jobs::prefetch(self.env.clone(), store, images)));
     }
 
     pub(crate) fn follow_routes(&self, setup: ProxySetup) -> Task<()> {

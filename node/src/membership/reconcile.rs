@@ -223,7 +223,7 @@ async fn change_role(node: &Node, membership: &Membership) -> Result<(), FollowE
             member.manager = Some(manager);
             member.follow_lock(&node.setup.keys);
             member.look_after_backups(&node.setup);
-            member.keep_private_images(&node.setup);
+            member.prefetch_job_images();
         });
         tracing::info!("this node is a manager now");
     }
@@ -239,7 +239,7 @@ async fn stop_manager(node: &Node, membership: &Membership) {
         let manager = member.manager.take();
         member.follow_lock(&node.setup.keys);
         member.look_after_backups(&node.setup);
-        member.keep_private_images(&node.setup);
+        member.prefetch_job_images();
         manager
     });
     if let Some(manager) = manager.flatten() {

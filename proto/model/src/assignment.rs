@@ -38,7 +38,7 @@ pub struct TaskAssignment {
     pub egress: bool,
     /// The generic resources reserved for it on its node.
     pub generic: Vec<GenericResource>,
-    /// Registry login for pulling the image ([`crate::Service::registry_login`]). The node keeps it in memory
+    /// The login for the registry of its image: Docker's `AuthConfig` as JSON. The node keeps it in memory
     /// only.
     pub registry_login: Content,
     pub data: TaskData,

@@ -44,6 +44,23 @@ impl<'a> ImageName<'a> {
         self.registry.filter(|registry| *registry != "index.docker.io").unwrap_or(Self::DEFAULT_REGISTRY)
     }
 
+    /// One spelling for a registry, which a login may name by its host or by a URL.
+    pub fn registry_at(address: &str) -> String {
+        let without_scheme = address.split_once("://").map_or(address, |(_, rest)| rest);
+        let host = without_scheme.split('/').next().unwrap_or_default().to_ascii_lowercase();
+        match host.strip_suffix(":443").unwrap_or(&host) {
+            "index.docker.io" | "registry-1.docker.io" | "registry.hub.docker.com" | "hub.docker.com" => {
+                Self::DEFAULT_REGISTRY.to_owned()
+            }
+            other => other.to_owned(),
+        }
+    }
+
+    /// The registry of an image, as [`Self::registry_at`] spells it.
+    pub fn registry_of(image: &str) -> String {
+        Self::registry_at(ImageName::split(image).full_registry())
+    }
+
     /// The path, with `library/` where that was left out.
     pub fn full_path(&self) -> String {
         let is_official = self.full_registry() == Self::DEFAULT_REGISTRY && !self.path.contains('/');

@@ -82,7 +82,7 @@ pub use ids::{
 };
 pub use image_name::ImageName;
 pub use image_reference::{BUILTIN_IMAGE, ImageReference, InvalidReference, is_builtin_image, is_sha256_hex};
-pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder};
+pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder, PulledImage};
 pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, Reach, RelayedCall};
 pub use object::Quota;
 pub use object::{

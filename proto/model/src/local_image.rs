@@ -1,4 +1,4 @@
-//! Images that no registry has, and the nodes that have them.
+//! Which node has which image, so that nodes can get them from each other.
 
 use std::time::Duration;
 
@@ -27,6 +27,20 @@ pub struct HeldImage {
     pub platform: String,
 }
 
+/// An image from a registry under one of its names, as a node that has it reports it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct PulledImage {
+    /// In canonical form, with either a tag or the digest of a manifest.
+    pub name: String,
+    /// The digest of its configuration.
+    pub id: String,
+    /// When it was created, in RFC 3339 format.
+    pub created: String,
+    /// Whether the node knows only from another node that the tag stands for this image.
+    pub is_copy: bool,
+}
+
 /// A copy that is missing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
@@ -47,6 +61,10 @@ pub struct ImageCopy {
 pub struct ImageDuties {
     /// Copies that it should have made of its images.
     pub copies: Vec<ImageCopy>,
+    /// The same for its images from registries.
+    pub pulled_copies: Vec<ImageCopy>,
+    /// The ids of the images from registries for which the swarm relies on this node. Pruning spares them.
+    pub kept: Vec<String>,
     /// When it should report again, even if nothing has changed.
     pub again: Duration,
 }

@@ -72,6 +72,7 @@ mod random_kills;
 mod reach;
 mod recovery_advice;
 mod registry;
+mod registry_logins;
 mod released;
 mod releases;
 mod rolling;

@@ -30,10 +30,21 @@ impl Registry {
     /// # Panics
     /// If it does not answer.
     pub fn with_login(host: &Host) -> Self {
+        Self::for_user(host, "ann")
+    }
+
+    /// The same for another user. Its log, `registry.log` on the host, names the users whom it has refused.
+    ///
+    /// # Panics
+    /// If it does not answer.
+    pub fn for_user(host: &Host, user: &str) -> Self {
         let users = host.path("registry.users");
         // The bcrypt hash of "secret", in the format of htpasswd.
-        std::fs::write(&users, "ann:$2b$05$abcdefghijklmnopqrstuuOQiyCxlgf/oeuTqixKmWdcYUh4Hjl0a\n")
-            .expect("a file");
+        std::fs::write(
+            &users,
+            format!("{user}:$2b$05$abcdefghijklmnopqrstuuOQiyCxlgf/oeuTqixKmWdcYUh4Hjl0a\n"),
+        )
+        .expect("a file");
         Self::with(host, &format!("auth: {{htpasswd: {{realm: test, path: {}}}}}\n", users.display()))
     }
 

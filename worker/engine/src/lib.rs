@@ -70,7 +70,7 @@ pub use event::{EngineEvent, EngineEvents};
 pub use host::disk_space::DiskSpace;
 pub use host::disk_users::DiskUser;
 pub use host::facts::read_host_facts;
-pub use images::{Images, SwarmImages};
+pub use images::{ImageSearch, Images, SwarmImages};
 pub use networks::{HostPort, NetworkConnection, Networks, StoredDns, default_network, port_in_use};
 pub use options::{ApiCalls, ApiListeners, EngineOptions};
 pub use skep_keeper::log::{LogLine, Stream as LogOrigin};

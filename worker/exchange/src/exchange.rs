@@ -17,7 +17,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Server;
 
 use crate::error::PeerError;
-use crate::fetch::{FetchProgress, Fetcher};
+use crate::fetch::{FetchProgress, Fetcher, ImageSource};
 use crate::local_layers::LocalLayers;
 use crate::peers::Peers;
 use crate::server::{ExchangeServer, authorize};
@@ -110,24 +110,25 @@ impl Exchange {
     }
 
     /// Gets an image, unless the node has it. What arrived before a failure or a restart is not fetched again.
-    /// Services use the image by its id, under the repository of `name`.
+    /// `name` is the one under which services use it.
     ///
     /// # Errors
     /// If no node sends the image, or it cannot be stored.
     pub async fn fetch(
         &self,
         image: &FoundImage,
+        source: ImageSource,
         name: Option<&ImageReference>,
         progress: &FetchProgress,
     ) -> Result<ImageId, ExchangeError> {
-        self.fetcher.fetch(image, name, progress).await
+        self.fetcher.fetch(image, source, name, progress).await
     }
 
     /// Asks another node to get a copy of an image.
     ///
     /// # Errors
     /// If the node does not answer.
-    pub async fn give(&self, copy: &ImageCopy) -> Result<(), PeerError> {
-        Peers::new(self.fetcher.env.clone(), self.fetcher.identity.clone()).keep(copy).await
+    pub async fn give(&self, copy: &ImageCopy, source: ImageSource) -> Result<(), PeerError> {
+        Peers::new(self.fetcher.env.clone(), self.fetcher.identity.clone()).keep(copy, source).await
     }
 }

@@ -24,6 +24,15 @@ const LAYERS_AT_ONCE: usize = 3;
 /// The media type of an uncompressed layer.
 const LAYER_TYPE: &str = "application/vnd.oci.image.layer.v1.tar";
 
+/// Where an image came from at first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ImageSource {
+    /// It was built or loaded on a node. Services name it by its id.
+    Node,
+    /// Services name it by a registry's tag or digest.
+    Registry,
+}
+
 /// How far a fetch is, in bytes.
 #[derive(Debug, Default)]
 pub struct FetchProgress {
@@ -65,20 +74,60 @@ pub(crate) struct Fetch<'a> {
 
 impl Fetcher {
     /// Gets an image, unless the node has it. What arrived before a failure or a restart is not fetched again.
-    /// Services use the image by its id, under the repository of `name`.
+    /// `name` is the one under which services use it.
     pub(crate) async fn fetch(
+        &self,
+        image: &FoundImage,
+        source: ImageSource,
+        name: Option<&ImageReference>,
+        progress: &FetchProgress,
+    ) -> Result<ImageId, ExchangeError> {
+        let _turn = self.turn(&image.id).await;
+        let (ImageSource::Registry, Some(name)) = (source, name) else {
+            return self.fetch_by_id(image, name, progress).await;
+        };
+        if let Some(digest) = name.digest() {
+            self.fetch_proof(image, digest).await?;
+        }
+        let id = self.fetch_by_id(image, None, progress).await?;
+        let (images, name) = (self.local_layers.images().clone(), name.clone());
+        blocking(move || Ok(images.name_copy(&id.to_string(), &name).map(|()| id)?)).await
+    }
+
+    /// Gets the manifests which prove that a registry's digest stands for this image.
+    async fn fetch_proof(&self, image: &FoundImage, digest: &str) -> Result<(), ExchangeError> {
+        let peers = Peers::new(self.env.clone(), self.identity.clone());
+        let mut failed = Vec::new();
+        for holder in &image.holders {
+            let error = match peers.describe(holder, &image.id, Some(digest)).await {
+                Ok(ImageDescription { manifests, .. }) => {
+                    let images = self.local_layers.images().clone();
+                    let (digest, id) = (digest.to_owned(), image.id.clone());
+                    if blocking(move || Ok(images.accept_proof(&manifests, &digest, &id))).await? {
+                        return Ok(());
+                    }
+                    PeerError::Refused("no manifest that proves the image's digest".into())
+                }
+                Err(error) => error,
+            };
+            failed.push((holder.clone(), error));
+        }
+        Err(ExchangeError::Peers(failed))
+    }
+
+    /// With `name`, the image is stored by its id under that repository.
+    async fn fetch_by_id(
         &self,
         image: &FoundImage,
         name: Option<&ImageReference>,
         progress: &FetchProgress,
     ) -> Result<ImageId, ExchangeError> {
-        let _turn = self.turn(&image.id).await;
         let images = self.local_layers.images().clone();
         if let Ok(known) = images.find(&image.id) {
             return Ok(known.id);
         }
         let peers = Peers::new(self.env.clone(), self.identity.clone());
-        let (ImageDescription { config, layers }, holders) = describe(&peers, image).await?;
+        let (ImageDescription { config, layers, .. }, holders) = describe(&peers, image).await?;
         let fetch = Fetch { peers, holders: &holders, progress };
         let remote = layers.iter().map(|(digest, size)| RemoteLayer {
             media_type: LAYER_TYPE.to_owned(),
@@ -150,7 +199,7 @@ async fn describe(
 ) -> Result<(ImageDescription, Vec<ImageHolder>), ExchangeError> {
     let mut failed = Vec::new();
     for (index, holder) in image.holders.iter().enumerate() {
-        match peers.describe(holder, &image.id).await {
+        match peers.describe(holder, &image.id, None).await {
             Ok(description) if ImageId::of(&description.config).to_string() == image.id => {
                 let others = image.holders.iter().skip(index).chain(image.holders.iter().take(index));
                 return Ok((description, others.cloned().collect()));

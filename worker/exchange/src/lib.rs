@@ -1,4 +1,4 @@
-//! Sends images between nodes, for images that no registry has.
+//! Sends images between nodes: those that no registry has, and those whose registry may fail.
 //!
 //! A layer is sent as its uncompressed archive, in pieces. A node that has the whole layer sends each piece
 //! about once: to the next node that wants it, it names the nodes that have the piece by then. So the first
@@ -29,4 +29,4 @@ mod tracker;
 
 pub use error::{ExchangeError, PeerError};
 pub use exchange::{Exchange, ExchangeOptions};
-pub use fetch::FetchProgress;
+pub use fetch::{FetchProgress, ImageSource};

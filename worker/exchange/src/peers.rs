@@ -14,6 +14,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use crate::error::PeerError;
+use crate::fetch::ImageSource;
 use crate::piece_list::PieceList;
 
 /// Time limit for short answers, and for each part of a piece.
@@ -36,6 +37,8 @@ pub(crate) struct ImageDescription {
     pub(crate) config: Vec<u8>,
     /// The digest and the size of each layer's archive, the lowest layer first.
     pub(crate) layers: Vec<(String, u64)>,
+    /// The proof for the digest that was asked for.
+    pub(crate) manifests: Vec<Vec<u8>>,
 }
 
 impl Peers {
@@ -47,13 +50,15 @@ impl Peers {
         &self,
         peer: &ImageHolder,
         image: &str,
+        digest: Option<&str>,
     ) -> Result<ImageDescription, PeerError> {
         let (mut client, image) = (self.client(peer), image.to_owned());
+        let manifest = digest.unwrap_or_default().to_owned();
         // Some old layers are read before the answer.
-        let answer = client.describe(v1::DescribeImageRequest { image }).await.map_err(failed)?;
-        let v1::DescribedImage { config, layers } = answer.into_inner();
+        let answer = client.describe(v1::DescribeImageRequest { image, manifest }).await.map_err(failed)?;
+        let v1::DescribedImage { config, layers, manifests } = answer.into_inner();
         let layers = layers.into_iter().map(|layer| (layer.digest, layer.size)).collect();
-        Ok(ImageDescription { config, layers })
+        Ok(ImageDescription { config, layers, manifests })
     }
 
     /// The pieces of a layer of this size. The other node may have to read the whole layer first.
@@ -108,10 +113,16 @@ impl Peers {
     }
 
     /// Asks a node to get a copy of an image.
-    pub(crate) async fn keep(&self, copy: &ImageCopy) -> Result<(), PeerError> {
+    pub(crate) async fn keep(&self, copy: &ImageCopy, source: ImageSource) -> Result<(), PeerError> {
         let ImageCopy { image, name, to, holders } = copy.clone();
         let mut client = self.client(&to);
-        let asking = client.keep(v1::KeepImageRequest { image, name, holders: holders.to_wire() });
+        let request = v1::KeepImageRequest { image, name, holders: holders.to_wire() };
+        let asking = async {
+            match source {
+                ImageSource::Node => client.keep(request).await,
+                ImageSource::Registry => client.keep_pulled(request).await,
+            }
+        };
         self.env.timeout(ANSWER_TIMEOUT, asking).await.map_err(late)?.map_err(failed)?;
         Ok(())
     }

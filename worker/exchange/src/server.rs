@@ -12,7 +12,7 @@ use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status};
 
 use crate::ExchangeError;
-use crate::fetch::{FetchProgress, Fetcher};
+use crate::fetch::{FetchProgress, Fetcher, ImageSource};
 use crate::local_layers::LocalLayers;
 use crate::piece_list::PieceList;
 use crate::piece_set::PieceSet;
@@ -55,6 +55,24 @@ fn caller<T>(request: &Request<T>, port: u32) -> Option<ImageHolder> {
 }
 
 impl ExchangeServer {
+    fn start_copy(
+        &self,
+        request: v1::KeepImageRequest,
+        source: ImageSource,
+    ) -> Result<Response<v1::KeepImageResponse>, Status> {
+        let v1::KeepImageRequest { image, name, holders } = request;
+        let found = FoundImage { id: image, holders: Vec::from_wire(holders)?, ..FoundImage::default() };
+        let fetcher = Arc::clone(&self.fetcher);
+        let keeping = async move {
+            match fetcher.fetch(&found, source, name.parse().ok().as_ref(), &FetchProgress::default()).await {
+                Ok(_) => tracing::info!(name, "this node keeps a copy of a service's image"),
+                Err(error) => tracing::warn!(name, %error, "this node could not get a copy of an image"),
+            }
+        };
+        self.env.spawn("image copy", keeping).detach();
+        Ok(Response::new(v1::KeepImageResponse {}))
+    }
+
     async fn list(&self, layer: &str) -> Result<Arc<PieceList>, Status> {
         let list = self.local_layers.list(layer).await.map_err(internal)?;
         list.ok_or_else(|| Status::not_found("this node does not have the layer any more"))
@@ -69,9 +87,11 @@ impl ImageExchange for ExchangeServer {
         &self,
         request: Request<v1::DescribeImageRequest>,
     ) -> Result<Response<v1::DescribedImage>, Status> {
-        let (images, id) = (self.local_layers.images().clone(), request.into_inner().image);
-        let sending = skep_runtime::spawn_blocking(move || images.send(&id)).await;
-        let sending = sending.map_err(internal)?.map_err(|error| match error {
+        let v1::DescribeImageRequest { image, manifest } = request.into_inner();
+        let images = self.local_layers.images().clone();
+        let read = move || (images.send(&image), images.proof(&manifest, &image).unwrap_or_default());
+        let (sending, manifests) = skep_runtime::spawn_blocking(read).await.map_err(internal)?;
+        let sending = sending.map_err(|error| match error {
             skep_image::Error::NotFound(_) => Status::not_found("this node does not have the image any more"),
             error => internal(error),
         })?;
@@ -85,7 +105,7 @@ impl ImageExchange for ExchangeServer {
             size: layer.size,
         };
         let layers = sending.layers().iter().map(layer).collect();
-        Ok(Response::new(v1::DescribedImage { config: sending.config().to_vec(), layers }))
+        Ok(Response::new(v1::DescribedImage { config: sending.config().to_vec(), layers, manifests }))
     }
 
     async fn list(&self, request: Request<v1::LayerRequest>) -> Result<Response<v1::LayerPieces>, Status> {
@@ -134,17 +154,14 @@ impl ImageExchange for ExchangeServer {
         &self,
         request: Request<v1::KeepImageRequest>,
     ) -> Result<Response<v1::KeepImageResponse>, Status> {
-        let v1::KeepImageRequest { image, name, holders } = request.into_inner();
-        let found = FoundImage { id: image, holders: Vec::from_wire(holders)?, ..FoundImage::default() };
-        let fetcher = Arc::clone(&self.fetcher);
-        let keeping = async move {
-            match fetcher.fetch(&found, name.parse().ok().as_ref(), &FetchProgress::default()).await {
-                Ok(_) => tracing::info!(name, "this node keeps a copy of an image that no registry has"),
-                Err(error) => tracing::warn!(name, %error, "this node could not get a copy of an image"),
-            }
-        };
-        self.env.spawn("image copy", keeping).detach();
-        Ok(Response::new(v1::KeepImageResponse {}))
+        self.start_copy(request.into_inner(), ImageSource::Node)
+    }
+
+    async fn keep_pulled(
+        &self,
+        request: Request<v1::KeepImageRequest>,
+    ) -> Result<Response<v1::KeepImageResponse>, Status> {
+        self.start_copy(request.into_inner(), ImageSource::Registry)
     }
 }
 

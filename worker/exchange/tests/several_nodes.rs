@@ -6,9 +6,9 @@ mod tests {
     use std::sync::Arc;
     use std::time::Duration;
 
-    use skep_exchange::{Exchange, ExchangeError, ExchangeOptions, FetchProgress};
+    use skep_exchange::{Exchange, ExchangeError, ExchangeOptions, FetchProgress, ImageSource};
     use skep_identity::{Authority, LiveIdentity, NodeIdentity, new_root};
-    use skep_image::{Image, ImageStore};
+    use skep_image::{Image, ImageId, ImageStore};
     use skep_model::{ClusterId, FoundImage, ImageHolder, NodeId, NodeRole, RootCa};
     use skep_runtime::Env;
     use tar::{Builder, Header};
@@ -82,7 +82,8 @@ mod tests {
             FoundImage { id: image.id.to_string(), holders, ..FoundImage::default() },
             FetchProgress::default(),
         );
-        let id = to.exchange.fetch(&found, Some(&"web:1".parse().unwrap()), &progress).await?;
+        let id =
+            to.exchange.fetch(&found, ImageSource::Node, Some(&"web:1".parse().unwrap()), &progress).await?;
         assert_eq!(id, image.id);
         Ok(progress.bytes())
     }
@@ -109,8 +110,38 @@ mod tests {
             id: image.id.to_string(),
             ..FoundImage::default()
         };
-        four.exchange.fetch(&found, None, &FetchProgress::default()).await.unwrap();
+        four.exchange.fetch(&found, ImageSource::Node, None, &FetchProgress::default()).await.unwrap();
         assert_eq!(four.images.find(&image.id.to_string()).unwrap().layers, image.layers);
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_copy_gets_a_registrys_digest_only_with_proof_and_never_its_tag() {
+        let root = new_root(Env::real().now()).unwrap();
+        let (one, two, three) = (node(&root, 1, 1), node(&root, 2, 1), node(&root, 3, 1));
+        let (image, other) = (import(&one, 100), import(&one, 200));
+        let manifest = format!(r#"{{"config":{{"digest":"{}"}}}}"#, image.id);
+        let index = format!(r#"{{"manifests":[{{"digest":"{}"}}]}}"#, ImageId::of(manifest.as_bytes()));
+        one.images.cache_manifest(manifest.as_bytes());
+        one.images.cache_manifest(index.as_bytes());
+        let pinned = format!("web:1@{}", ImageId::of(index.as_bytes()));
+        let copy = async |from: &Node, to: &Node, image: &Image, name: &str| {
+            let holders = vec![from.holder.clone()];
+            let found = FoundImage { id: image.id.to_string(), holders, ..FoundImage::default() };
+            let (name, progress) = (name.parse().unwrap(), FetchProgress::default());
+            Box::pin(to.exchange.fetch(&found, ImageSource::Registry, Some(&name), &progress)).await
+        };
+
+        let refused = copy(&one, &two, &other, &pinned).await.unwrap_err().to_string();
+        assert!(refused.contains("no manifest that proves") && two.images.list().is_empty(), "{refused}");
+        copy(&one, &two, &image, &pinned).await.unwrap();
+        copy(&two, &three, &image, &pinned).await.unwrap();
+        let copied = three.images.find(&pinned).unwrap();
+        assert!(copied.id == image.id && !copied.is_local());
+
+        copy(&one, &two, &image, "web:1").await.unwrap();
+        copy(&one, &two, &other, "web:1").await.unwrap();
+        assert!(two.images.find("web:1").is_err());
+        assert_eq!(two.images.select(|it| (!it.copy_of.is_empty()).then(|| it.id.clone())), [other.id]);
     }
 
     #[tokio::test(flavor = "multi_thread")]

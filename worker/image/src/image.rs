@@ -31,6 +31,10 @@ pub struct Image {
     /// The registry manifests of this image: `docker.io/library/nginx@sha256:...`.
     #[serde(default)]
     pub repository_digests: Vec<String>,
+    /// The tags that it has on the node from which it was copied. They find no image here, because another node must
+    /// not be able to replace what a tag stands for.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub copy_of: Vec<String>,
     /// When it was created, in RFC 3339 format.
     pub created: String,
     /// Total size of its layers in bytes, unpacked.

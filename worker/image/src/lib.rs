@@ -20,6 +20,7 @@ mod changes;
 mod commit;
 mod compare;
 mod config;
+mod copies;
 mod digest;
 mod error;
 mod extract;

@@ -1,7 +1,8 @@
 //! A cache of the manifests and indexes that registries have sent. Docker Hub counts each download of one as a pull.
+//! Those of stored images stay, because other nodes ask for them (`copies.rs`).
 
 use std::fs;
-use std::io;
+use std::io::{self, Write};
 use std::path::PathBuf;
 
 use crate::{ImageStore, digest};
@@ -31,10 +32,16 @@ impl ImageStore {
         fs::create_dir_all(&dir)?;
         let mut files: Vec<fs::DirEntry> = fs::read_dir(&dir)?.flatten().collect();
         if files.len() >= FILES_MAX {
+            let needed = self.manifests_in_proofs();
+            files.retain(|file| !needed.contains(&format!("sha256:{}", file.file_name().display())));
             files.sort_by_cached_key(|file| file.metadata().and_then(|facts| facts.modified()).ok());
             files.iter().rev().skip(FILES_MAX - 1).try_for_each(|file| fs::remove_file(file.path()))?;
         }
-        fs::write(dir.join(name), bytes)
+        // Not truncated first: another pull may be writing or reading the same bytes.
+        let mut file = fs::File::options().write(true).create(true).truncate(false).open(dir.join(name))?;
+        file.write_all(bytes)?;
+        file.set_len(bytes.len() as u64)?;
+        file.sync_all()
     }
 
     fn manifests(&self) -> PathBuf {

@@ -11,7 +11,14 @@ impl Image {
     /// Whether services may use the image although no registry has it, at least not under one of its names.
     pub fn is_local(&self) -> bool {
         let is_used_by_id = self.repository_digests.iter().any(|name| name.ends_with(&self.id.0));
-        is_used_by_id || self.local_names().next().is_some() || self.registry_names().next().is_none()
+        let is_from_registry = self.registry_names().next().is_some() || !self.copy_of.is_empty();
+        is_used_by_id || self.local_names().next().is_some() || !is_from_registry
+    }
+
+    /// The tags and digests under which a registry has it, in canonical form.
+    pub fn pulled_names(&self) -> impl Iterator<Item = &String> {
+        let tags = self.references.iter().filter(|name| !self.local_names().any(|local| local == *name));
+        tags.chain(self.registry_names())
     }
 
     /// Those of its names under which no registry is known to have it, in canonical form.

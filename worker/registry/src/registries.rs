@@ -166,7 +166,7 @@ async fn log_in(remote: &Remote, credentials: &Credentials) -> Result<Option<Str
         scopes: Vec::new(),
     };
     let first = transport.send(transport.client.get(transport.base.clone())).await?;
-    let (header, token) = match Challenge::of(first.headers()) {
+    let (header, token) = match Challenge::of(first.headers()).filter(|_| transport.is_own(first.url())) {
         _ if first.status().is_success() => return Ok(None),
         Some(Challenge::Basic) => (ask.login.basic(), None),
         Some(Challenge::Bearer { realm, service, .. }) => {

@@ -62,12 +62,16 @@ pub(crate) async fn run(
     let (media_type, bytes) = manifest::write(&config, &layers);
     let size = bytes.len() as u64;
     let tag = image.tag().unwrap_or("latest");
-    let digest = repository.push_manifest(tag, media_type, Bytes::from(bytes)).await?;
+    let digest = repository.push_manifest(tag, media_type, Bytes::from(bytes.clone())).await?;
     if sending.is_original() {
         // From now on, services can use the registry's image.
         let (store, id, name) =
             (transfers.images.clone(), sending.id().clone(), format!("{}@{digest}", image.repository()));
-        blocking(move || store.note_pushed(&id, &name)).await?;
+        blocking(move || {
+            store.cache_manifest(&bytes);
+            store.note_pushed(&id, &name)
+        })
+        .await?;
     }
     Ok(Pushed { id: sending.id().clone(), digest, size })
 }

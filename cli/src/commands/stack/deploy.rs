@@ -146,6 +146,7 @@ async fn attempt(
     deployed::keep_order(client, &mut spec).await?;
     let request = StackDeploy {
         registry_logins: if with_registry_auth { images::logins(&spec)? } else { BTreeMap::new() },
+        step_logins: if with_registry_auth { images::step_logins(&spec)? } else { BTreeMap::new() },
         message: release.message.clone().unwrap_or_default(),
         if_revision: release.if_revision,
         ticket,

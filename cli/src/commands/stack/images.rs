@@ -137,3 +137,19 @@ pub(super) fn logins(stack: &StackSpec) -> Result<BTreeMap<String, AuthConfig>, 
     }
     Ok(logins)
 }
+
+/// The user's logins for the images of `pre_start` steps, by service name.
+///
+/// # Errors
+/// If the stored logins cannot be read.
+pub(super) fn step_logins(stack: &StackSpec) -> Result<BTreeMap<String, Vec<AuthConfig>>, Failure> {
+    let mut logins = BTreeMap::<String, Vec<AuthConfig>>::new();
+    for spec in &stack.services {
+        for image in spec.pre_start.iter().filter_map(|step| step.image.parse::<ImageReference>().ok()) {
+            if let Some(login) = login_for(image.domain())? {
+                logins.entry(spec.name.clone()).or_default().push(login);
+            }
+        }
+    }
+    Ok(logins)
+}

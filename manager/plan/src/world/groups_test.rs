@@ -115,11 +115,14 @@ fn a_move_stops_the_task_only_for_the_last_pass_and_keeps_the_old_data() {
     world.go_to(Some(VolumeStep::Promote));
     assert!(
         world.waits_for("waiting for volume data during its move")
-            && duties(&world.view(), NodeId::new(2)).inbound.is_empty()
+            && duties(&world.view(), NodeId::new(2), |_, _| Default::default()).inbound.is_empty()
     );
     world.order_ends("");
     assert_eq!((world.homes(), world.warnings()), (vec![2], vec![]));
-    assert_eq!(duties(&world.view(), NodeId::new(3)).orders[0].step, VolumeStep::SetAside);
+    assert_eq!(
+        duties(&world.view(), NodeId::new(3), |_, _| Default::default()).orders[0].step,
+        VolumeStep::SetAside
+    );
     assert!(world.request(Request::Move(Some(NodeId::new(3)))).unwrap_err().contains("has not set aside"));
 }
 
@@ -228,7 +231,7 @@ fn a_copy_in_a_bad_place_stays_until_there_is_another() {
         world.order_ends("");
     }
     assert_eq!(world.holders(), [3 - first]);
-    assert_eq!(duties(&world.view(), NodeId::new(first)).copies, []);
+    assert_eq!(duties(&world.view(), NodeId::new(first), |_, _| Default::default()).copies, []);
 }
 
 #[test]
@@ -240,14 +243,21 @@ fn an_automatic_failover_waits_for_the_lease_and_the_old_node_does_not_get_its_t
     assert_eq!((world.step(), world.homes()), (None, vec![0]));
     world.change_node(3, |node| node.status.lease_expired = true);
     let (VolumeStep::Promote, to) = world.step().unwrap() else { panic!("{:?}", world.group()) };
-    assert_eq!(duties(&world.view(), NodeId::new(3 - to)).inbound, []);
+    assert_eq!(duties(&world.view(), NodeId::new(3 - to), |_, _| Default::default()).inbound, []);
     assert_eq!(taken_back(&world.view(), world.view().node(NodeId::new(3)).unwrap(), world.now), []);
     world.order_ends("");
     assert_eq!(world.homes(), [to]);
     world.set_state(3, NodeState::Ready);
-    assert_eq!(duties(&world.view(), NodeId::new(3)).orders, [], "its task has not reported its end");
+    assert_eq!(
+        duties(&world.view(), NodeId::new(3), |_, _| Default::default()).orders,
+        [],
+        "its task has not reported its end"
+    );
     world.work();
-    assert_eq!(duties(&world.view(), NodeId::new(3)).orders[0].step, VolumeStep::SetAside);
+    assert_eq!(
+        duties(&world.view(), NodeId::new(3), |_, _| Default::default()).orders[0].step,
+        VolumeStep::SetAside
+    );
 }
 
 #[test]

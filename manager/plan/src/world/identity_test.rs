@@ -245,7 +245,7 @@ fn a_host_that_joins_again_keeps_the_last_copy() {
     let holder = world.holders()[0];
     world.set_state(1, NodeState::Down);
     world.join_again(holder, holder as u64);
-    assert_eq!(duties(&world.view(), NodeId::new(4)).copies, [world.group().id]);
+    assert_eq!(duties(&world.view(), NodeId::new(4), |_, _| Default::default()).copies, [world.group().id]);
     world.set_state(holder, NodeState::Down);
     world.remove_node(holder);
     world.remove_node(1);

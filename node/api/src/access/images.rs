@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use futures::{StreamExt, stream};
 use skep_manager::access::{check_image_name, holds_names, is_own_image_name, needs_proof};
-use skep_model::{ImageName, Role, ServiceSpec, StackAccess};
-use skep_rest::AuthConfig;
+use skep_manager::images::RegistryLogins;
+use skep_model::{Role, ServiceSpec, StackAccess};
 
 use crate::context::api::Api;
 use crate::host::builds::ImageBuild;
 use crate::host::images::ImageHost;
 use crate::host::registries::RegistryHost;
 use crate::http::refusal::Refusal;
+use crate::resources::services::logins;
 
 /// Number of images for which registries are asked at the same time.
 const AT_ONCE: usize = 8;
@@ -21,7 +22,7 @@ pub(crate) async fn prove_images<'r>(
     api: &Api,
     registry_host: &dyn RegistryHost,
     specs: &[ServiceSpec],
-    login: impl Fn(&ServiceSpec) -> Option<&'r AuthConfig>,
+    logins: impl Fn(&ServiceSpec) -> Option<&'r RegistryLogins>,
 ) -> Result<(), Refusal> {
     let Some(call) = api.confined().filter(|call| call.caller.rights.role >= Role::Deploy) else {
         return Ok(());
@@ -31,10 +32,9 @@ pub(crate) async fn prove_images<'r>(
         let Some(stack) = spec.stack().filter(|stack| call.caller.rights.covers(Some(stack))) else {
             continue;
         };
-        let registry = ImageName::split(&spec.task.container.image).full_registry();
         for image in needs_proof(&view, stack, spec) {
-            let login = login(spec).filter(|_| ImageName::split(image).full_registry() == registry);
-            open.insert((stack.to_owned(), image.to_owned()), login.cloned());
+            let login = logins(spec).and_then(|logins| logins::for_image(logins, image));
+            open.insert((stack.to_owned(), image.to_owned()), login);
         }
     }
     drop(view);

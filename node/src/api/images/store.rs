@@ -81,14 +81,12 @@ impl ImageHost for NodeImages {
         let engine = self.engine.clone();
         let named = image_budget::named(&self.state).await;
         // Their registries may no longer give them out.
-        let private = self.state.member(|member| member.private_images.get()).unwrap_or_default();
-        let private: Vec<_> =
-            private.iter().filter_map(|name| Some(self.store.find(name).ok()?.id)).collect();
+        let kept = self.state.member(|member| member.kept_images.get()).unwrap_or_default();
         let is_needed = move |image: &Image| {
             image.is_local() && named.as_ref().is_none_or(|named| image_budget::is_named(image, named))
         };
         let in_use = move |image: &Image| {
-            user(&engine, image).is_some() || is_needed(image) || private.contains(&image.id)
+            user(&engine, image).is_some() || is_needed(image) || kept.contains(&image.id.to_string())
         };
         let pruned = self.blocking(move |images| images.prune(&wanted, in_use)).await?;
         let mut deleted = Vec::new();

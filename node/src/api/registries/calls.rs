@@ -7,7 +7,7 @@ use serde_json::json;
 use skep_api::{HostError, HostErrorKind, ImageOrigin, ImagePull, ImagePush, RegistryHost, TransferLines};
 use skep_image::builtin;
 use skep_macros::boxed_async;
-use skep_model::{FoundImage, ImageReference, StackAccess, is_builtin_image};
+use skep_model::{FoundImage, ImageName, ImageReference, StackAccess, is_builtin_image};
 use skep_registry::Credentials;
 use skep_rest::{
     AuthConfig, DistributionDescriptor, DistributionInspect, DistributionPlatform, LoginAnswer, TransferLine,
@@ -43,7 +43,7 @@ impl RegistryHost for NodeRegistries {
             let line = TransferLine::status("", format!("Status: Image is up to date for {image}"));
             return Ok(stream::iter([line]).boxed());
         }
-        let (this, login) = (self.clone(), pull.login.map(credentials));
+        let (this, login) = (self.clone(), login_for(&image, pull.login));
         if !pull.all_tags {
             return this.pull(PullRequest { image, platform, login }).await;
         }
@@ -58,7 +58,7 @@ impl RegistryHost for NodeRegistries {
 
     async fn image_push(&self, push: ImagePush) -> Result<TransferLines, HostError> {
         let image: ImageReference = push.image.parse().map_err(malformed)?;
-        let (this, login) = (self.clone(), push.login.map(credentials));
+        let (this, login) = (self.clone(), login_for(&image, push.login));
         if !push.all_tags {
             return this.push(PushRequest { image, login }).await;
         }
@@ -85,7 +85,7 @@ impl RegistryHost for NodeRegistries {
         if let Some(found) = self.in_swarm(&image, true).await {
             return Ok(without_registry(found));
         }
-        let found = self.transfers.look_up(&image, login.map(credentials)).await;
+        let found = self.transfers.look_up(&image, login_for(&image, login)).await;
         let (found, platforms) = match found {
             Ok(found) => found,
             Err(error) => {
@@ -133,7 +133,7 @@ impl RegistryHost for NodeRegistries {
         }
         let Ok(image) = image.parse::<ImageReference>() else { return ImageOrigin::Other };
         let is_public = self.in_swarm(&image, false).await.is_none()
-            && self.transfers.look_up(&image, login.map(credentials)).await.is_ok();
+            && self.transfers.look_up(&image, login_for(&image, login)).await.is_ok();
         if is_public { ImageOrigin::Public } else { ImageOrigin::Other }
     }
 
@@ -216,6 +216,17 @@ impl NodeRegistries {
         let texts = TransferTexts { words: lines::PUSH, first, last: Box::new(last) };
         follow(self.env.clone(), self.transfers.push(request), texts).await
     }
+}
+
+/// The login that came with a request, unless it belongs to another registry than the image.
+fn login_for(image: &ImageReference, login: Option<AuthConfig>) -> Option<Credentials> {
+    let (login, image) = (login?, image.to_string());
+    let registry = login.registry(&image);
+    if registry != ImageName::registry_of(&image) {
+        tracing::warn!(image, registry, "a login is not used, because the image is from another registry");
+        return None;
+    }
+    Some(credentials(login))
 }
 
 fn credentials(login: AuthConfig) -> Credentials {

@@ -37,7 +37,7 @@ pub struct Service {
     pub paused_routes: Vec<String>,
     /// Tasks that will be moved to other nodes to balance the service again, in this order.
     pub rebalance: Vec<TaskId>,
-    /// Registry login for pulling the image: Docker's `AuthConfig` as JSON. Empty if there is none.
+    /// Its logins by registry, which only `manager/src/images/logins.rs` reads. Empty if there are none.
     pub registry_login: Content,
 }
 

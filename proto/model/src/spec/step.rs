@@ -26,6 +26,12 @@ pub struct PreStartStep {
 }
 
 impl ServiceSpec {
+    /// The images that may come from a registry: those of its steps, and its own.
+    pub fn pulled_images(&self) -> impl Iterator<Item = &str> {
+        let steps = self.pre_start.iter().map(|step| step.image.as_str()).filter(|image| !image.is_empty());
+        steps.chain([self.task.container.image.as_str()])
+    }
+
     /// The spec of the task that runs one of the steps of this service. It has the volumes of the first slot, and gets no
     /// traffic.
     #[must_use]

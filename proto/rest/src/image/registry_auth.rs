@@ -7,6 +7,7 @@ use base64::alphabet::URL_SAFE;
 use base64::engine::DecodePaddingMode;
 use base64::engine::general_purpose::{GeneralPurpose, GeneralPurposeConfig, URL_SAFE as PADDED};
 use serde::{Deserialize, Serialize};
+use skep_model::ImageName;
 use thiserror::Error;
 
 use crate::read_request;
@@ -79,6 +80,15 @@ impl AuthConfig {
         Ok(Some(auth).filter(|auth| !auth.is_empty()))
     }
 
+    /// The registry to which it belongs: the one that it names, or else that of the image with which it was sent.
+    pub fn registry(&self, sent_with: &str) -> String {
+        if self.server_address.is_empty() {
+            ImageName::registry_of(sent_with)
+        } else {
+            ImageName::registry_at(&self.server_address)
+        }
+    }
+
     /// Whether there are no credentials. A server address alone does not count.
     pub fn is_empty(&self) -> bool {
         let secrets = [&self.username, &self.password, &self.identity_token, &self.registry_token];
@@ -107,6 +117,19 @@ mod tests {
     #[test]
     fn a_header_is_read_as_it_was_written() {
         assert_eq!(AuthConfig::from_header(&auth().to_header()), Ok(Some(auth())));
+    }
+
+    #[test]
+    fn a_login_belongs_to_the_registry_that_it_names() {
+        for (address, registry) in [
+            ("", "ghcr.io"),
+            ("https://index.docker.io/v1/", "docker.io"),
+            ("Registry.Example:443", "registry.example"),
+            ("http://localhost:5000/v2/", "localhost:5000"),
+        ] {
+            let login = AuthConfig { server_address: address.into(), ..auth() };
+            assert_eq!(login.registry("ghcr.io/shop/web:1"), registry);
+        }
     }
 
     #[test]

@@ -24,6 +24,9 @@ pub struct StackDeploy {
     /// Registry logins by the services' full names. Answers do not include them.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub registry_logins: BTreeMap<String, AuthConfig>,
+    /// More logins by the services' full names, for `pre_start` steps with images of other registries.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub step_logins: BTreeMap<String, Vec<AuthConfig>>,
     /// True to remove services of the stack that are not listed.
     pub prune: bool,
     /// The full names of the services whose tasks are replaced even if nothing has changed.

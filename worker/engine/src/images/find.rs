@@ -2,7 +2,7 @@
 //!
 //! The managers know at once whether a node has an image that no registry has. So other nodes are asked first for
 //! images that are named by their id or that a manager has. Other names come from a registry, if it has them: a
-//! worker must not be able to replace them. If the policy is to always pull, all nodes are asked last.
+//! worker must not be able to replace them. If the registry fails, the image comes from a node that has pulled it.
 //!
 //! A task's assignment carries the login for its registry. `worker/transfer` pulls the image, and the task
 //! reports how far the pull is. Before that, the command line has replaced the image's tag with a digest
@@ -18,8 +18,8 @@ use skep_registry::Credentials;
 use skep_runtime::{Env, Latest};
 use skep_transfer::{PullRequest, Pulled, Transfer, TransferError, Transfers};
 
-use super::SwarmImages;
 use super::pulls::FailedPulls;
+use super::{ImageSearch, SwarmImages};
 use crate::error::EngineError;
 
 /// How often a task reports the progress of its pull: managers write each report to the store.
@@ -107,7 +107,8 @@ impl Images {
                 }
             }
             (PullPolicy::Missing, Err(EngineError::Image(skep_image::Error::NotFound(_)))) => {
-                if let Some(image) = self.image_of_swarm(needed.image, true, progress).await? {
+                if let Some(image) = self.image_of_swarm(needed.image, ImageSearch::Certain, progress).await?
+                {
                     return Ok(image);
                 }
                 match self.pull(needed, progress).await {
@@ -127,7 +128,7 @@ impl Images {
         error: EngineError,
         progress: &Latest<TaskMessage>,
     ) -> Result<Image, EngineError> {
-        self.image_of_swarm(image, false, progress).await?.ok_or(error)
+        self.image_of_swarm(image, ImageSearch::Any, progress).await?.ok_or(error)
     }
 
     async fn pull(
@@ -186,11 +187,11 @@ impl Images {
     pub(crate) async fn image_of_swarm(
         &self,
         name: &str,
-        certain: bool,
+        search: ImageSearch,
         progress: &Latest<TaskMessage>,
     ) -> Result<Option<Image>, EngineError> {
         let Some(source) = self.swarm.get() else { return Ok(None) };
-        let fetched = source.fetch(name, certain, progress).await;
+        let fetched = source.fetch(name, search, progress).await;
         match fetched.map_err(|reason| EngineError::Fetch { image: name.to_owned(), reason })? {
             Some(id) => self.find(&id.to_string()).await.map(Some),
             None => Ok(None),

@@ -7,4 +7,4 @@ mod swarm_images;
 
 pub(crate) use find::ImageRequest;
 pub use find::Images;
-pub use swarm_images::SwarmImages;
+pub use swarm_images::{ImageSearch, SwarmImages};

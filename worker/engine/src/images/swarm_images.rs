@@ -1,4 +1,4 @@
-//! Images that no registry has, but other nodes of the swarm.
+//! The images of other nodes of the swarm.
 
 use std::fmt;
 
@@ -7,19 +7,29 @@ use skep_image::ImageId;
 use skep_model::{Finding, TaskMessage};
 use skep_runtime::Latest;
 
+/// Which images of other nodes may stand for a name. Each choice includes those before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ImageSearch {
+    /// Those that rank above a registry: the name has their id, or was given on a manager.
+    Certain,
+    /// All that were built or loaded on a node.
+    Built,
+    /// Also those that nodes have pulled, in place of a registry that has failed.
+    Any,
+}
+
 /// Gets images from other nodes of the swarm.
 #[async_trait]
 pub trait SwarmImages: fmt::Debug + Send + Sync {
-    /// Gets the image, named as in a service, if another node has it and no registry does. Returns its id; none
-    /// if no node has it. With `certain`, names of which only workers say that they have them do not count, since
-    /// a registry may have them. Progress is reported through `progress`.
+    /// Gets the image, named as in a service, from another node. Returns its id; none if no node has it.
+    /// Progress is reported through `progress`.
     ///
     /// # Errors
     /// Why the image did not arrive, for users.
     async fn fetch(
         &self,
         image: &str,
-        certain: bool,
+        search: ImageSearch,
         progress: &Latest<TaskMessage>,
     ) -> Result<Option<ImageId>, String>;
 

@@ -10,6 +10,7 @@ use crate::containers::Containers;
 use crate::containers::creation::PreparedContainer;
 use crate::containers::standalone::mount_image;
 use crate::error::EngineError;
+use crate::images::ImageSearch;
 use crate::images::Images;
 
 /// The mounts, each with its image and the layers of that.
@@ -27,7 +28,7 @@ impl ProjectFileCopies {
         for file in files.filter(|file| task.data.copies.contains(&file.target)) {
             let found = match images.find(&file.image).await {
                 Ok(image) => Some(image),
-                Err(_) => images.image_of_swarm(&file.image, true, progress).await?,
+                Err(_) => images.image_of_swarm(&file.image, ImageSearch::Certain, progress).await?,
             };
             let image = found.ok_or_else(|| {
                 EngineError::State(format!(

@@ -1,6 +1,7 @@
 //! Credentials in the form in which requests carry them.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -14,6 +15,8 @@ use crate::Credentials;
 pub(crate) struct Login {
     credentials: Arc<Credentials>,
     mark: Vec<u8>,
+    /// Shared by the clones, which are the requests of one transfer.
+    is_refused: Arc<AtomicBool>,
 }
 
 impl Login {
@@ -29,7 +32,11 @@ impl Login {
             mark.update(&text.len().to_be_bytes());
             mark.update(text.as_bytes());
         }
-        Self { mark: mark.finish().as_ref().to_vec(), credentials: Arc::new(credentials) }
+        Self {
+            mark: mark.finish().as_ref().to_vec(),
+            credentials: Arc::new(credentials),
+            is_refused: Arc::default(),
+        }
     }
 
     pub(crate) fn anonymous() -> Self {
@@ -38,6 +45,15 @@ impl Login {
 
     pub(crate) fn credentials(&self) -> &Credentials {
         &self.credentials
+    }
+
+    /// Whether the registry has refused it for something that an anonymous user may read.
+    pub(crate) fn is_refused(&self) -> bool {
+        self.is_refused.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn note_refused(&self) {
+        self.is_refused.store(true, Ordering::Relaxed);
     }
 
     /// A hash that identifies the login without revealing its secrets.

@@ -53,6 +53,13 @@ pub(crate) enum Payload {
 }
 
 impl RegistryRequest {
+    /// The same request without its login. None if it has none, or needs more than the right to pull.
+    pub(crate) fn anonymous(&self) -> Option<Self> {
+        let only_reads = self.scopes.iter().all(|scope| scope.ends_with(":pull"));
+        let has_login = !self.login.credentials().is_empty();
+        (only_reads && has_login).then(|| Self { login: Login::anonymous(), ..self.clone() })
+    }
+
     pub(crate) fn header(mut self, name: HeaderName, value: &str) -> Self {
         if let Ok(value) = HeaderValue::from_str(value) {
             self.headers.insert(name, value);

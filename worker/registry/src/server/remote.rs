@@ -112,7 +112,7 @@ impl Remote {
     /// Sends a request once, with the credentials that the registry wants. Returns when a successful answer
     /// begins.
     pub(crate) async fn send(&self, ask: &RegistryRequest) -> Result<Response, FailedAttempt> {
-        let sent = self.send_with_token(ask).await;
+        let sent = Box::pin(self.send_with_or_without_login(ask)).await;
         match &sent {
             Ok(_) => self.has_answered.store(true, Ordering::Relaxed),
             Err(failed) => self.forget_after(&failed.error).await,
@@ -120,12 +120,29 @@ impl Remote {
         sent
     }
 
+    /// Registries refuse an expired login even for a public image, so a refusal is followed by an anonymous try.
+    async fn send_with_or_without_login(&self, ask: &RegistryRequest) -> Result<Response, FailedAttempt> {
+        let Some(anonymous) = ask.anonymous() else { return self.send_with_token(ask).await };
+        // A wrong password for each layer could get the account locked.
+        if ask.login.is_refused() {
+            return self.send_with_token(&anonymous).await;
+        }
+        let refusal = match self.send_with_token(ask).await {
+            Err(failed) if refuses_login(&failed.error) => failed,
+            sent => return sent,
+        };
+        let response = self.send_with_token(&anonymous).await.map_err(|_| refusal)?;
+        ask.login.note_refused();
+        Ok(response)
+    }
+
     async fn send_with_token(&self, ask: &RegistryRequest) -> Result<Response, FailedAttempt> {
         let transport = self.transport().await?;
         let mut header = self.authority.header(&transport, ask).await?;
         for tried in 0..=TOKENS_TRIED {
             let response = attempt(&transport, ask, header.as_ref()).await?;
-            let challenge = Challenge::of(response.headers());
+            // A challenge names the server that gets the password, so one from behind a redirect does not count.
+            let challenge = Challenge::of(response.headers()).filter(|_| transport.is_own(response.url()));
             let (StatusCode::UNAUTHORIZED, Some(challenge)) = (response.status(), challenge) else {
                 return accepted(&transport, ask, response).await;
             };
@@ -206,6 +223,11 @@ async fn accepted(
         return Ok(response);
     }
     Err(refusal(&transport.name, &ask.what, response).await)
+}
+
+/// OAuth answers an expired refresh token with 400 (RFC 6749, section 5.2).
+fn refuses_login(error: &Error) -> bool {
+    matches!(error, Error::Unauthorized { .. } | Error::Denied { .. } | Error::Refused { status: 400, .. })
 }
 
 /// The registry gave a token, but it does not permit the request. Another login may help.

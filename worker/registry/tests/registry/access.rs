@@ -67,6 +67,29 @@ async fn credentials_do_not_follow_a_blob_to_its_storage() {
 }
 
 #[tokio::test]
+async fn a_refused_login_is_followed_by_an_anonymous_try() {
+    let server = with_tokens();
+    let digest = server.push_image("app", "v1", &[]);
+    let repository = client().repository(server.address(), "app", Some(ann("expired")));
+    assert_eq!(repository.resolve("v1").await.unwrap().digest, digest);
+    repository.manifest("v1").await.unwrap();
+    let headers = server.requests().into_iter().filter_map(|request| request.authorization);
+    assert_eq!(headers.filter(|header| header.starts_with("Basic")).count(), 1, "the password is tried once");
+    let error = repository.push_manifest("v2", "application/json", "{}".into()).await.unwrap_err();
+    assert!(matches!(error, Error::Unauthorized { .. }), "{error}");
+}
+
+#[tokio::test]
+async fn a_server_behind_a_redirect_cannot_ask_for_the_password() {
+    let (server, other) = (Server::start(), with_tokens());
+    server.push_image("app", "v1", &[]);
+    server.faults(|faults| faults.manifests_at = Some(other.url()));
+    client().repository(server.address(), "app", Some(ann("secret"))).manifest("v1").await.unwrap_err();
+    let requests = other.requests();
+    assert!(!requests.is_empty() && requests.iter().all(|it| it.authorization.is_none()), "{requests:?}");
+}
+
+#[tokio::test]
 async fn redirects_end_after_ten() {
     let server = Server::start();
     server.faults(|faults| (faults.redirect_blobs, faults.endless_redirects) = (true, true));

@@ -1,8 +1,8 @@
 //! Collects what one node has to do for all groups.
 
 use skep_model::{
-    AdoptedTask, InboundVolumes, MountKind, NeededImage, NodeId, OperationKind, OrderReport, TaskState,
-    VolumeCopy, VolumeDuties, VolumeGroup, VolumeGroupId, VolumeOrder, VolumeStep,
+    AdoptedTask, Content, InboundVolumes, MountKind, NeededImage, NodeId, OperationKind, OrderReport,
+    Service, TaskState, VolumeCopy, VolumeDuties, VolumeGroup, VolumeGroupId, VolumeOrder, VolumeStep,
 };
 use skep_store::View;
 
@@ -10,8 +10,8 @@ use super::members::{Members, tasks_using};
 use crate::release::version_after;
 use crate::volumes::task_data;
 
-/// The node's orders, and what it has to keep.
-pub fn duties(view: &View, node: NodeId) -> VolumeDuties {
+/// The node's orders, and what it has to keep. `login` gives a service's login for an image.
+pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -> VolumeDuties {
     let mut duties = VolumeDuties { adopted: adopted(view, node), ..VolumeDuties::default() };
     duties.copies.extend(inherited_copies(view, node));
     for group in view.volume_groups().filter(|group| group.nodes().any(|own| own == node)) {
@@ -51,7 +51,7 @@ pub fn duties(view: &View, node: NodeId) -> VolumeDuties {
             group: group.id,
             from: group.node,
             volumes: sending.unwrap_or_else(|| plain.map(|volume| volume.name.clone()).collect()),
-            images: if is_destination { images(view, group) } else { Vec::new() },
+            images: if is_destination { images(view, group, login) } else { Vec::new() },
             paths: if is_destination {
                 bind_sources(&Members::of(view, group.node, group.names()))
             } else {
@@ -74,7 +74,7 @@ fn inherited_copies(view: &View, node: NodeId) -> impl Iterator<Item = VolumeGro
 }
 
 /// What the successors of the running tasks need.
-fn images(view: &View, group: &VolumeGroup) -> Vec<NeededImage> {
+fn images(view: &View, group: &VolumeGroup, login: fn(&Service, &str) -> Content) -> Vec<NeededImage> {
     let users = tasks_using(view, group.node, &group.names()).into_iter();
     let running =
         users.filter(|task| (task.desired, task.status.state) == (TaskState::Running, TaskState::Running));
@@ -84,7 +84,7 @@ fn images(view: &View, group: &VolumeGroup) -> Vec<NeededImage> {
         Some(NeededImage {
             name: container.image.clone(),
             pull: container.pull,
-            registry_login: service.registry_login.clone(),
+            registry_login: login(service, &container.image),
         })
     });
     needed.collect()

@@ -7,6 +7,7 @@ use axum::http::HeaderMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use serde_json::Value;
+use skep_model::ImageName;
 use skep_rest::{AuthConfig, read_request};
 use tokio::net::UnixStream;
 
@@ -56,10 +57,7 @@ impl BuildKeys for SentKeys {
     }
 
     async fn login(&self, registry: &str) -> Option<AuthConfig> {
-        let is_for = |address: &str| {
-            let host = address.split_once("://").map_or(address, |(_, rest)| rest).split('/').next();
-            host == Some(registry) || (registry == "docker.io" && host == Some("index.docker.io"))
-        };
+        let is_for = |address: &str| ImageName::registry_at(address) == ImageName::registry_at(registry);
         let (_, login) = self.logins.iter().find(|(address, _)| is_for(address))?;
         read_request(login.to_string().as_bytes()).ok()
     }

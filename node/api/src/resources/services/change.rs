@@ -6,9 +6,10 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode, header};
 use skep_manager::ServiceRequest;
-use skep_model::{Content, SUSPENDED_LABEL};
-use skep_rest::{AuthConfig, ServiceCreated, ServiceSpec, ServiceUpdated};
+use skep_model::SUSPENDED_LABEL;
+use skep_rest::{ServiceCreated, ServiceSpec, ServiceUpdated};
 
+use super::logins;
 use crate::access::prove_images;
 use crate::context::api::Api;
 use crate::context::uses::uses;
@@ -33,9 +34,11 @@ pub(crate) async fn create(
 ) -> Result<(StatusCode, Json<ServiceCreated>), Refusal> {
     let managing = api.managing()?;
     let spec = skep_model::ServiceSpec::try_from(spec)?;
-    prove_images(&api, &*registries, slice::from_ref(&spec), |_| login.as_ref()).await?;
-    let warnings = check_ports(&*daemon, &managing.control.view(), slice::from_ref(&spec)).await?;
-    let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
+    let logins = logins::sent_with(&spec, &login);
+    prove_images(&api, &*registries, slice::from_ref(&spec), |_| Some(&logins)).await?;
+    let mut warnings = check_ports(&*daemon, &managing.control.view(), slice::from_ref(&spec)).await?;
+    warnings.extend(logins::unused(&spec, login.as_ref()));
+    let request = ServiceRequest { spec, logins };
     let id = managing.control.create_service(request).await?;
     Ok((StatusCode::CREATED, Json(ServiceCreated { id: id.to_string(), warnings })))
 }
@@ -77,9 +80,11 @@ pub(crate) async fn update(
             {
                 spec.copy_label(SUSPENDED_LABEL, &service.spec);
             }
-            prove_images(&api, &*registries, slice::from_ref(&spec), |_| login.as_ref()).await?;
-            let warnings = check_ports(&*daemon, &view, slice::from_ref(&spec)).await?;
-            let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
+            let logins = logins::sent_with(&spec, &login);
+            prove_images(&api, &*registries, slice::from_ref(&spec), |_| Some(&logins)).await?;
+            let mut warnings = check_ports(&*daemon, &view, slice::from_ref(&spec)).await?;
+            warnings.extend(logins::unused(&spec, login.as_ref()));
+            let request = ServiceRequest { spec, logins };
             managing.control.update_service(&id, Some(version), request).await?;
             warnings
         }
@@ -102,11 +107,6 @@ pub(crate) async fn update(
 fn has_dockers_types(headers: &HeaderMap) -> bool {
     let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     ["Docker-Client/", "Go-http-client/", "moby-client/"].iter().any(|name| agent.contains(name))
-}
-
-/// A registry login in the form that managers store.
-pub(crate) fn content(login: &AuthConfig) -> Content {
-    Content(serde_json::to_vec(login).unwrap_or_default())
 }
 
 /// `DELETE /services/{id}`.

@@ -5,6 +5,7 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use futures::StreamExt;
 use skep_manager::current_run;
+use skep_manager::images::RegistryLogins;
 use skep_model::{RunRecord, Service};
 use skep_rest::{Job, Run, RunNumber, next_run};
 use skep_store::View;
@@ -62,7 +63,7 @@ pub(crate) async fn pull(
     if let Some(image) = service.prefetched_image()
         && image_host.image(image).await.is_err()
     {
-        let login = serde_json::from_slice(&service.registry_login.0).ok();
+        let login = super::logins::for_image(&RegistryLogins::of(&service), image);
         let pull = ImagePull { image: image.to_owned(), platform: None, all_tags: false, login };
         let mut lines = registry_host.image_pull(pull).await?;
         while let Some(line) = lines.next().await {

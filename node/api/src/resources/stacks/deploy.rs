@@ -1,5 +1,7 @@
 //! Lists, plans, deploys and removes stacks. Docker's API has no such calls.
 
+use std::collections::BTreeMap;
+
 use axum::Json;
 use axum::extract::Path;
 use skep_manager::controlapi::Ticket;
@@ -23,7 +25,7 @@ use crate::monitoring::overview::spec_change;
 use crate::monitoring::why::differences;
 use crate::plan::between_views;
 use crate::resources::published_ports::check_ports;
-use crate::resources::services::change::content;
+use crate::resources::services::logins;
 
 /// `GET /stacks`.
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<StackSummary>>, Refusal> {
@@ -146,7 +148,7 @@ async fn model(
     request: StackDeploy,
     name: &str,
 ) -> Result<StackRequest, Refusal> {
-    let logins = request.registry_logins.clone();
+    let (own_logins, step_logins) = (request.registry_logins.clone(), request.step_logins.clone());
     let ticket =
         request.ticket.map(|it| Ticket { revision: it.revision, at: Timestamp::from_nanos(it.time_nano) });
     let revision =
@@ -156,8 +158,12 @@ async fn model(
     if let Some(other) = recreate.iter().find(|name| spec.services.iter().all(|it| it.name != **name)) {
         return Err(Refusal::malformed(format!("Recreate: the request has no service {other}")));
     }
-    prove_images(api, registry_host, &spec.services, |service| logins.get(&service.name)).await?;
-    let registry_logins = logins.iter().map(|(service, login)| (service.clone(), content(login))).collect();
+    let mut registry_logins = BTreeMap::new();
+    for service in &spec.services {
+        let sent = step_logins.get(&service.name).into_iter().flatten().chain(own_logins.get(&service.name));
+        registry_logins.insert(service.name.clone(), logins::sent_with(service, sent));
+    }
+    prove_images(api, registry_host, &spec.services, |service| registry_logins.get(&service.name)).await?;
     Ok(StackRequest { registry_logins, revision, recreate, spec })
 }
 

@@ -1,16 +1,15 @@
-//! Managers stand in for a registry whose login has expired, as that of a pipeline does when the pipeline ends.
-//!
-//! A manager offers the images that it has of services with a login. Those of scheduled jobs it pulls for this purpose,
-//! because no node needs them until later. Only managers are trusted to say which image a name stands for.
+//! Managers pull the images of scheduled jobs that have a login. No node needs them until the first run, and a pipeline's
+//! login has expired by then.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use skep_engine::Images;
+use skep_manager::images::RegistryLogins;
 use skep_manager::{Store, View};
 use skep_model::{Content, Kind, PullPolicy};
-use skep_runtime::{Env, Latest, Task};
+use skep_runtime::{Env, Task};
 
 /// Shortest time between two looks at the services.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -20,14 +19,8 @@ const RETRY: Duration = Duration::from_mins(10);
 /// An image and the login for it.
 type ImageLogin = (String, Vec<u8>);
 
-/// Keeps `offered` up to date and pulls the images of scheduled jobs, until it is dropped. `changed` counts the changes.
-pub(crate) async fn keep(
-    env: Env,
-    store: Arc<Store>,
-    images: Arc<Images>,
-    offered: Latest<BTreeSet<String>>,
-    changed: Latest<u64>,
-) {
+/// Runs until it is dropped.
+pub(crate) async fn prefetch(env: Env, store: Arc<Store>, images: Arc<Images>) {
     let pull = |(image, login): ImageLogin| {
         let images = Arc::clone(&images);
         let clock = env.clone();
@@ -43,11 +36,7 @@ pub(crate) async fn keep(
     let mut pulls = BTreeMap::<ImageLogin, Task<()>>::new();
     loop {
         let seen = store.view().changed_at(Kind::Service);
-        let (names, wanted) = with_logins(&store.view());
-        if offered.read(|known| *known != names) {
-            offered.set(names);
-            changed.update(|count| *count += 1);
-        }
+        let wanted = wanted(&store.view());
         pulls.retain(|key, _| wanted.contains(key));
         for key in wanted {
             pulls.entry(key).or_insert_with_key(|key| pull(key.clone()));
@@ -57,10 +46,10 @@ pub(crate) async fn keep(
     }
 }
 
-/// The images of services with a login, and those of them to pull.
-fn with_logins(view: &View) -> (BTreeSet<String>, BTreeSet<ImageLogin>) {
-    let services = || view.services().filter(|service| !service.registry_login.0.is_empty());
-    let wanted =
-        services().filter_map(|it| Some((it.prefetched_image()?.to_owned(), it.registry_login.0.clone())));
-    (services().map(|it| it.spec.task.container.image.clone()).collect(), wanted.collect())
+fn wanted(view: &View) -> BTreeSet<ImageLogin> {
+    let with_login = view.services().filter_map(|service| {
+        let image = service.prefetched_image()?;
+        Some((image.to_owned(), RegistryLogins::of(service).for_image(image).0))
+    });
+    with_login.collect()
 }
