@@ -149,6 +149,24 @@ mod tests {
     }
 
     #[test]
+    fn a_layer_that_needs_files_below_it_is_not_packed_sent_or_reused() {
+        let home = tempfile::tempdir().unwrap();
+        let store = ImageStore::open(&home.path().join("store")).unwrap();
+        let build = BuildLayers::new(&store);
+        let layer = build.copy(&dir(home.path(), "a")).unwrap();
+        let config = json!({ "architecture": "amd64", "os": "linux" });
+        let id = build.compose(config, std::slice::from_ref(&layer), &[]).unwrap();
+        let stored = store.layer(&layer);
+        skep_files::Xattrs::At(&stored).set(b"trusted.overlay.impure", b"y").unwrap();
+        skep_files::Xattrs::At(&stored.join("a")).set(b"trusted.overlay.metacopy", b"").unwrap();
+
+        assert!(!BuildLayers::new(&store).has(&layer));
+        for error in [store.send(&id.to_string()).unwrap_err(), build.copy(&stored).unwrap_err()] {
+            assert!(error.to_string().contains("build the image again"), "{error}");
+        }
+    }
+
+    #[test]
     fn an_image_is_made_of_changes_and_layers() {
         let home = tempfile::tempdir().unwrap();
         let store = ImageStore::open(&home.path().join("store")).unwrap();

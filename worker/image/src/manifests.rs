@@ -54,6 +54,22 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_manifest_of_a_stored_image_stays() {
+        let home = tempfile::tempdir().unwrap();
+        let store = ImageStore::open(home.path()).unwrap();
+        let id = crate::ImageId::of(b"{}");
+        let manifest = format!(r#"{{"config":{{"digest":"{id}"}}}}"#);
+        let name = digest::of(manifest.as_bytes());
+        store.cache_manifest(manifest.as_bytes());
+        let repository_digests = vec![format!("docker.io/library/web@{name}")];
+        store.write(crate::Image { id, repository_digests, ..Default::default() }).unwrap();
+        (0..2 * FILES_MAX)
+            .for_each(|number| fs::write(store.manifests().join(number.to_string()), "").unwrap());
+        store.cache_manifest(b"{}");
+        assert!(store.cached_manifest(&name).is_some());
+    }
+
+    #[test]
     fn the_cache_is_bounded_and_gives_nothing_damaged() {
         let home = tempfile::tempdir().unwrap();
         let store = ImageStore::open(home.path()).unwrap();

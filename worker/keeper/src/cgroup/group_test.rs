@@ -111,3 +111,10 @@ fn memory_is_limited_alone_where_swap_is_not_counted() {
     let other = Setting { controller: "pids", file: "pids.max", value: "9".into() };
     assert!(write_setting(group.path(), &other).is_err(), "other limits are needed");
 }
+
+#[test]
+fn no_container_starts_without_a_device_filter() {
+    let none = Hierarchies::default();
+    let refused = Group::new(&none, "skep-test/none").create_v1(&Resources::default(), &[]).unwrap_err();
+    assert!(refused.message.contains("the devices cgroup is not mounted"), "{refused}");
+}

@@ -1,14 +1,18 @@
 //! Images and volumes that have links and special files where the set-up looks. Each leads only to a marker of the test.
 
 use std::fs::{self, File};
+use std::os::fd::AsRawFd;
 use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 
-use rustix::fs::{CWD, FileType, Mode, makedev, mknodat};
+use rustix::fs::{
+    CWD, FileType, MemfdFlags, Mode, SealFlags, fcntl_get_seals, makedev, memfd_create, mknodat,
+};
+use skep_keeper::client::spawn;
 use skep_keeper::config::{Bind, ContainerConfig, Mount, ProcessConfig};
 use skep_keeper::runtime::FileView;
 
-use crate::world::World;
+use crate::world::{PATIENCE, World, eventually};
 
 fn image(world: &World, path: &str) -> PathBuf {
     world.dir.path().join("image").join(path)
@@ -213,4 +217,22 @@ fn shared_memory_of_a_neighbour_is_not_followed_elsewhere() {
     let mut config = world.config(&["true"]);
     config.later.ipc_of = Some(neighbour.id);
     assert_refused(world.client.create(&config), "/dev/shm of another container");
+}
+
+#[test]
+fn a_binary_that_cannot_be_mounted_read_only_is_sealed_in_memory() {
+    let mut world = World::new();
+    let mut writable = File::from(memfd_create("keeper", MemfdFlags::CLOEXEC).unwrap());
+    std::io::copy(&mut File::open(env!("CARGO_BIN_EXE_skep-keeper")).unwrap(), &mut writable).unwrap();
+    let binary = PathBuf::from(format!("/proc/{}/fd/{}", std::process::id(), writable.as_raw_fd()));
+    world.client.shutdown(true).unwrap();
+    let first = format!("/proc/{}/exe", world.client.keeper_pid());
+    eventually("the first keeper ends", || fs::read_link(&first).is_err());
+    world.options.socket.set_file_name("second.sock");
+    world.client = spawn(&binary, world.options.to_args(), &world.options.socket, None, PATIENCE).unwrap();
+
+    let running = File::open(format!("/proc/{}/exe", world.client.keeper_pid())).unwrap();
+    assert!(fcntl_get_seals(running).unwrap().contains(SealFlags::WRITE));
+    let config = world.config(&["true"]);
+    assert_eq!(world.output(&config).0, 0);
 }
