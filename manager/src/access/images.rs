@@ -20,7 +20,8 @@ fn images(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
     spec.pulled_images().chain(spec.task.container.project_files.iter().map(|file| file.image.as_str()))
 }
 
-/// The images of the spec that the stack neither has been granted nor has had.
+/// The images of the spec that the stack neither has been granted nor has had. A grant alone is not enough for a name with
+/// a digest, because that may be the id of any image.
 pub fn needs_proof<'s>(view: &View, stack: &str, spec: &'s ServiceSpec) -> Vec<&'s str> {
     let is_in = |spec: &ServiceSpec, image: &str| {
         spec.stack() == Some(stack) && images(spec).any(|own| own == image || key(own) == key(image))
@@ -36,7 +37,8 @@ pub fn needs_proof<'s>(view: &View, stack: &str, spec: &'s ServiceSpec) -> Vec<&
             .any(|spec| is_in(spec, image))
     };
     let is_granted = |image: &str| {
-        view.stack_access(stack).is_some_and(|it| it.allows(&Grant::new(GrantKind::Image, image)))
+        ImageName::split(image).digest.is_none()
+            && view.stack_access(stack).is_some_and(|it| it.allows(&Grant::new(GrantKind::Image, image)))
     };
     images(spec).filter(|image| !has_had(image) && !is_granted(image)).collect()
 }

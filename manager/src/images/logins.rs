@@ -42,6 +42,11 @@ impl RegistryLogins {
         login.map(|login| Content(login.to_string().into_bytes())).unwrap_or_default()
     }
 
+    /// The registries for which there is a login.
+    pub fn registries(&self) -> impl Iterator<Item = &String> {
+        self.0.keys()
+    }
+
     /// What a new service stores of these logins.
     pub(crate) fn stored_for_new(&self, spec: &ServiceSpec) -> Content {
         self.clone().used_by([spec]).stored(spec)

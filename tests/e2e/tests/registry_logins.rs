@@ -123,6 +123,7 @@ mod tests {
             .variable("SKEP_TOKEN", skep(manager, "token create ci --role deploy --stack other").ok().trim());
         let pinned =
             skep(manager, "service inspect -f {{.Spec.TaskTemplate.ContainerSpec.Image}} app_web").ok();
+        skep(manager, "stack allow other --image other-web").ok();
         let by_id = ids.iter().map(|id| format!("other-web@{id}"));
         for image in [pinned, format!("{registry}/unpinned")].into_iter().chain(by_id) {
             fs::write(
@@ -136,7 +137,7 @@ mod tests {
                 .args(["stack", "deploy", "other", "-c"])
                 .arg(pipeline.path("other.yml"));
             let said = String::from_utf8(deploy.output().unwrap().stderr).unwrap();
-            assert!(said.contains("skep stack allow other --image"), "{image}: {said}");
+            assert!(said.contains("permission denied"), "{image}: {said}");
         }
     }
 }

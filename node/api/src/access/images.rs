@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use futures::{StreamExt, stream};
+use futures::{StreamExt, TryStreamExt, stream};
 use skep_manager::access::{check_image_name, holds_names, is_own_image_name, needs_proof};
 use skep_manager::images::RegistryLogins;
-use skep_model::{Role, ServiceSpec, StackAccess};
+use skep_model::{Grant, GrantKind, Role, ServiceSpec, StackAccess};
+use skep_rest::AuthConfig;
 
 use crate::context::api::Api;
 use crate::host::builds::ImageBuild;
@@ -34,17 +35,49 @@ pub(crate) async fn prove_images<'r>(
         };
         for image in needs_proof(&view, stack, spec) {
             let login = logins(spec).and_then(|logins| logins::for_image(logins, image));
-            open.insert((stack.to_owned(), image.to_owned()), login);
+            let is_granted = view.access_of(stack).allows(&Grant::new(GrantKind::Image, image));
+            let service = view.service_named(&spec.name).filter(|it| it.spec.stack() == Some(stack));
+            let stored_login = service.and_then(|it| logins::for_image(&RegistryLogins::of(it), image));
+            open.insert((stack.to_owned(), image.to_owned()), ImageClaim { login, stored_login, is_granted });
         }
     }
     drop(view);
-    let proving = stream::iter(open).for_each_concurrent(AT_ONCE, |((stack, image), login)| async move {
-        if registry_host.image_origin(&image, login).await.is_open_to(&stack) {
-            call.prove_image(&stack, &image);
+    let proving =
+        stream::iter(open).map(Ok).try_for_each_concurrent(AT_ONCE, |((stack, image), claim)| async move {
+            if claim.holds(registry_host, &stack, &image).await? {
+                call.prove_image(&stack, &image);
+            }
+            Ok(())
+        });
+    proving.await
+}
+
+/// What a caller has to show for an image.
+struct ImageClaim {
+    login: Option<AuthConfig>,
+    /// The service's login may be an admin's, so it counts only for a repository that was granted.
+    stored_login: Option<AuthConfig>,
+    is_granted: bool,
+}
+
+impl ImageClaim {
+    async fn holds(
+        self,
+        registry_host: &dyn RegistryHost,
+        stack: &str,
+        image: &str,
+    ) -> Result<bool, Refusal> {
+        if registry_host.image_origin(image, self.login.clone()).await.is_open_to(stack) {
+            return Ok(true);
         }
-    });
-    proving.await;
-    Ok(())
+        if !self.is_granted {
+            return Ok(false);
+        }
+        match registry_host.check_digest(image, self.login.or(self.stored_login)).await {
+            Ok(()) => Ok(true),
+            Err(error) => Err(Refusal::denied(format!("permission denied: {}", error.message))),
+        }
+    }
 }
 
 /// Makes the build one of a stack, unless the caller has all rights. The label `skep.stack` says which; without it, the
@@ -84,11 +117,7 @@ pub(crate) async fn confine_build(
     build.names.iter().try_for_each(|name| check_image_name(&view, &stack, name)).map_err(Refusal::denied)?;
     let access = view.access_of(&stack);
     let is_removed = |owner: &str| view.stack_access(owner).is_some() && !holds_names(&view, owner);
-    for name in build
-        .names
-        .iter()
-        .filter(|name| !access.allows(&skep_model::Grant::new(skep_model::GrantKind::Image, name)))
-    {
+    for name in build.names.iter().filter(|name| !access.allows(&Grant::new(GrantKind::Image, name))) {
         let labels =
             image_host.image(name).await.ok().and_then(|image| image.config.labels).unwrap_or_default();
         if labels.get(StackAccess::IMAGE_LABEL).is_some_and(|owner| *owner != stack && !is_removed(owner)) {

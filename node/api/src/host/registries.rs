@@ -85,4 +85,10 @@ pub trait RegistryHost: Debug + Send + Sync {
 
     /// Where an image of this name comes from, for somebody with this login.
     async fn image_origin(&self, image: &str, login: Option<AuthConfig>) -> ImageOrigin;
+
+    /// Checks that the digest in a name stands for an image of that name's repository.
+    ///
+    /// # Errors
+    /// If neither a node nor the registry knows it there.
+    async fn check_digest(&self, image: &str, login: Option<AuthConfig>) -> Result<(), HostError>;
 }

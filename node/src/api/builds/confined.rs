@@ -44,20 +44,24 @@ impl BuildHost for ConfinedBuild<'_> {
     async fn base(&self, written: &str, fresh: bool, output: &StepOutput<'_>) -> Result<Base, BuildError> {
         let name = self.machine.base_name(written);
         let grant = Grant::new(GrantKind::Image, name);
-        if !self.access.allows(&grant) {
+        // A digest may be the id of any image, so a grant alone is not enough for it.
+        if !self.access.allows(&grant) || ImageName::split(name).digest.is_some() {
             let login = match &self.keys {
                 Some(keys) => {
                     keys.login(ImageName::split(name).full_registry()).await.filter(|it| !it.is_empty())
                 }
                 None => None,
             };
-            if !self.registries.image_origin(name, login).await.is_open_to(&self.access.stack) {
+            if !self.registries.image_origin(name, login.clone()).await.is_open_to(&self.access.stack) {
                 self.need(
                     &format!(
                         "image {name} was not built for the stack, and its registry does not give it to you"
                     ),
                     &grant,
                 )?;
+                let checked = self.registries.check_digest(name, login).await;
+                checked
+                    .map_err(|error| BuildError::Refused(format!("permission denied: {}", error.message)))?;
             }
         }
         self.machine.base(written, fresh, output).await

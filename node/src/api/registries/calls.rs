@@ -137,6 +137,29 @@ impl RegistryHost for NodeRegistries {
         if is_public { ImageOrigin::Public } else { ImageOrigin::Other }
     }
 
+    async fn check_digest(&self, image: &str, login: Option<AuthConfig>) -> Result<(), HostError> {
+        let name: ImageReference = image.parse().map_err(malformed)?;
+        let Some(digest) = name.digest() else { return Ok(()) };
+        let repository = name.repository();
+        if let Ok(own) = self.images.store.find(image) {
+            let mut names = own.references.iter().chain(&own.repository_digests);
+            if names.any(|known| ImageName::split(known).repository == repository) {
+                return Ok(());
+            }
+        }
+        let tagged = name.with_tag(name.tag().unwrap_or(ImageName::DEFAULT_TAG));
+        if self.in_swarm(&tagged, false).await.is_some_and(|found| found.id == digest) {
+            return Ok(());
+        }
+        let found = self.transfers.look_up(&name, login_for(&name, login)).await;
+        found.map(drop).map_err(|error| {
+            let message = format!(
+                "the stack may use the images of {repository}, but {digest} is not known to be one of them: {error}"
+            );
+            HostError::new(HostErrorKind::NotFound, message)
+        })
+    }
+
     async fn registry_login(&self, login: AuthConfig) -> Result<LoginAnswer, HostError> {
         let server = login.server_address.clone();
         let token = self.transfers.registries().log_in(&server, &credentials(login)).await;

@@ -114,6 +114,10 @@ impl RegistryHost for FakeHost {
     }
 
     /// Registries have every image whose name has no `-`. The others were built for the stack before it.
+    async fn check_digest(&self, _image: &str, _login: Option<AuthConfig>) -> Result<(), HostError> {
+        Ok(())
+    }
+
     async fn image_origin(&self, image: &str, _login: Option<AuthConfig>) -> ImageOrigin {
         image.split_once('-').map_or(ImageOrigin::Public, |(stack, _)| ImageOrigin::Stack(stack.into()))
     }

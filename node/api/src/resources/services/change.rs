@@ -37,7 +37,7 @@ pub(crate) async fn create(
     let logins = logins::sent_with(&spec, &login);
     prove_images(&api, &*registries, slice::from_ref(&spec), |_| Some(&logins)).await?;
     let mut warnings = check_ports(&*daemon, &managing.control.view(), slice::from_ref(&spec)).await?;
-    warnings.extend(logins::unused(&spec, login.as_ref()));
+    warnings.extend(logins::unused(&spec, &logins));
     let request = ServiceRequest { spec, logins };
     let id = managing.control.create_service(request).await?;
     Ok((StatusCode::CREATED, Json(ServiceCreated { id: id.to_string(), warnings })))
@@ -83,7 +83,7 @@ pub(crate) async fn update(
             let logins = logins::sent_with(&spec, &login);
             prove_images(&api, &*registries, slice::from_ref(&spec), |_| Some(&logins)).await?;
             let mut warnings = check_ports(&*daemon, &view, slice::from_ref(&spec)).await?;
-            warnings.extend(logins::unused(&spec, login.as_ref()));
+            warnings.extend(logins::unused(&spec, &logins));
             let request = ServiceRequest { spec, logins };
             managing.control.update_service(&id, Some(version), request).await?;
             warnings

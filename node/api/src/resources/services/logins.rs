@@ -14,13 +14,15 @@ pub(crate) fn sent_with<'r>(
     logins.into_iter().map(entry).collect()
 }
 
-/// A warning if a login was sent for a registry from which the spec has no image.
-pub(crate) fn unused(spec: &ServiceSpec, login: Option<&AuthConfig>) -> Option<String> {
-    let registry = login?.registry(&spec.task.container.image);
-    if spec.pulled_images().any(|image| ImageName::registry_of(image) == registry) {
-        return None;
-    }
-    Some(format!("the login for {registry} is not used: the service has no image from that registry"))
+/// A warning for each login that was sent for a registry from which the spec has no image.
+pub(crate) fn unused(spec: &ServiceSpec, sent: &RegistryLogins) -> Vec<String> {
+    let used: Vec<String> = spec.pulled_images().map(ImageName::registry_of).collect();
+    let unused = sent.registries().filter(|registry| !used.contains(registry));
+    unused
+        .map(|registry| {
+            format!("the login for {registry} is not used: {} has no image from that registry", spec.name)
+        })
+        .collect()
 }
 
 /// The login for an image's registry.

@@ -65,6 +65,11 @@ pub(crate) async fn deploy(
     let (prune, request) = (request.prune, model(&api, &*registry_host, request, &name).await?);
     let before = managing.control.view();
     let mut warnings = check_ports(&*daemon_host, &before, &request.spec.services).await?;
+    for service in &request.spec.services {
+        if let Some(sent) = request.registry_logins.get(&service.name) {
+            warnings.extend(logins::unused(service, sent));
+        }
+    }
     let done = managing.control.deploy_stack(request, prune).await?;
     let after = managing.control.view();
     let unsaved =
