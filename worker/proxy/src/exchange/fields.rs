@@ -147,10 +147,7 @@ pub(super) fn add_origin(request: &mut Request, peer: &Peer, forwarded: Option<I
     let fields = &mut request.fields;
     remove_if(fields, |name| {
         let believed = forwarded.is_some() && !name.as_str().contains(['_', '.']);
-        // CGI turns `Proxy` into the variable HTTP_PROXY, and takes the last two for the body's framing.
-        let harmful =
-            matches!(name.as_str(), "proxy-authorization" | "proxy" | "content_length" | "transfer_encoding");
-        harmful || (tells_origin(name) && !believed)
+        is_harmful(name) || (tells_origin(name) && !believed)
     });
     fields.append(&FOR, peer.address_text.clone());
     let mut real = peer.address_text.clone();
@@ -164,6 +161,12 @@ pub(super) fn add_origin(request: &mut Request, peer: &Peer, forwarded: Option<I
     fields.entry(&HOST).or_insert_with(|| request.authority.clone());
 }
 
+/// What no client may send to a task. CGI turns `Proxy` into the variable HTTP_PROXY, and takes the last two for the
+/// body's framing.
+pub(crate) fn is_harmful(name: &HeaderName) -> bool {
+    matches!(name.as_str(), "proxy-authorization" | "proxy" | "content_length" | "transfer_encoding")
+}
+
 /// Makes one field of all with this name.
 pub(crate) fn join(fields: &mut HeaderMap, name: &HeaderName, separator: &[u8]) {
     if fields.get_all(name).iter().nth(1).is_some() {
@@ -172,6 +175,11 @@ pub(crate) fn join(fields: &mut HeaderMap, name: &HeaderName, separator: &[u8]) 
             fields.insert(name, joined);
         }
     }
+}
+
+/// Whether the list has this name, or one that is [`alike`].
+pub(crate) fn is_among(name: &HeaderName, list: &[HeaderName]) -> bool {
+    list.iter().any(|listed| alike(listed.as_ref(), name.as_ref()))
 }
 
 /// Whether two names are the same for CGI, PHP and WSGI, which take `_` and `.` for `-`.

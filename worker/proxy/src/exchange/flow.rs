@@ -4,11 +4,14 @@ use std::task::{Context, Poll, ready};
 
 use super::{BodyChunk, Broken, Length, Side, Source, fields};
 use crate::limits;
+use crate::routing::ReadyRoute;
 
 /// Pieces that are remembered, however small they are.
 const PIECES_KEPT: usize = 64;
 
-pub(super) struct Flow {
+pub(super) struct Flow<'a> {
+    /// For a request's body, the route that decides which trailers may follow it.
+    route: Option<&'a ReadyRoute>,
     state: FlowState,
     has_body: bool,
     pub(super) bytes: u64,
@@ -38,11 +41,12 @@ pub(super) enum Fault {
     TooLarge,
 }
 
-impl Flow {
+impl<'a> Flow<'a> {
     pub(super) fn new(length: Length) -> Self {
         let has_body = !length.is_empty();
         let state = if has_body { FlowState::Open } else { FlowState::Flushing };
         Self {
+            route: None,
             state,
             has_body,
             bytes: 0,
@@ -54,8 +58,13 @@ impl Flow {
         }
     }
 
-    pub(super) fn upload(length: Length, limit: Option<u64>, remember: bool) -> Self {
-        Self { limit: limit.unwrap_or(u64::MAX), kept: remember.then(Vec::new), ..Self::new(length) }
+    pub(super) fn upload(route: &'a ReadyRoute, length: Length, limit: Option<u64>, remember: bool) -> Self {
+        Self {
+            route: Some(route),
+            limit: limit.unwrap_or(u64::MAX),
+            kept: remember.then(Vec::new),
+            ..Self::new(length)
+        }
     }
 
     pub(super) fn is_done(&self) -> bool {
@@ -123,10 +132,13 @@ impl Flow {
         if let Some(piece) = self.kept.as_ref().and_then(|kept| kept.get(self.pushed)) {
             return Poll::Ready(Ok(piece.clone()));
         }
-        let piece = ready!(source.poll_piece(context)).map_err(Fault::Source)?;
-        match &piece {
+        let mut piece = ready!(source.poll_piece(context)).map_err(Fault::Source)?;
+        match &mut piece {
             BodyChunk::More(bytes) | BodyChunk::Last(bytes) => self.bytes += bytes.len() as u64,
-            BodyChunk::Trailers(trailers) => self.grpc_failure = fields::grpc_failure(trailers),
+            BodyChunk::Trailers(trailers) => match self.route {
+                Some(route) => fields::remove_if(trailers, |name| route.forbids_trailer(name)),
+                None => self.grpc_failure = fields::grpc_failure(trailers),
+            },
         }
         if self.bytes > self.limit {
             return Poll::Ready(Err(Fault::TooLarge));

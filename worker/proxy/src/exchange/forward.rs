@@ -33,7 +33,7 @@ impl RequestContext<'_> {
         let affinity = self.affinity(forward).ok_or_else(no_task)?;
         self.prepare(route, forward);
         let remember = forward.h2c || self.request.method.is_idempotent();
-        let upload = Flow::upload(self.request.length, forward.max_body, remember);
+        let upload = Flow::upload(route, self.request.length, forward.max_body, remember);
         let mut attempts =
             Attempts { route, forward, upload, affinity, failed: Vec::new(), fresh: false, harmed: false };
         let mut claim =

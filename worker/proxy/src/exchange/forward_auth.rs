@@ -6,7 +6,7 @@ use std::fmt::Write;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use http::{HeaderName, HeaderValue, Method, StatusCode, header};
+use http::{HeaderValue, Method, StatusCode, header};
 
 use super::answer::local_path;
 use super::visit::{RequestContext, Stop};
@@ -29,9 +29,7 @@ impl RequestContext<'_> {
     ) -> Result<(), Stop> {
         let timeout =
             if let RouteAction::Forward(forward) = &route.action { forward.response_timeout } else { None };
-        let is_listed =
-            |name: &HeaderName| auth.headers.iter().any(|it| fields::alike(it.as_ref(), name.as_ref()));
-        fields::remove_if(&mut self.request.fields, is_listed);
+        fields::remove_if(&mut self.request.fields, |name| fields::is_among(name, &auth.headers));
         let (head, body) = self.ask(self.question(auth)?, timeout).await.map_err(|stop| match stop {
             Stop::Answer(answer) => answer.blaming("forward_auth").into(),
             Stop::Abort => Stop::Abort,

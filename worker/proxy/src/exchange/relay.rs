@@ -137,7 +137,7 @@ impl RequestContext<'_> {
     fn poll_upload(
         &mut self,
         context: &mut Context<'_>,
-        upload: &mut Flow,
+        upload: &mut Flow<'_>,
         link: &mut Link,
     ) -> Poll<Result<(), RelayError>> {
         let source: &mut dyn Source = match &mut self.buffered {
@@ -165,7 +165,7 @@ impl RequestContext<'_> {
 pub(super) struct Attempts<'a> {
     pub(super) route: &'a ReadyRoute,
     pub(super) forward: &'a Forward,
-    pub(super) upload: Flow,
+    pub(super) upload: Flow<'a>,
     pub(super) affinity: Affinity,
     /// Tasks that have failed this request.
     pub(super) failed: Vec<IpAddr>,

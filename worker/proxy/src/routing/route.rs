@@ -142,6 +142,16 @@ impl ReadyRoute {
     pub(crate) fn asks_for_credentials(&self) -> bool {
         self.users.is_some() || self.auth.is_some()
     }
+
+    /// Some servers merge a request's trailers into its headers. So a header that the proxy sets, removes or has checked
+    /// must not come again as a trailer.
+    pub(crate) fn forbids_trailer(&self, name: &HeaderName) -> bool {
+        let is_credential = name == header::AUTHORIZATION || name == header::COOKIE;
+        fields::is_harmful(name)
+            || (is_credential && self.asks_for_credentials())
+            || fields::is_among(name, &self.request_rules.remove)
+            || self.auth.as_ref().is_some_and(|auth| fields::is_among(name, &auth.headers))
+    }
 }
 
 impl Rules {
@@ -163,9 +173,7 @@ impl Rules {
 
     pub(crate) fn apply(&self, fields: &mut HeaderMap) {
         if !self.remove.is_empty() {
-            let listed =
-                |name: &HeaderName| self.remove.iter().any(|one| fields::alike(one.as_ref(), name.as_ref()));
-            fields::remove_if(fields, listed);
+            fields::remove_if(fields, |name| fields::is_among(name, &self.remove));
         }
         for (name, value) in &self.set {
             fields.append(name, value.clone());

@@ -95,3 +95,23 @@ fn no_request_passes_without_an_answer_and_no_guard_is_skipped_to_get_one() {
             .all(|request| request.second_word() == "/approve" && request.field("verdict").is_none())
     );
 }
+
+#[test]
+fn a_header_that_the_proxy_controls_cannot_be_sent_as_a_trailer() {
+    let mut door = door(None);
+    door.route("b.test", |route, _| route.request_headers.set = vec![("Tenant".into(), "shop".into())]);
+    for (host, name) in [
+        ("a.test", "Remote-User"),
+        ("a.test", "Remote_Groups"),
+        ("a.test", "Authorization"),
+        ("a.test", "Cookie"),
+        ("b.test", "Tenant"),
+        ("b.test", "Proxy"),
+    ] {
+        let head = format!("POST / HTTP/1.1\r\nHost: {host}\r\n{YES}Transfer-Encoding: chunked\r\n\r\n");
+        door.connect().ask(&format!("{head}1\r\na\r\n0\r\n{name}: forged\r\nChecksum: 1\r\n\r\n"));
+        let received = door.tasks.last();
+        assert!(!received.head.contains("forged"), "{}", received.head);
+        assert_eq!(received.field("checksum"), Some("1"));
+    }
+}
