@@ -55,7 +55,12 @@ impl Compiler {
                 users.transpose().and_then(|users| ReadyRoute::new(route, users, Arc::clone(&counters)));
             let mut ready =
                 ready.map_err(&mut report).unwrap_or_else(|()| ReadyRoute::invalid(route, counters));
-            ready.rate = route.rate_limit.map(|limit| self.limiter(&route.id, limit));
+            // Neither a redirect nor a 429 may take the place of a denial.
+            if matches!(route.action, Action::Deny) {
+                ready.patterns.clear();
+            } else {
+                ready.rate = route.rate_limit.map(|limit| self.limiter(&route.id, limit));
+            }
             routing.has_guarded_paths |= ready.is_guarded() && !ready.prefix.is_empty();
             if !routing.hosts.entry(&route.host, Default::default).add(ready) {
                 report("an earlier route has the same host and path".into());

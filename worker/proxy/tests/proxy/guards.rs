@@ -1,7 +1,7 @@
 //! Who may use a route, and what tasks are told about clients.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use skep_proxy::{Action, RateLimit, Secret, check_users};
+use skep_proxy::{Action, RateLimit, RedirectPattern, Secret, check_users};
 
 use crate::door::Door;
 
@@ -93,4 +93,16 @@ fn each_client_has_its_own_rate_limit_which_outlasts_tables() {
     door.route("b.test", |_, _| {});
     assert_eq!(get(&door, 1).field("cache-control"), Some("no-store"));
     assert!(get(&door, 1).field("retry-after").unwrap().parse::<u32>().unwrap() > 3000);
+}
+
+#[test]
+fn deny_comes_before_redirect_patterns_and_the_rate_limit() {
+    let mut door = Door::open(1);
+    door.route("a.test", |route, _| {
+        route.action = Action::Deny;
+        route.rate_limit = Some(RateLimit { interval: std::time::Duration::from_secs(3600), burst: 1 });
+        route.redirect_patterns =
+            vec![RedirectPattern { from: "/old".into(), to: "/new".into(), status: None }];
+    });
+    assert_eq!(["a.test/old", "a.test/"].map(|url| door.get(url, "").status()), [403, 403]);
 }
