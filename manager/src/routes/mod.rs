@@ -11,6 +11,7 @@
 //! client.rs        the caller's side
 //! ```
 
+mod basic_auth;
 mod canaries;
 mod certificates;
 mod client;
