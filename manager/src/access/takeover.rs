@@ -2,9 +2,10 @@
 //!
 //! Whoever deploys `shop` may create the secret `shop_eu_key` while there is no stack `shop_eu`. If an admin's deployment of
 //! `shop_eu` later put its content there, `shop` could read it. This rule therefore holds for admins too.
+//! Likewise, an internal route must not adopt a public URL that such a stack names in its `forward_auth`.
 
-use skep_model::{Change, Object, Service};
-use skep_store::View;
+use skep_model::{Change, ForwardAuth, Object, Route, Service};
+use skep_store::{Scratch, View};
 
 use super::shared::name_of;
 use super::stack_of;
@@ -29,7 +30,45 @@ pub(super) fn check(view: &View, changes: &[Change]) -> Result<(), String> {
             ));
         }
     }
+    check_internal_routes(view, changes)
+}
+
+fn check_internal_routes(before: &View, changes: &[Change]) -> Result<(), String> {
+    let has_routes = |object: &Object| matches!(object, Object::Service(it) if !it.spec.routes.is_empty());
+    let affects_routes = |change: &Change| {
+        matches!(change, Change::Create(new) | Change::Update(new) if has_routes(new))
+            || before.get(change.key()).is_some_and(|old| has_routes(&old))
+    };
+    if !changes.iter().any(affects_routes) {
+        return Ok(());
+    }
+    let mut scratch = Scratch::new(before.clone());
+    scratch.apply(changes.iter().cloned());
+    let after = scratch.view();
+    for (service, route) in after.routes() {
+        let Some((auth, stack)) = route.forward_auth.as_ref().zip(service.spec.stack()) else { continue };
+        let was_public = lasting_route(before, auth).is_some_and(|(_, route)| !route.internal);
+        let is_hidden = lasting_route(&after, auth)
+            .is_some_and(|(owner, route)| route.internal && owner.spec.stack() != Some(stack));
+        if was_public && is_hidden && is_delegated(before, stack) {
+            return Err(format!(
+                "{} cannot become internal: service {} names it in its forward_auth, so the deployers of stack {stack} \
+                 could still reach it. Give the internal route another host name, or change that forward_auth first",
+                auth.url, service.spec.name
+            ));
+        }
+    }
     Ok(())
+}
+
+/// The route that covers the URL once the pruned services are gone.
+fn lasting_route<'v>(view: &'v View, auth: &ForwardAuth) -> Option<(&'v Service, &'v Route)> {
+    let (host, target) = auth.place();
+    let path = target.split('?').next()?;
+    let routes = view.routes_of(&host).into_iter().map(|(service, route)| (&**service, route));
+    routes
+        .filter(|(service, route)| service.pruned.is_none() && route.covers(path))
+        .max_by_key(|(_, route)| route.path.len())
 }
 
 fn is_delegated(view: &View, stack: &str) -> bool {

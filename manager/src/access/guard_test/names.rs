@@ -155,3 +155,30 @@ async fn a_token_makes_the_swarm_write_to_dns_only_for_a_granted_name() {
     let refused = update(settings).await.unwrap_err().to_string();
     assert!(refused.contains("service shop_web needs a wildcard certificate"), "{refused}");
 }
+
+#[tokio::test]
+async fn a_url_does_not_become_internal_while_a_token_of_another_stack_asks_it() {
+    let swarm = Swarm::new().await;
+    let (admin, ci) = (&swarm.admin, swarm.token(Role::Deploy, &["shop"]).await);
+    let sso =
+        |url, internal| stack("sso", |it| it.routes = vec![Route { internal, ..Route::at(url).unwrap() }]);
+    let url = "http://sso.example.com/auth";
+    let auth = skep_model::ForwardAuth { url: url.into(), ..Default::default() };
+    let asking = |name| stack(name, |it| it.routes[0].forward_auth = Some(auth.clone()));
+    admin.deploy_stack(sso(url, false), true).await.unwrap();
+    admin.deploy_stack(asking("blog"), true).await.unwrap();
+    ci.deploy_stack(asking("shop"), true).await.unwrap();
+    let mut renamed = sso(url, true);
+    renamed.services[0].name = "sso_gate".into();
+    for hidden in [sso(url, true), sso("http://sso.example.com", true), renamed] {
+        let refused = admin.deploy_stack(hidden, true).await.unwrap_err().to_string();
+        assert!(refused.contains("cannot become internal: service shop_web"), "{refused}");
+    }
+    // An admin may point any stack to an internal route, and its token can still deploy it.
+    ci.deploy_stack(stack("shop", |_| {}), true).await.unwrap();
+    admin.deploy_stack(sso(url, true), true).await.unwrap();
+    admin.deploy_stack(asking("shop"), true).await.unwrap();
+    let mut next = asking("shop");
+    next.services[0].task.container.command = vec!["sh".into()];
+    ci.deploy_stack(next, true).await.unwrap();
+}
