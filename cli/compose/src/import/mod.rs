@@ -10,6 +10,7 @@ mod deploy;
 mod mounts;
 mod network;
 mod objects;
+mod order;
 mod section;
 mod service;
 mod stack_file;

@@ -7,6 +7,7 @@ use skep_model::{STACK_LABEL, validate_name};
 
 use super::declared::Declarations;
 use super::objects::SwarmObjects;
+use super::order::DeploymentOrder;
 use super::section::Section;
 use super::service::service;
 use super::stack_file::StackFile;
@@ -22,7 +23,8 @@ pub fn stack_files(swarm: &SwarmObjects) -> Vec<StackFile> {
     for found in translate(swarm) {
         stacks.entry(stack_of(&found.spec).to_owned()).or_default().push(found);
     }
-    stacks.into_iter().map(|(stack, services)| stack_file(&stack, services, swarm)).collect()
+    let order = DeploymentOrder::new(&stacks);
+    stacks.into_iter().map(|(stack, services)| stack_file(&stack, services, &order, swarm)).collect()
 }
 
 fn stack_of(spec: &Value) -> &str {
@@ -30,20 +32,19 @@ fn stack_of(spec: &Value) -> &str {
     spec["Labels"][STACK_LABEL].as_str().filter(|name| validate_name("", name).is_ok()).unwrap_or(REST)
 }
 
-fn stack_file(stack: &str, all: Vec<RoutedService>, swarm: &SwarmObjects) -> StackFile {
+fn stack_file(
+    stack: &str,
+    all: Vec<RoutedService>,
+    order: &DeploymentOrder,
+    swarm: &SwarmObjects,
+) -> StackFile {
     let mut declared = Declarations::new(stack, swarm);
+    order.advise(stack, &mut declared);
     let mut written = BTreeMap::new();
-    for RoutedService { spec, lost, command, shields } in all {
+    for RoutedService { spec, lost, command, .. } in all {
         let name = spec["Name"].as_str().unwrap_or_default();
         declared.lost.extend(lost.iter().map(|lost| format!("service {name}: {lost}")));
         declared.commands.extend(command);
-        let is_shield = |spec: &&Value| spec["Name"].as_str().is_some_and(|name| shields.contains(name));
-        let first = swarm.services.iter().map(|it| &it["Spec"]).filter(is_shield).map(stack_of);
-        declared.commands.extend(
-            first.filter(|first| *first != stack).map(|first| {
-                format!("skep stack deploy -c {first}.yml {first}  # its routes guard this stack")
-            }),
-        );
         written.extend([service(&mut JsonFields::new(&spec), &mut declared)]);
     }
     let mut services = Section::default();

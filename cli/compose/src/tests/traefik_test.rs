@@ -327,6 +327,31 @@ fn a_stack_that_is_deployed_alone_opens_nothing() {
 }
 
 #[test]
+fn the_order_of_deployment_is_never_circular() {
+    let deployed_first = |done: &Imported, stack: &str| -> Vec<String> {
+        let file = done.files.iter().find(|file| file.stack == stack).unwrap();
+        let commands = file.before.iter().filter_map(|it| it.strip_prefix("skep stack deploy -c "));
+        commands.map(|rest| rest.split('.').next().unwrap().to_owned()).collect()
+    };
+    let admin = |router: &str, host: &str, middleware: &str| {
+        format!(
+            "routers.{router}.rule=Host(`{host}`) && PathPrefix(`/admin/`)\nrouters.{router}.middlewares={middleware}\n"
+        )
+    };
+    // Alone, shop would serve /admin to everybody, whereas tools only answers 503.
+    let tools = admin("a", "a.example", "m") + "middlewares.m.forwardauth.address=https://a.example/verify";
+    let done = Imported::from(&swarm("", &[service("shop_web", SITE), service("tools_admin", &tools)]));
+    assert_eq!(deployed_first(&done, "shop"), ["tools"]);
+    assert_eq!(deployed_first(&done, "tools"), [""; 0]);
+
+    let shop = admin("b", "b.example", "auth") + SITE;
+    let tools = admin("a", "a.example", "auth") + "routers.tools.rule=Host(`b.example`)";
+    let done = Imported::from(&swarm("", &[service("shop_web", &shop), service("tools_admin", &tools)]));
+    assert!(deployed_first(&done, "shop").is_empty() && deployed_first(&done, "tools").is_empty());
+    assert_eq!(done.lost.matches("no order of deployment is safe").count(), 2, "{}", done.lost);
+}
+
+#[test]
 fn version_2_has_its_own_rules_and_other_proxies_are_named() {
     let labels =
         "routers.a.rule=Host(`a.example`, `b.example`)\nrouters.c.rule=HostRegexp(`{name}.c.internal`)";

@@ -91,7 +91,7 @@ fn is_served_with_tls(router: &Router<'_>, all: &[Backend<'_>]) -> bool {
 }
 
 /// The service that is asked. A wildcard does not count: the name may lead out of the swarm.
-fn answering<'s>(auth: &ForwardAuth, all: &[Backend<'s>]) -> Option<&'s str> {
+pub(super) fn answering<'s>(auth: &ForwardAuth, all: &[Backend<'s>]) -> Option<&'s str> {
     let (Backend { service, route }, path) = covering(auth, all)?;
     ((route.internal || route.path == path) && route.forwards() && !route.asks_for_credentials())
         .then_some(service)
@@ -116,7 +116,6 @@ pub(super) fn shields<'s>(all: &[Backend<'s>]) -> BTreeSet<(&'s str, &'s str)> {
             let is_laxer = outer.route.plain != route.plain || !is_as_strict(&unfenced, route);
             (is_wildcard || is_outer) && outer.route.forwards() && is_laxer
         };
-        pairs.extend(route.forward_auth.as_ref().and_then(|auth| Some((answering(auth, all)?, *service))));
         pairs.extend(all.iter().filter(is_around).map(|outer| (*service, outer.service)));
     }
     pairs

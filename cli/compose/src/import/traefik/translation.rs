@@ -22,6 +22,8 @@ pub(in crate::import) struct RoutedService {
     pub(in crate::import) command: Option<String>,
     /// The services that must be deployed first, because their routes guard this one.
     pub(in crate::import) shields: BTreeSet<String>,
+    /// The services that its `forward_auth` asks. Without them it refuses all requests.
+    pub(in crate::import) authenticators: BTreeSet<String>,
 }
 
 /// All services of the swarm, in their order.
@@ -32,6 +34,7 @@ pub(in crate::import) fn translate(swarm: &SwarmObjects) -> Vec<RoutedService> {
         lost: other_proxy(spec).into_iter().collect(),
         command: None,
         shields: BTreeSet::new(),
+        authenticators: BTreeSet::new(),
     };
     let mut all: Vec<RoutedService> = specs().map(unchanged).collect();
     let has_labels =
@@ -70,6 +73,10 @@ fn add_routes(all: &mut [RoutedService], swarm: &SwarmObjects, traefik: &Install
     }
     for service in all {
         let own = name(&service.spec).to_owned();
+        let asked =
+            routes.iter().filter(|it| it.service == own).filter_map(|it| it.route.forward_auth.as_ref());
+        service.authenticators =
+            asked.filter_map(|auth| plan::answering(auth, &routes)).map(str::to_owned).collect();
         let routes: Vec<Value> =
             routes.iter().filter(|it| it.service == own).map(|it| route_json(&it.route)).collect();
         if routes.is_empty() {
