@@ -69,6 +69,10 @@ async fn pass(mut api: Api, rule: &'static Rule, request: Request, next: Next) -
     }
     let reference = call.target.clone();
     let admitted = admit(&api, rule, &mut call);
+    // No object is named by a URL. One that is given by mistake may be a secret, like that of a receiver.
+    if call.target.contains("://") {
+        call.target = "(a URL)".into();
+    }
     let call = Arc::new(call);
     api.call = Some(Arc::clone(&call));
     let admitted = async {

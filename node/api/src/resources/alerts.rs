@@ -44,6 +44,7 @@ pub(crate) async fn add(
     JsonBody(body): JsonBody<ReceiverCreate>,
 ) -> Result<Json<ReceiverAdded>, Refusal> {
     let control = api.managing()?.control;
+    refuse_url(&body.name)?;
     let channel = skep_alerts::channel_of(&body.url, &body.format).map_err(Refusal::malformed)?;
     let added = control.put_receiver(&body.name, channel, &body.url).await?;
     let secret = (channel == Channel::Webhook).then(|| skep_alerts::shown_secret(&added.signing_key.0));
@@ -52,6 +53,7 @@ pub(crate) async fn add(
 
 /// `DELETE /alerts/receivers/{name}`.
 pub(crate) async fn remove(api: Api, Path(name): Path<String>) -> Result<StatusCode, Refusal> {
+    refuse_url(&name)?;
     api.managing()?.control.remove_receiver(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -62,6 +64,7 @@ pub(crate) async fn test(
     daemon_host: Uses<dyn DaemonHost>,
     Path(name): Path<String>,
 ) -> Result<StatusCode, Refusal> {
+    refuse_url(&name)?;
     let view = api.reading().await?.view();
     let found = view.alerting().and_then(|alerting| Some((alerting.id, alerting.receiver(&name)?.clone())));
     let (swarm, receiver) = found.ok_or_else(|| Refusal::not_found(format!("receiver {name} not found")))?;
@@ -79,6 +82,16 @@ pub(crate) async fn silence(
     JsonBody(body): JsonBody<SilenceCreate>,
 ) -> Result<Json<Silence>, Refusal> {
     Ok(Json(shown(&api.managing()?.control.silence(&body.place, Duration::from_secs(body.seconds)).await?)))
+}
+
+/// Other errors quote the name, and a receiver's URL is a secret.
+fn refuse_url(name: &str) -> Result<(), Refusal> {
+    if name.contains("://") {
+        return Err(Refusal::malformed(
+            "expected the name of a receiver, not its URL: see \"skep alert ls\"",
+        ));
+    }
+    Ok(())
 }
 
 fn shown(silence: &skep_model::Silence) -> Silence {

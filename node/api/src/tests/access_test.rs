@@ -398,3 +398,22 @@ async fn a_stack_with_a_reused_name_sees_nothing_of_its_predecessor() {
     }
     assert!(reads(&admin, by_id).await && reads(&admin, "/events").await);
 }
+
+#[tokio::test]
+async fn a_url_in_place_of_a_receivers_name_is_neither_quoted_nor_recorded() {
+    let bench = team().await;
+    let body = json!({"Name": "https://example.com/hush", "URL": "https://example.com/hush"});
+    for (role, wanted) in [(Role::Admin, StatusCode::BAD_REQUEST), (Role::View, StatusCode::FORBIDDEN)] {
+        let token = token(&bench, role, &[]).await;
+        for (method, path) in [
+            ("POST", "/alerts/receivers"),
+            ("DELETE", "/alerts/receivers/https:%2F%2Fexample.com%2Fhush"),
+            ("POST", "/alerts/receivers/https:%2F%2Fexample.com%2Fhush/test"),
+        ] {
+            let (status, text) = send(&bench, &token, method, path, &body).await;
+            assert!(status == wanted && !text.contains("hush"), "{path}: {status} {text}");
+        }
+    }
+    let audit = bench.get("/audit").await.text();
+    assert!(audit.contains("alert test") && !audit.contains("hush"), "{audit}");
+}
