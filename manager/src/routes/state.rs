@@ -154,7 +154,7 @@ impl RouteState {
         let wrong = wrong_record(view, certificate);
         self.is_dns_wrong = wrong.is_some();
         self.findings.extend(wrong.map(|cause| {
-            let fix = format!("point the A and AAAA records of {name} to nodes of the swarm, or to a load balancer in front of them");
+            let fix = format!("point the A and AAAA records of {name} to nodes of the swarm, or to a load balancer that \"skep swarm update --trusted-proxy\" or --proxy-protocol-from names");
             Finding::warning(Check::Services, format!("the DNS record of {name} looks wrong")).cause(cause).fix(fix).at(name).about("dns")
         }));
         if self.failures > 0 {
@@ -190,8 +190,9 @@ fn left(time: Duration) -> String {
     }
 }
 
-/// Nodes behind NAT or a load balancer do not have the address that clients use. So a foreign address counts only if the
-/// authority has not reached the swarm either, or all nodes have public addresses and no proxy is trusted.
+/// Clients may reach the swarm through NAT, a floating address or a CDN, and a passed challenge shows that they do. So a
+/// foreign address counts only if the authority has refused the name, or if it stands beside the addresses of public nodes,
+/// as that of a removed node does.
 fn wrong_record(view: &View, certificate: &Certificate) -> Option<String> {
     let Certificate { name, addresses, .. } = certificate;
     if !certificate.looked_up || view.cluster().is_some_and(|cluster| cluster.spec.signs_itself(name)) {
@@ -201,13 +202,44 @@ fn wrong_record(view: &View, certificate: &Certificate) -> Option<String> {
     }
     let nodes = || view.nodes().map(|node| &node.status.address);
     let is_public = |address: &String| matches!(address.parse(), Ok(IpAddr::V4(it)) if !it.is_private() && !it.is_loopback() && it.octets()[0] != 100);
-    let is_direct =
-        || nodes().all(is_public) && view.cluster().is_some_and(|cluster| !cluster.spec.has_load_balancer());
-    let has_failed = certificate.request.failures > 0;
+    let is_direct = || {
+        nodes().all(is_public)
+            && nodes().any(|own| addresses.contains(own))
+            && view.cluster().is_some_and(|cluster| !cluster.spec.has_load_balancer())
+    };
+    let has_failed = certificate.request.failures > certificate.request.outages;
     // Managers do not know the nodes' IPv6 addresses.
     let foreign = addresses
         .iter()
         .find(|address| (has_failed || !address.contains(':')) && nodes().all(|own| own != *address))?;
     (has_failed || is_direct())
         .then(|| format!("{name} resolves to {foreign}, which is not the address of a node"))
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_model::{Change, NodeState};
+    use skep_store::Store;
+
+    use super::*;
+    use crate::objects_test::{cluster, node, write};
+
+    #[test]
+    fn a_foreign_address_is_wrong_only_after_a_refusal_or_beside_that_of_a_node() {
+        let (store, own, foreign) = (Store::default(), "192.0.2.1", "198.51.100.1");
+        let objects = [cluster().into(), node(1, 1, own, NodeState::Ready).into()];
+        write(&store, objects.map(Change::Create).into());
+        let is_wrong = |addresses: &[&str], failures, outages| {
+            let mut certificate = Certificate { looked_up: true, ..Certificate::new("shop.example.com") };
+            certificate.addresses = addresses.iter().map(ToString::to_string).collect();
+            (certificate.request.failures, certificate.request.outages) = (failures, outages);
+            wrong_record(&store.view(), &certificate).is_some()
+        };
+        assert!(!is_wrong(&[foreign], 0, 0));
+        assert!(!is_wrong(&[foreign], 1, 1), "the authority is down");
+        assert!(!is_wrong(&[own], 1, 0));
+        assert!(is_wrong(&[foreign], 1, 0));
+        assert!(is_wrong(&[own, foreign], 0, 0));
+        assert!(is_wrong(&[], 0, 0));
+    }
 }
