@@ -8,10 +8,12 @@ use crate::http::Request;
 use crate::text::{text, title};
 
 /// Slack advises at most 4,000 characters. ntfy takes 4,096 bytes, and twice as many for the JSON around them.
-const TEXT_BYTES_MAX: usize = 3500;
+pub(crate) const TEXT_BYTES_MAX: usize = 3500;
+/// For a server that has refused a longer text.
+pub(crate) const SHORT_TEXT_BYTES_MAX: usize = 900;
 
-pub(crate) fn slack(url: Url, notice: &Notice) -> Request {
-    let text = without_markup(&text(notice, TEXT_BYTES_MAX));
+pub(crate) fn slack(url: Url, notice: &Notice, bytes_max: usize) -> Request {
+    let text = without_markup(&text(notice, bytes_max));
     let body = json!({"text": text, "mrkdwn": false, "unfurl_links": false, "unfurl_media": false});
     Request { url, headers: Vec::new(), json: Some(body.to_string()) }
 }
@@ -25,7 +27,7 @@ fn without_markup(text: &str) -> String {
 }
 
 /// ntfy also takes its settings from headers. In its JSON, a text cannot become one.
-pub(crate) fn ntfy(url: &Url, notice: &Notice) -> Result<Request, String> {
+pub(crate) fn ntfy(url: &Url, notice: &Notice, bytes_max: usize) -> Result<Request, String> {
     let (url, topic) = ntfy_topic(url)?;
     let open = notice.alerts.iter().filter(|alert| alert.ended_at.is_none());
     let (priority, tag) = match open.map(|alert| alert.is_fault).max() {
@@ -33,7 +35,7 @@ pub(crate) fn ntfy(url: &Url, notice: &Notice) -> Result<Request, String> {
         Some(false) => (3, "warning"),
         None => (3, "white_check_mark"),
     };
-    let (title, message) = (title(notice), text(notice, TEXT_BYTES_MAX));
+    let (title, message) = (title(notice), text(notice, bytes_max));
     let body =
         json!({"topic": topic, "title": title, "message": message, "priority": priority, "tags": [tag]});
     Ok(Request { url, headers: Vec::new(), json: Some(body.to_string()) })

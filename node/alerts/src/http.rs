@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use reqwest::redirect::Policy;
-use reqwest::{Client, Url};
+use reqwest::{Client, StatusCode, Url};
 use rustls::{ClientConfig, RootCertStore};
 use skep_runtime::Env;
 
@@ -18,7 +18,7 @@ pub(crate) struct Request {
 }
 
 impl Request {
-    pub(crate) async fn send(self, env: &Env) -> Result<(), String> {
+    pub(crate) async fn send(self, env: &Env) -> Result<StatusCode, String> {
         let Self { url, headers, json } = self;
         let host = url.host_str().unwrap_or_default().to_owned();
         let client = client(env, url.scheme() == "https").await?;
@@ -27,13 +27,17 @@ impl Request {
             None => client.get(url),
         };
         let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
-        match request.send().await.map_err(|error| unreachable(&error.without_url(), &host))?.status() {
-            status if status.is_success() => Ok(()),
-            status if status.is_redirection() => {
-                Err(format!("it answered {status}, and redirects are not followed"))
-            }
-            status => Err(format!("it answered {status}")),
-        }
+        Ok(request.send().await.map_err(|error| unreachable(&error.without_url(), &host))?.status())
+    }
+}
+
+pub(crate) fn check_status(status: StatusCode) -> Result<(), String> {
+    if status.is_success() {
+        Ok(())
+    } else if status.is_redirection() {
+        Err(format!("it answered {status}, and redirects are not followed"))
+    } else {
+        Err(format!("it answered {status}"))
     }
 }
 

@@ -8,11 +8,13 @@
 //! text.rs      the title and the text of a message
 //! webhook.rs   JSON, signed as Standard Webhooks prescribes
 //! chat.rs      the formats of Slack and ntfy
+//! discord.rs   that of Discord
 //! mail.rs      SMTP
 //! http.rs      requests
 //! ```
 
 mod chat;
+mod discord;
 mod http;
 mod mail;
 mod send;

@@ -4,12 +4,12 @@ use std::error::Error;
 use std::pin::Pin;
 use std::time::Duration;
 
-use reqwest::Url;
+use reqwest::{StatusCode, Url};
 use skep_model::{Channel, Notice, Receiver, limits};
 use skep_runtime::Env;
 
 use crate::mail::Mailing;
-use crate::{chat, http, webhook};
+use crate::{chat, discord, http, webhook};
 
 /// Time limit for one attempt.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -29,6 +29,7 @@ pub fn channel_of(url: &str, format: &str) -> Result<Channel, String> {
             return Err("the format must be webhook, slack, ntfy, mail or heartbeat".into());
         }
         _ if is_mail => Channel::Mail,
+        _ if discord::is_webhook(&url) => Channel::Slack,
         (_, Some("hooks.slack.com")) => Channel::Slack,
         (_, Some("ntfy.sh")) => Channel::Ntfy,
         _ => Channel::Webhook,
@@ -57,12 +58,28 @@ async fn attempt(env: &Env, receiver: &Receiver, notice: &Notice) -> Result<(), 
     let url = parse(&String::from_utf8_lossy(&receiver.url.0))?;
     let request = match receiver.channel {
         Channel::Mail => return Box::pin(Mailing::of(&url)?.send(env, notice)).await,
+        Channel::Webhook | Channel::Slack if discord::is_webhook(&url) => discord::request(url, notice),
         Channel::Webhook => webhook::request(url, &receiver.signing_key.0, notice, env.now())?,
-        Channel::Slack => chat::slack(url, notice),
-        Channel::Ntfy => chat::ntfy(&url, notice)?,
+        Channel::Slack => return send_text(env, |bytes| Ok(chat::slack(url.clone(), notice, bytes))).await,
+        Channel::Ntfy => return send_text(env, |bytes| chat::ntfy(&url, notice, bytes)).await,
         Channel::Heartbeat => http::Request { url, headers: Vec::new(), json: None },
     };
-    request.send(env).await
+    http::check_status(request.send(env).await?)
+}
+
+/// Servers that take these formats have limits of their own. A message that is too long for one would only grow with each
+/// retry, so it is sent again in short. `request` gets the size of the text in bytes.
+async fn send_text(
+    env: &Env,
+    request: impl Fn(usize) -> Result<http::Request, String>,
+) -> Result<(), String> {
+    let (full, short) = (request(chat::TEXT_BYTES_MAX)?, request(chat::SHORT_TEXT_BYTES_MAX)?);
+    let can_shorten = full.json != short.json;
+    let mut status = full.send(env).await?;
+    if can_shorten && matches!(status, StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE) {
+        status = short.send(env).await?;
+    }
+    http::check_status(status)
 }
 
 fn parse(text: &str) -> Result<Url, String> {

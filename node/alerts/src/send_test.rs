@@ -8,7 +8,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 use crate::text::{text, title};
-use crate::{channel_of, chat, send};
+use crate::{channel_of, chat, discord, send};
 
 fn notice(count: usize, said: &str) -> Notice {
     let alert = |number| Alert {
@@ -26,6 +26,9 @@ fn the_channel_follows_from_the_url_unless_it_is_named() {
     for (url, format, channel) in [
         ("https://example.com/hook", "", Channel::Webhook),
         ("https://hooks.slack.com/services/a", "", Channel::Slack),
+        ("https://discord.com/api/webhooks/1/a", "", Channel::Slack),
+        ("https://canary.discordapp.com/api/webhooks/1/a", "", Channel::Slack),
+        ("https://discord.com.example.com/hook", "", Channel::Webhook),
         ("https://ntfy.sh/night", "", Channel::Ntfy),
         ("https://example.com/ntfy/night", "ntfy", Channel::Ntfy),
         (
@@ -89,7 +92,7 @@ fn colours_are_left_out() {
 fn the_text_of_users_stays_text() {
     let notice = notice(1, "<!channel> <https://a|b> [a](b) @here &lt;\r\nBcc: a\u{202e} web@sha256:1");
     assert!(!title(&notice).contains(['\r', '\n', '\u{202e}']));
-    let body = chat::slack(Url::parse("https://example.com").unwrap(), &notice).json.unwrap();
+    let body = chat::slack(Url::parse("https://example.com").unwrap(), &notice, 3500).json.unwrap();
     let body: Value = serde_json::from_str(&body).unwrap();
     let text = body["text"].as_str().unwrap();
     assert!(["<", ">", "](", "@here", "\nBcc"].iter().all(|markup| !text.contains(markup)), "{text}");
@@ -134,5 +137,43 @@ async fn only_an_accepted_message_counts_and_no_error_quotes_the_url() {
     ] {
         let error = sent(channel, url, answer).await.unwrap_err();
         assert!(error.contains(reason) && !error.contains("hidden") && !error.contains("127."), "{error}");
+    }
+}
+
+#[test]
+fn discord_gets_plain_text_within_its_limit() {
+    for (count, suffix) in [(1, ""), (30, "/slack"), (100, "/")] {
+        let url = Url::parse(&format!("https://discord.com/api/webhooks/1/a{suffix}?thread_id=2")).unwrap();
+        let request = discord::request(url, &notice(count, "``` @everyone"));
+        assert_eq!(request.url.as_str(), "https://discord.com/api/webhooks/1/a?thread_id=2&wait=true");
+        let body: Value = serde_json::from_str(&request.json.unwrap()).unwrap();
+        let content = body["content"].as_str().unwrap();
+        assert!(content.len() <= 2000 && content.matches('`').count() == 6, "{content}");
+        assert!(body["allowed_mentions"]["parse"].as_array().unwrap().is_empty());
+    }
+}
+
+#[tokio::test]
+async fn a_message_that_is_too_long_for_its_server_is_shortened() {
+    for (channel, refusal) in [(Channel::Slack, 400), (Channel::Ntfy, 413)] {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/topic", listener.local_addr().unwrap());
+        let receiver = Receiver { channel, url: Content(url.into()), ..Receiver::default() };
+        let serve = async {
+            while let Ok((mut stream, _)) = listener.accept().await {
+                let mut request = Vec::new();
+                while !request.ends_with(b"}") {
+                    assert!(stream.read_buf(&mut request).await.unwrap() > 0);
+                }
+                let status = if request.len() > 2000 { refusal } else { 204 };
+                stream.write_all(format!("HTTP/1.1 {status} X\r\n\r\n").as_bytes()).await.unwrap();
+            }
+        };
+        let (env, notice) = (Env::real(), notice(100, "no"));
+        tokio::select! {
+            biased;
+            outcome = send(&env, &receiver, &notice) => assert_eq!(outcome, Ok(())),
+            () = serve => panic!("the server has stopped"),
+        }
     }
 }
