@@ -4,6 +4,7 @@ use lettre::message::Mailbox;
 use lettre::message::header::ContentType;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::client::{Tls, TlsParameters};
+use lettre::transport::smtp::extension::ClientId;
 use lettre::transport::smtp::{self, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT};
 use lettre::{AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
 use percent_encoding::percent_decode_str;
@@ -64,7 +65,10 @@ impl Mailing {
 
     pub(crate) async fn send(self, env: &Env, notice: &Notice) -> Result<(), String> {
         let (message, host) = (self.message(notice)?, self.host.clone());
-        let mut server = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&host).port(self.port);
+        let name =
+            hello_name(&rustix::system::uname().nodename().to_string_lossy(), self.from.email.domain());
+        let mut server =
+            AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&host).port(self.port).hello_name(name);
         if let Some(tls) = self.tls {
             let trusted = env.spawn_blocking("certificates", move || TlsParameters::new(host)).await;
             let trusted = trusted.map_err(|error| error.to_string())?;
@@ -85,6 +89,19 @@ impl Mailing {
             .body(text(notice, TEXT_BYTES_MAX))
             .map_err(|error| error.to_string())
     }
+}
+
+/// The argument of EHLO, which should be a fully qualified name (RFC 5321, 4.1.1.1). Google's relay refuses `localhost` and
+/// `[127.0.0.1]`, and Postfix is often set to refuse a name without a dot.
+pub(crate) fn hello_name(hostname: &str, sender_domain: &str) -> ClientId {
+    let is_label = |label: &str| {
+        !["", "localhost", "localdomain"].contains(&label)
+            && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+    };
+    let qualified = [hostname, sender_domain]
+        .into_iter()
+        .find(|name| name.contains('.') && name.split('.').all(is_label));
+    qualified.map(|name| ClientId::Domain(name.to_owned())).unwrap_or_default()
 }
 
 fn decoded(text: &str) -> String {

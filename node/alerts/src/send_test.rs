@@ -4,9 +4,10 @@ use reqwest::Url;
 use serde_json::Value;
 use skep_model::{Alert, Channel, ClusterId, Content, Notice, Receiver, Timestamp};
 use skep_runtime::Env;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 
+use crate::mail::hello_name;
 use crate::text::{text, title};
 use crate::{channel_of, chat, discord, send};
 
@@ -176,4 +177,24 @@ async fn a_message_that_is_too_long_for_its_server_is_shortened() {
             () = serve => panic!("the server has stopped"),
         }
     }
+}
+
+#[tokio::test]
+async fn mail_greets_with_a_fully_qualified_name() {
+    assert_eq!(hello_name("one.example.org", "example.com").to_string(), "one.example.org");
+    for hostname in ["one", "localhost.localdomain", "my host.lan"] {
+        assert_eq!(hello_name(hostname, "example.com").to_string(), "example.com");
+    }
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url =
+        format!("smtp://{}?from=a@example.com&to=b@example.com&tls=off", listener.local_addr().unwrap());
+    let receiver = Receiver { channel: Channel::Mail, url: Content(url.into()), ..Receiver::default() };
+    let serve = async {
+        let (mut stream, _) = listener.accept().await.unwrap();
+        stream.write_all(b"220 a\r\n").await.unwrap();
+        BufReader::new(stream).lines().next_line().await.unwrap().unwrap()
+    };
+    let (env, notice) = (Env::real(), notice(1, "no"));
+    let (_, greeting) = tokio::join!(send(&env, &receiver, &notice), serve);
+    assert!(greeting.starts_with("EHLO ") && !greeting.contains('['), "{greeting}");
 }
