@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use reqwest::{Client, Method};
-use rusty_s3::actions::ListObjectsV2;
+use rusty_s3::actions::{ListObjectsV2, ListObjectsV2Response};
 use tokio::runtime::Handle;
 
 use super::http::{Http, S3Request};
@@ -16,6 +16,7 @@ use crate::{Error, Progress, Result};
 
 /// More than any answer but a file has.
 const ANSWER: ReadRange = ReadRange::Whole { max_bytes: 8 << 20 };
+const AMAZON_NAMESPACE: &str = "http://s3.amazonaws.com/doc/2006-03-01/";
 
 #[derive(Clone)]
 pub struct S3Storage {
@@ -55,8 +56,7 @@ impl S3Storage {
                 Err(Error::Missing(_)) if token.is_none() => return Ok(found),
                 other => other?,
             };
-            let page = ListObjectsV2::parse_response(&String::from_utf8_lossy(&answer.body))
-                .map_err(|_| invalid())?;
+            let page = parse_listing(&String::from_utf8_lossy(&answer.body)).ok_or_else(invalid)?;
             // The answer has whole keys. Only the URL tells which part of them is the root.
             let prefix = answer.url.query_pairs().find(|pair| pair.0 == "prefix").unwrap_or_default().1;
             let relative = |key: &str| {
@@ -118,5 +118,41 @@ impl Storage for S3Storage {
 impl fmt::Debug for S3Storage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("S3Storage").finish_non_exhaustive()
+    }
+}
+
+/// The parser accepts only Amazon's XML namespace. Google Cloud Storage has another, and some servers have none.
+fn parse_listing(xml: &str) -> Option<ListObjectsV2Response> {
+    let in_amazon_namespace = || {
+        let (prolog, rest) = xml.split_once("<ListBucketResult")?;
+        let (attributes, content) = rest.split_once('>')?;
+        let others =
+            Vec::from_iter(attributes.split_whitespace().filter(|it| !it.starts_with("xmlns="))).join(" ");
+        Some(format!("{prolog}<ListBucketResult xmlns=\"{AMAZON_NAMESPACE}\" {others}>{content}"))
+    };
+    let parse = |xml: &str| ListObjectsV2::parse_response(xml).ok();
+    parse(xml).or_else(|| parse(&in_amazon_namespace()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_listing_is_read_in_any_namespace() {
+        let amazon = format!(" xmlns=\"{AMAZON_NAMESPACE}\"");
+        for namespace in [&amazon, " xmlns='http://doc.s3.amazonaws.com/2006-03-01'", ""] {
+            let xml = format!(
+                "<?xml version='1.0' encoding='UTF-8'?><ListBucketResult{namespace}><Name>b</Name><Prefix/>\
+                 <IsTruncated>true</IsTruncated><NextContinuationToken>next</NextContinuationToken>\
+                 <Contents><Key>config</Key><Generation>1</Generation><Size>5</Size></Contents>\
+                 <CommonPrefixes><Prefix>keys/</Prefix></CommonPrefixes></ListBucketResult>"
+            );
+            let page = parse_listing(&xml).unwrap();
+            assert_eq!((&*page.contents[0].key, page.contents[0].size), ("config", Some(5)));
+            assert_eq!(page.common_prefixes[0].prefix, "keys/");
+            assert_eq!(page.next_continuation_token.as_deref(), Some("next"));
+        }
+        assert!(parse_listing("<html><body>Sign in</body></html>").is_none());
     }
 }
