@@ -27,6 +27,23 @@ mod tests {
     }
 
     #[test]
+    fn the_action_downloads_the_release_of_its_own_version() {
+        let (directory, action) = (tempfile::tempdir().unwrap(), workspace().join("packaging/action"));
+        let text = std::fs::read_to_string(action.join("action.yml")).unwrap();
+        let releases = format!("file://{}", directory.path().display());
+        let ran = Command::new("bash")
+            .args(["-ec", text.split_once("run: |").unwrap().1])
+            .env("GITHUB_ACTION_PATH", action)
+            .env("RUNNER_TEMP", directory.path())
+            .env("RELEASES", &releases)
+            .output()
+            .unwrap();
+        let said = String::from_utf8_lossy(&ran.stderr);
+        let wanted = format!("cannot download {releases}/v{}/SHA256SUMS", env!("CARGO_PKG_VERSION"));
+        assert!(said.contains(&wanted), "{said}");
+    }
+
+    #[test]
     fn the_install_script_installs_only_what_fits_the_checksums() {
         let directory = tempfile::tempdir().unwrap();
         let shell = |script: &str| {
