@@ -1,6 +1,6 @@
 //! The user's registry logins.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::path::{Path, PathBuf};
 
@@ -95,11 +95,12 @@ impl CredentialStore {
         Ok(true)
     }
 
-    /// All logins, by the registry's name as used in images.
+    /// All logins, by the registry's name as used in images. Those that cannot be read are left out, and `skipped` gets
+    /// the reason.
     ///
     /// # Errors
-    /// If the file cannot be read, or a credential helper fails.
-    pub fn all(&self) -> Result<BTreeMap<String, AuthConfig>, Error> {
+    /// If the file cannot be read.
+    pub fn all(&self, mut skipped: impl FnMut(Error)) -> Result<BTreeMap<String, AuthConfig>, Error> {
         let config = file::read(&self.path)?;
         let mut keys: Vec<String> = Vec::new();
         for part in ["auths", "credHelpers"] {
@@ -107,15 +108,15 @@ impl CredentialStore {
             keys.extend(pairs.iter().map(|(key, _)| key.clone()));
         }
         if let Some(suffix) = config.get("credsStore").and_then(Json::text).filter(|text| !text.is_empty()) {
-            keys.extend(Program::new(suffix, self.path.clone()).list()?);
+            keys.extend(
+                Program::new(suffix, self.path.clone()).list().map_err(&mut skipped).unwrap_or_default(),
+            );
         }
         let mut all = BTreeMap::new();
-        for domain in keys.iter().map(|key| domain_of(key)) {
-            if all.contains_key(domain) {
-                continue;
-            }
-            if let Some(auth) = self.get(domain)? {
-                all.insert(domain.to_owned(), auth);
+        for domain in keys.iter().map(|key| domain_of(key)).collect::<BTreeSet<_>>() {
+            match self.get(domain) {
+                Ok(auth) => all.extend(auth.map(|auth| (domain.to_owned(), auth))),
+                Err(error) => skipped(error),
             }
         }
         Ok(all)

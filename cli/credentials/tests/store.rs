@@ -36,7 +36,7 @@ fn what_docker_wrote_is_read() {
     assert_eq!(found(&store, "reg"), None);
     assert_eq!(found(&store, "empty"), None);
     assert_eq!(store.get("token").unwrap().unwrap().identity_token, "x");
-    let all: Vec<String> = store.all().unwrap().into_keys().collect();
+    let all: Vec<String> = store.all(|error| panic!("{error}")).unwrap().into_keys().collect();
     assert_eq!(all, ["docker.io", "reg:5000", "token"]);
 }
 
@@ -84,6 +84,20 @@ fn a_helper_that_is_missing_is_named() {
     assert!(!store.is_plain("reg").unwrap());
 }
 
+#[test]
+fn a_failing_helper_costs_only_its_own_logins() {
+    for helpers in [
+        r#""credHelpers": {"other": "skep-test-missing"}"#,
+        r#""credsStore": "skep-test-missing", "credHelpers": {"reg": ""}"#,
+    ] {
+        let (_dir, store) =
+            with(&format!(r#"{{"auths": {{"reg": {{"auth": "YW5uOmE6Yg=="}}}}, {helpers}}}"#));
+        let mut skipped = Vec::new();
+        assert_eq!(store.all(|error| skipped.push(error)).unwrap()["reg"].username, "ann");
+        assert!(matches!(skipped[..], [Error::NoProgram { .. }]), "{skipped:?}");
+    }
+}
+
 /// Set in the child process that tests credential helpers: the directory of `config.json`.
 const DIRECTORY: &str = "SKEP_TEST_CREDENTIALS";
 
@@ -126,7 +140,7 @@ fn use_helper(store: &CredentialStore) {
     assert!(!text.contains("auth\""), "{text}");
     let token = AuthConfig { identity_token: "token".into(), ..AuthConfig::default() };
     store.store("reg", &token).unwrap();
-    assert_eq!(store.all().unwrap()["reg"].identity_token, "token");
+    assert_eq!(store.all(|error| panic!("{error}")).unwrap()["reg"].identity_token, "token");
     store.erase("reg").unwrap();
-    assert!(store.all().unwrap().is_empty());
+    assert!(store.all(|error| panic!("{error}")).unwrap().is_empty());
 }

@@ -12,6 +12,7 @@ use skep_credentials::CredentialStore;
 use super::build_flags::DockerFlags;
 use super::build_sources::SourceFlags;
 use super::progress::{Verbosity, follow};
+use super::transfer::warn_of_skipped_login;
 use super::{build_input, of_stack, stack_choice};
 use crate::commands::pairs;
 use crate::output;
@@ -128,7 +129,7 @@ impl Build {
 
 /// The user's logins as the daemon reads them from a header. Most builds need none, so an error is only a warning.
 fn logins() -> Option<String> {
-    let all = CredentialStore::open(None).ok()?.all();
+    let all = CredentialStore::open(None).ok()?.all(|error| warn_of_skipped_login(&error));
     let all = all
         .inspect_err(|error| output::warning(&format!("WARNING: building without logins: {error}")))
         .ok()?;

@@ -1,11 +1,13 @@
 //! What pulls and pushes share: the registry login and the progress display.
 
+use std::collections::BTreeSet;
 use std::time::Instant;
 
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
+use parking_lot::Mutex;
 use skep_client::{Client, Failure};
-use skep_credentials::CredentialStore;
+use skep_credentials::{CredentialStore, Error};
 use skep_rest::{AuthConfig, TransferLine};
 
 use super::layers::Layers;
@@ -17,11 +19,27 @@ use crate::progress::ProgressDisplay;
 /// # Errors
 /// If the stored logins cannot be read.
 pub(crate) fn login_for(registry: &str) -> Result<Option<AuthConfig>, Failure> {
-    let failed = |error: skep_credentials::Error| Failure::Invalid(error.to_string());
-    match CredentialStore::open(None) {
+    optional_login(CredentialStore::open(None).and_then(|store| store.get(registry)))
+}
+
+fn optional_login(found: Result<Option<AuthConfig>, Error>) -> Result<Option<AuthConfig>, Failure> {
+    match found {
         // Units, cron and cloud-init may run without `HOME`.
-        Err(skep_credentials::Error::NoHome) => Ok(None),
-        store => store.map_err(failed)?.get(registry).map_err(failed),
+        Err(Error::NoHome) => Ok(None),
+        // The image may be public.
+        Err(error @ (Error::NoProgram { .. } | Error::Program { .. })) => {
+            warn_of_skipped_login(&error);
+            Ok(None)
+        }
+        found => found.map_err(|error| Failure::Invalid(error.to_string())),
+    }
+}
+
+/// Prints each reason once, since a deployment asks for a login several times for each service.
+pub(super) fn warn_of_skipped_login(error: &Error) {
+    static SHOWN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    if SHOWN.lock().insert(error.to_string()) {
+        output::warning(&format!("WARNING: skipping a registry login: {error}"));
     }
 }
 
@@ -96,5 +114,20 @@ impl TransferDisplay {
         } else {
             self.display.show_lines(self.layers.lines(self.began.elapsed()))
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missing_credential_helper_means_no_login_but_a_broken_file_is_an_error() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = CredentialStore::open(Some(directory.path())).unwrap();
+        std::fs::write(store.path(), r#"{"credsStore": "skep-test-missing"}"#).unwrap();
+        assert_eq!(optional_login(store.get("docker.io")).unwrap(), None);
+        std::fs::write(store.path(), "{").unwrap();
+        optional_login(store.get("docker.io")).unwrap_err();
     }
 }
