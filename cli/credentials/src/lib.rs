@@ -7,6 +7,7 @@ mod error;
 mod file;
 mod json;
 mod program;
+mod proxies;
 mod store;
 
 pub use address::domain_of;

@@ -87,7 +87,10 @@ impl Build {
         let (body, dockerfile, sending) = build_input::read(path, self.file.as_deref(), more)?;
         let mut query = query
             .with("dockerfile", dockerfile)
-            .with("buildargs", json(&self.arguments()))
+            .with(
+                "buildargs",
+                json(&self.arguments_with_proxies(CredentialStore::open(None).ok(), client.host())),
+            )
             .with("labels", json(&pairs(&self.label)))
             .with_some("platform", self.usual.platform.as_deref())
             .with_some("target", self.target.as_deref())
@@ -118,6 +121,19 @@ impl Build {
             None => (text.clone(), std::env::var(text).ok()),
         };
         self.build_arg.iter().map(argument).collect()
+    }
+
+    /// The user's own arguments win. [`logins`] warns of a file that cannot be read.
+    fn arguments_with_proxies(
+        &self,
+        store: Option<CredentialStore>,
+        daemon: &str,
+    ) -> BTreeMap<String, Option<String>> {
+        let mut arguments = self.arguments();
+        for (name, value) in store.and_then(|store| store.proxy_variables(daemon).ok()).unwrap_or_default() {
+            arguments.entry(name).or_insert(Some(value));
+        }
+        arguments
     }
 
     /// The secrets as the daemon reads them from a header; none if there are none.
@@ -168,4 +184,22 @@ fn secret(text: &str) -> Result<(String, String), Failure> {
         }
     };
     Ok((id.to_owned(), STANDARD.encode(content)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_proxies_for_a_daemon_become_build_arguments() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = CredentialStore::open(Some(directory.path())).unwrap();
+        let config =
+            r#"{"proxies": {"default": {"httpProxy": "a", "ftpProxy": ""}, "ssh://one": {"noProxy": "b"}}}"#;
+        std::fs::write(store.path(), config).unwrap();
+        let build = Build { build_arg: vec!["HTTP_PROXY=own".into()], ..Build::default() };
+        let arguments = |daemon| json(&build.arguments_with_proxies(Some(store.clone()), daemon));
+        assert_eq!(arguments("ssh://two"), r#"{"HTTP_PROXY":"own","http_proxy":"a"}"#);
+        assert_eq!(arguments("ssh://one"), r#"{"HTTP_PROXY":"own","NO_PROXY":"b","no_proxy":"b"}"#);
+    }
 }
