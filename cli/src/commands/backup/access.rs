@@ -43,7 +43,7 @@ impl TargetAccess {
         }
         let session_token = variable("AWS_SESSION_TOKEN").unwrap_or_default();
         let missing = || {
-            let text = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the bucket's credentials (sudo keeps them with -E)";
+            let text = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the bucket's credentials (sudo drops them: set them after \"sudo -s\")";
             Failure::Invalid(text.into())
         };
         let (access_key, secret_key) =
