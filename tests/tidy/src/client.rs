@@ -6,7 +6,7 @@ use std::process::Command;
 use crate::tree::root;
 
 /// All crates of this workspace that the client is made of on Linux.
-const CLIENT: [&str; 11] = [
+const CLIENT: [&str; 12] = [
     "skep",
     "skep-access",
     "skep-archive",
@@ -18,6 +18,7 @@ const CLIENT: [&str; 11] = [
     "skep-model",
     "skep-names",
     "skep-rest",
+    "skep-tls",
 ];
 /// Large libraries that only the daemon needs.
 const OF_THE_DAEMON: [&str; 7] = ["nix", "openraft", "prost", "rcgen", "reqwest", "sled", "tonic"];

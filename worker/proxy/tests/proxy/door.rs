@@ -95,7 +95,11 @@ impl Door {
     }
 
     pub(crate) fn tls(&self, name: &str) -> Wire<StreamOwned<ClientConnection, TcpStream>> {
-        let config = ClientConfig::builder().with_root_certificates(self.roots.clone()).with_no_client_auth();
+        let config = ClientConfig::builder_with_provider(skep_tls::crypto_provider().into())
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_root_certificates(self.roots.clone())
+            .with_no_client_auth();
         let session = ClientConnection::new(Arc::new(config), name.to_owned().try_into().unwrap()).unwrap();
         Wire::new(StreamOwned::new(session, wire::connect(self.proxy.https_address())))
     }
