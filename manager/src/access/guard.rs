@@ -117,7 +117,7 @@ pub(super) fn admit(before: &View, changes: &[Change], call: &Call) -> Result<Ve
         // All of them: services of a stack share networks and volumes, so each is as powerful as the strongest.
         let services = if runs_other_specs { after.stack_services(&stack) } else { Vec::new() };
         of_specs(&after, &access, services.iter().map(|service| &*service.spec), &mut needs);
-        shared::of_forward_auth(before, &after, &stack, &mut needs);
+        shared::of_forward_auth(before, &after, &mut access, &mut needs);
         for service in services {
             needs.add(&service.spec.name, images::needed(before, &stack, &service.spec, call));
         }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use skep_model::{
-    ForwardAuth, Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Protocol, Route, Service,
-    ServiceSpec,
+    Cluster, ForwardAuth, Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Protocol, Route,
+    Service, ServiceSpec, StackAccess,
 };
 use skep_store::View;
 
@@ -152,8 +152,9 @@ fn of_route(view: &View, stack: &str, route: &Route) -> Option<(Grant, String)> 
     Some((grant, why))
 }
 
-/// What a change needs that makes a stack ask a new URL, or answer at a new name.
-pub(super) fn of_forward_auth(before: &View, after: &View, stack: &str, needs: &mut Needs) {
+/// What a change needs that makes a stack ask a new URL, or answer at a new name. Records in `access` who answers.
+pub(super) fn of_forward_auth(before: &View, after: &View, access: &mut StackAccess, needs: &mut Needs) {
+    let stack = access.stack.as_str();
     let is_own = |service: &Service| service.spec.stack() == Some(stack);
     let own_routes =
         |view: &View| {
@@ -176,14 +177,24 @@ pub(super) fn of_forward_auth(before: &View, after: &View, stack: &str, needs: &
                 "forward_auth cannot ask {host}{target}: it must be the URL of a public route, or belong to an internal route of stack {stack}"
             ));
         }
+        if let Some((service, _)) = found
+            && before.has_format(Cluster::FORMAT_AUTH_HOSTS)
+        {
+            access.auth_hosts.insert(host.clone(), service.spec.stack().unwrap_or_default().to_owned());
+        }
     }
+    access.auth_hosts.retain(|host, _| asked.iter().flatten().any(|(asked, _)| asked == host));
     // Whoever has such a name decides about the other service's requests, and sees their cookies.
     let new_hosts: BTreeSet<&String> = hosts.difference(&old_hosts).collect();
     for (service, route) in
         new_hosts.first().into_iter().flat_map(|_| before.routes()).filter(|it| !is_own(it.0))
     {
-        let taken =
-            route.forward_auth.as_ref().map(|auth| auth.place().0).filter(|host| new_hosts.contains(host));
+        let asker = service.spec.stack().and_then(|asker| before.stack_access(asker));
+        // A stack may return to a name at which it answered when the other one chose it.
+        let was_own =
+            |host: &String| asker.and_then(|it| it.auth_hosts.get(host)).is_some_and(|it| it == stack);
+        let named = route.forward_auth.as_ref().map(|auth| auth.place().0);
+        let taken = named.filter(|host| new_hosts.contains(host) && !was_own(host));
         let why = || format!("service {} names in its forward_auth", service.spec.name);
         needs.add_with_reasons(stack, taken.map(|host| (Grant::new(GrantKind::Host, &host), why())));
     }

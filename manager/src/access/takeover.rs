@@ -2,7 +2,7 @@
 //!
 //! Whoever deploys `shop` may create the secret `shop_eu_key` while there is no stack `shop_eu`. If an admin's deployment of
 //! `shop_eu` later put its content there, `shop` could read it. This rule therefore holds for admins too.
-//! Likewise, an internal route must not adopt a public URL that such a stack names in its `forward_auth`.
+//! Likewise, an internal route must not adopt a URL that such a stack's deployers have put in its `forward_auth`.
 
 use skep_model::{Change, ForwardAuth, Object, Route, Service};
 use skep_store::{Scratch, View};
@@ -47,10 +47,16 @@ fn check_internal_routes(before: &View, changes: &[Change]) -> Result<(), String
     let after = scratch.view();
     for (service, route) in after.routes() {
         let Some((auth, stack)) = route.forward_auth.as_ref().zip(service.spec.stack()) else { continue };
+        let is_hidden = |view| {
+            lasting_route(view, auth)
+                .is_some_and(|(owner, route)| route.internal && owner.spec.stack() != Some(stack))
+        };
+        let is_recorded =
+            before.stack_access(stack).is_some_and(|it| it.auth_hosts.contains_key(&auth.place().0));
+        // What they chose before format 10 has no record, but was public.
         let was_public = lasting_route(before, auth).is_some_and(|(_, route)| !route.internal);
-        let is_hidden = lasting_route(&after, auth)
-            .is_some_and(|(owner, route)| route.internal && owner.spec.stack() != Some(stack));
-        if was_public && is_hidden && is_delegated(before, stack) {
+        let is_choice_of_deployers = is_recorded || (was_public && is_delegated(before, stack));
+        if is_choice_of_deployers && !is_hidden(before) && is_hidden(&after) {
             return Err(format!(
                 "{} cannot become internal: service {} names it in its forward_auth, so the deployers of stack {stack} \
                  could still reach it. Give the internal route another host name, or change that forward_auth first",

@@ -9,7 +9,7 @@ use skep_model::{Change, Cluster, Object, SERVICE_SETTINGS, Service, SettingRow,
 
 /// The newest format that this version reads and writes. Increase it when adding the first field or message
 /// that released versions do not know, and name the field in the table of settings or in [`needed`].
-pub const FORMAT: u32 = 9;
+pub const FORMAT: u32 = 10;
 const _: () = assert!(
     SettingRow::newest_format(SERVICE_SETTINGS, FORMAT) == FORMAT,
     "a setting names a format that does not exist yet: raise FORMAT, here and in manager/log"
@@ -17,7 +17,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1033,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1036,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );
@@ -60,6 +60,9 @@ const IDENTITY: (u32, &str) = (Cluster::FORMAT_IDENTITY, "the identity of a volu
 const OPEN_PORTS: (u32, &str) = (Cluster::FORMAT_IDENTITY, "the open ports of a task");
 
 fn of_object(object: &Object) -> (u32, &'static str) {
+    if matches!(object, Object::StackAccess(access) if !access.auth_hosts.is_empty()) {
+        return (Cluster::FORMAT_AUTH_HOSTS, "the record of a forward_auth");
+    }
     if let Some(what) = for_pipelines(object) {
         return (Cluster::FORMAT_IDENTITY, what);
     }

@@ -182,3 +182,23 @@ async fn a_url_does_not_become_internal_while_a_token_of_another_stack_asks_it()
     next.services[0].task.container.command = vec!["sh".into()];
     ci.deploy_stack(next, true).await.unwrap();
 }
+
+#[tokio::test]
+async fn a_name_that_a_token_asks_returns_only_to_its_stack_and_only_in_public() {
+    let swarm = Swarm::new().await;
+    let (admin, ci) = (&swarm.admin, swarm.token(Role::Deploy, &["shop", "sso", "wiki"]).await);
+    let url = "http://login.example.com/auth";
+    let answering =
+        |name, internal| stack(name, |it| it.routes = vec![Route { internal, ..Route::at(url).unwrap() }]);
+    let auth = skep_model::ForwardAuth { url: url.into(), ..Default::default() };
+    ci.deploy_stack(answering("sso", false), true).await.unwrap();
+    ci.deploy_stack(stack("shop", |it| it.routes[0].forward_auth = Some(auth.clone())), true).await.unwrap();
+    ci.remove_stack("sso").await.unwrap();
+
+    let refused = admin.deploy_stack(answering("sso", true), true).await.unwrap_err().to_string();
+    assert!(refused.contains("cannot become internal"), "{refused}");
+    assert!(
+        denial(ci.deploy_stack(answering("wiki", false), true).await).contains("names in its forward_auth")
+    );
+    ci.deploy_stack(answering("sso", false), true).await.unwrap();
+}

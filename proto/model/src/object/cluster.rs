@@ -67,6 +67,8 @@ impl Cluster {
 
     /// The first format with [`crate::Alerting`].
     pub const FORMAT_ALERTS: u32 = 9;
+    /// The first format with [`crate::StackAccess::auth_hosts`].
+    pub const FORMAT_AUTH_HOSTS: u32 = 10;
 
     /// Whether all managers know [`crate::DataId`].
     #[must_use]

@@ -1,5 +1,7 @@
 //! What a stack may use and owns when somebody without all rights deploys it.
 
+use std::collections::BTreeMap;
+
 use crate::{Grant, Meta, StackId};
 
 /// It outlives the stack, as the data in volumes does.
@@ -18,6 +20,8 @@ pub struct StackAccess {
     pub delegated: bool,
     /// The revision at which it was last removed, or 0. A new stack of this name counts on from there.
     pub removed_revision: u64,
+    /// The host names that its deployers have put in a `forward_auth`, each with the stack that answered there at the time.
+    pub auth_hosts: BTreeMap<String, String>,
 }
 
 impl StackAccess {
@@ -35,6 +39,7 @@ impl StackAccess {
             volumes,
             delegated,
             removed_revision,
+            auth_hosts: BTreeMap::new(),
         }
     }
 

@@ -21,7 +21,7 @@ words!(GrantKind {
     Setting
 });
 message!(Grant { kind, value });
-message!(StackAccess { id, stack, grants, volumes, delegated, removed_revision } nested { meta });
+message!(StackAccess { id, stack, grants, volumes, delegated, removed_revision, auth_hosts } nested { meta });
 words!(AuditResult { Changed, Allowed, Denied, Failed });
 message!(AuditEntry { id, user, source, manager, action, target, stack, result, detail } nested { meta });
 message!(Quota { stacks, nano_cpus, memory_bytes, pids });
