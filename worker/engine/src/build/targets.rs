@@ -2,7 +2,7 @@
 
 use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 /// The attribute of a directory that hides those with its name in lower layers.
 const OPAQUE_XATTR: &str = "trusted.overlay.opaque";
@@ -14,8 +14,8 @@ pub(super) fn remove(layers: &[PathBuf], written: &Path, target: &Path) {
     while let Some(place) = path.filter(|place| !place.as_os_str().is_empty()) {
         let whole = written.join(place);
         // A target that the image has is only written if the command changed something in its directory.
-        if let Ok(metadata) = whole.symlink_metadata() {
-            let below = layers.iter().find_map(|layer| layer.join(place).symlink_metadata().ok());
+        if let Some(metadata) = metadata_inside(written, place) {
+            let below = layers.iter().find_map(|layer| metadata_inside(layer, place));
             let same = below.is_none_or(|below| is_same_directory(&whole, &metadata, &below));
             let removed = match metadata.is_dir() {
                 true if same => fs::remove_dir(&whole),
@@ -28,6 +28,20 @@ pub(super) fn remove(layers: &[PathBuf], written: &Path, target: &Path) {
         }
         path = place.parent();
     }
+}
+
+/// What a layer has at a path that leads only through its own directories. The command may have replaced one of them by
+/// a link, which would be resolved on the node. It has ended, so the layer does not change any more.
+fn metadata_inside(layer: &Path, place: &Path) -> Option<Metadata> {
+    let (mut path, mut found) = (layer.to_owned(), layer.metadata().ok()?);
+    for part in place.components() {
+        if !found.is_dir() || !matches!(part, Component::Normal(_)) {
+            return None;
+        }
+        path.push(part);
+        found = path.symlink_metadata().ok()?;
+    }
+    Some(found)
 }
 
 fn is_same_directory(path: &Path, metadata: &Metadata, below: &Metadata) -> bool {
@@ -62,5 +76,19 @@ mod tests {
         assert!(!written.join("etc").exists() && !written.join("root").exists());
         assert!(written.join("srv/file").exists() && !written.join("srv/own").exists());
         assert!(written.join("mode").exists() && !written.join("mode/new").exists());
+    }
+
+    #[test]
+    fn nothing_is_removed_outside_the_layer() {
+        let home = tempfile::tempdir().unwrap();
+        let (outside, written) = (home.path().join("outside"), home.path().join("written"));
+        fs::create_dir_all(outside.join("directory")).unwrap();
+        fs::write(outside.join("marker"), "").unwrap();
+        fs::create_dir(&written).unwrap();
+        std::os::unix::fs::symlink(&outside, written.join("link")).unwrap();
+        for target in ["link/marker", "link/directory", "../outside/marker"] {
+            remove(&[], &written, Path::new(target));
+            assert!(written.join(target).exists(), "{target}");
+        }
     }
 }
