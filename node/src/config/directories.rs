@@ -41,6 +41,9 @@ impl Directories {
         for part in PARTS.map(|name| own.data_root.join(name)) {
             make(&part, CLOSED).and_then(|()| close(&part)).map_err(DaemonError::file("close", &part))?;
         }
+        for part in LATER_PARTS.map(|name| own.data_root.join(name)) {
+            ignore_missing(close(&part)).map_err(DaemonError::file("close", &part))?;
+        }
         if own.is_ours_alone().map_err(DaemonError::file("read", &own.data_root))? {
             close(&own.data_root).map_err(DaemonError::file("close", &own.data_root))?;
         }
@@ -196,8 +199,10 @@ mod tests {
         }
         // A disk that others use too stays accessible for them, but our directories are closed.
         fs::create_dir(data.join("home")).unwrap();
+        fs::create_dir(data.join("builds")).unwrap();
         let directories = Directories::open(&data, &exec).unwrap();
         assert_eq!((mode(&data), mode(&directories.images())), (0o755, 0o700));
+        assert_eq!(mode(&data.join("builds")), 0o700);
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::Read;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -96,7 +97,9 @@ impl BuildMachine {
     /// Makes the directories, and removes old results from them. Blocks.
     fn tidied(self, idle_at: Option<SystemTime>) -> Result<Self, EngineError> {
         for dir in [&self.steps, &self.caches] {
-            fs::create_dir_all(dir).map_err(EngineError::file(format!("create {}", dir.display())))?;
+            // Commands may leave set-user-ID programs and devices in a cache.
+            let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(dir);
+            made.map_err(EngineError::file(format!("create {}", dir.display())))?;
         }
         let layers: BTreeSet<String> =
             self.engine.images.store.list().into_iter().flat_map(|image| image.layers).collect();

@@ -3,6 +3,7 @@
 use std::fs::{self, File};
 use std::io;
 use std::os::fd::AsRawFd;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use nix::mount::{MntFlags, MsFlags, mount, umount2};
@@ -32,6 +33,8 @@ pub(crate) fn sweep(dir: &Path) {
             tracing::warn!(%error, path = %path.display(), "cannot remove what an interrupted build left");
         }
     }
+    // Earlier versions left it open to all users. The next view makes it again.
+    let _ = fs::remove_dir(dir);
 }
 
 /// Mounts layers, the topmost first, at `place`. A single layer is its own directory.
@@ -42,7 +45,8 @@ pub(crate) fn view(layers: &[PathBuf], place: &Path) -> io::Result<MergedView> {
     // Descriptors are short, and their names need no escaping.
     let open = layers.iter().map(File::open).collect::<io::Result<Vec<_>>>()?;
     let names: Vec<_> = open.iter().map(|file| format!("/proc/self/fd/{}", file.as_raw_fd())).collect();
-    fs::create_dir_all(place)?;
+    // Layers may have set-user-ID programs and devices, so only root may enter the directory above.
+    fs::DirBuilder::new().recursive(true).mode(0o700).create(place)?;
     if let Err(error) = mount_layers(&names, place) {
         fs::remove_dir(place)?;
         return Err(error);
@@ -94,7 +98,19 @@ impl Drop for MergedView {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::MetadataExt;
+
     use super::*;
+
+    #[test]
+    fn only_root_reaches_a_view() {
+        let home = tempfile::tempdir().unwrap();
+        let [one, two, views] = ["one", "two", "views"].map(|name| home.path().join(name));
+        [&one, &two, &views].into_iter().try_for_each(fs::create_dir).unwrap();
+        sweep(&views);
+        let _view = view(&[one, two], &views.join("view")).unwrap();
+        assert_eq!(views.metadata().unwrap().mode() & 0o777, 0o700);
+    }
 
     /// Needs root.
     #[test]
