@@ -18,7 +18,7 @@ use crate::error::UnpackError;
 use crate::options::{Owners, UnpackOptions};
 use crate::reader::{EntryKind, TarEntry};
 use crate::root::{Root, has_mounts, is_directory, is_whiteout, look, parts, remove};
-use crate::system::{is_mount_point, make_node, open_handle, reopen};
+use crate::system::{is_mount_point, make_node, open_handle, reopen, set_node_mode};
 
 /// Prefixes of entries that mark removed names (OCI image specification, layer.md, "Whiteouts").
 const WHITEOUT: &[u8] = b".wh.";
@@ -65,7 +65,8 @@ impl<'a> Extractor<'a> {
 
     /// The same for a layer of an image.
     pub fn of_layer(directory: &'a File) -> Self {
-        Self { layer: true, ..Self::new(directory, UnpackOptions::default()) }
+        let options = UnpackOptions { is_sole_writer: true, ..UnpackOptions::default() };
+        Self { layer: true, ..Self::new(directory, options) }
     }
 
     /// Creates the file system object for this entry.
@@ -210,8 +211,12 @@ impl<'a> Extractor<'a> {
         let (owner, group) = owner(entry, self.options.owners);
         chownat(&dir, name, owner, group, AtFlags::SYMLINK_NOFOLLOW).map_err(failed_to("set its owner"))?;
         if entry.kind != EntryKind::Symlink {
-            // It was just created and is not a link. The umask had been applied to its mode.
-            chmodat(&dir, name, mode, AtFlags::empty()).map_err(failed_to("set its mode"))?;
+            // The umask had been applied to its mode.
+            let changed = match self.options.is_sole_writer {
+                true => chmodat(&dir, name, mode, AtFlags::empty()),
+                false => set_node_mode(&dir, name, mode),
+            };
+            changed.map_err(failed_to("set its mode"))?;
         }
         utimensat(&dir, name, &times(entry), AtFlags::SYMLINK_NOFOLLOW).map_err(failed_to("set its time"))
     }

@@ -53,6 +53,17 @@ pub(crate) fn make_node(dir: impl AsFd, name: &OsStr, kind: FileType, mode: Mode
     mknodat(dir, name, kind, mode, device)
 }
 
+/// Sets the mode of a pipe or device. chmod(2) would follow a link that a container has put in its place, on the node.
+pub(crate) fn set_node_mode(dir: impl AsFd, name: &OsStr, mode: Mode) -> Result<()> {
+    let node = open_handle(dir, name)?;
+    match FileType::from_raw_mode(rustix::fs::fstat(&node)?.st_mode) {
+        FileType::Fifo | FileType::CharacterDevice | FileType::BlockDevice => {
+            rustix::fs::chmod(link_in_proc(&node), mode)
+        }
+        _ => Err(Errno::EXIST),
+    }
+}
+
 /// Whether the way to this name crosses a mount (openat2(2)). Removing a mount point fails only in the mount's own
 /// namespace; from outside, it succeeds and detaches the mount (mount_namespaces(7)).
 pub(crate) fn is_mount_point(dir: impl AsFd, name: impl rustix::path::Arg) -> bool {
@@ -63,4 +74,23 @@ pub(crate) fn is_mount_point(dir: impl AsFd, name: impl rustix::path::Arg) -> bo
 /// The number of a file's file system.
 pub(crate) fn file_system(file: impl AsFd) -> io::Result<u64> {
     Ok(u64::try_from(fstatfs(file)?.f_type).unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs::File;
+    use std::os::unix::fs::{MetadataExt, symlink};
+
+    use super::*;
+
+    #[test]
+    fn a_mode_is_not_set_through_a_link() {
+        let home = tempfile::tempdir().unwrap();
+        let dir = File::open(home.path()).unwrap();
+        make_node(&dir, "marker".as_ref(), FileType::Fifo, Mode::RUSR, 0).unwrap();
+        symlink("marker", home.path().join("link")).unwrap();
+        set_node_mode(&dir, "marker".as_ref(), Mode::RWXU).unwrap();
+        assert!(set_node_mode(&dir, "link".as_ref(), Mode::empty()).is_err());
+        assert_eq!(home.path().join("marker").metadata().unwrap().mode() & 0o777, 0o700);
+    }
 }

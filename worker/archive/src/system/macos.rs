@@ -50,6 +50,10 @@ pub(crate) fn make_node(_: impl AsFd, _: &OsStr, _: FileType, _: Mode, _: Dev) -
     Err(Errno::NOTSUP)
 }
 
+pub(crate) fn set_node_mode(_: impl AsFd, _: &OsStr, _: Mode) -> Result<()> {
+    Err(Errno::NOTSUP)
+}
+
 /// Only directories can be mount points here, and those are found by their device.
 pub(crate) fn is_mount_point(dir: impl AsFd, name: impl rustix::path::Arg) -> bool {
     let inner = rustix::fs::statat(&dir, name, rustix::fs::AtFlags::SYMLINK_NOFOLLOW);

@@ -12,4 +12,6 @@ use linux as native;
 #[cfg(target_os = "macos")]
 use macos as native;
 pub use native::reopen;
-pub(crate) use native::{file_system, is_mount_point, make_node, open_handle, path_of, read_link, resolve};
+pub(crate) use native::{
+    file_system, is_mount_point, make_node, open_handle, path_of, read_link, resolve, set_node_mode,
+};

@@ -31,7 +31,8 @@ pub fn unpack_main(arguments: &[String]) -> Result<(), String> {
     let archive = io::stdin().lock();
     let text = match outline {
         None => {
-            let unpacked = extract::unpack_archive(&directory, archive, UnpackOptions::default());
+            let options = UnpackOptions { is_sole_writer: true, ..UnpackOptions::default() };
+            let unpacked = extract::unpack_archive(&directory, archive, options);
             serde_json::to_vec(&unpacked.map_err(UnpackFailure::from))
         }
         Some(outline) => {

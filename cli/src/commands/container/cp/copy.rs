@@ -66,6 +66,7 @@ impl Copy<'_> {
             owners: if self.owners { Owners::Archived } else { Owners::Own },
             keeps_kinds: true,
             is_untrusted: matches!(self.holder, RemoteKind::Task) && !self.owners,
+            is_sole_writer: false,
         };
         let pieces = TryStreamExt::map_err(response.into_body().into_data_stream(), std::io::Error::other);
         let archive = SyncIoBridge::new(Box::pin(StreamReader::new(pieces)));
