@@ -59,7 +59,8 @@ pub struct Extractor<'a> {
 
 impl<'a> Extractor<'a> {
     pub fn new(directory: &'a impl AsFd, options: UnpackOptions) -> Self {
-        let (root, options) = (Root::new(directory.as_fd()), Rc::new(options));
+        let (mut root, options) = (Root::new(directory.as_fd()), Rc::new(options));
+        root.refuses_links = options.refuses_links;
         Self { root, options, layer: false, times: Vec::new(), bytes: 0, replaced: false }
     }
 
@@ -276,6 +277,7 @@ impl<'a> Extractor<'a> {
     fn dir(&mut self, path: &[&OsStr]) -> Result<OwnedFd> {
         let reason = |error| match error {
             Errno::EXIST => "a directory of its path is a link that leads nowhere".into(),
+            Errno::LOOP if self.options.refuses_links => "its path leads through a link".into(),
             error => failed_to("make its directory")(error),
         };
         self.root.dir(path, true).and_then(keep).map_err(reason)

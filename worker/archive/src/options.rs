@@ -15,6 +15,8 @@ pub struct UnpackOptions {
     pub keeps_kinds: bool,
     /// Whether its maker may have fewer rights than whoever unpacks it. Files then lose their set-id bits, and a device is an error.
     pub is_untrusted: bool,
+    /// Whether a link on the way to an entry is an error, also in `below`. That keeps all entries in that directory.
+    pub refuses_links: bool,
     /// Whether no other process writes below the root meanwhile. If one may, pipes and devices need `/proc`.
     pub is_sole_writer: bool,
 }

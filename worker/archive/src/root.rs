@@ -11,7 +11,7 @@ use rustix::fs::{AtFlags, FileType, Mode, OFlags, Stat, mkdirat, openat, statat}
 use rustix::io::{Errno, Result};
 use skep_files::{Cursor, Walk, WalkEvent};
 
-use crate::system::{is_mount_point, resolve};
+use crate::system::{is_mount_point, resolve, resolve_without_links};
 
 const NEW_DIRECTORY: Mode = Mode::from_raw_mode(0o755);
 
@@ -23,11 +23,12 @@ pub struct Root<'a> {
     last: Option<(OsString, OwnedFd)>,
     /// The paths of the directories that it has created.
     pub(crate) implied: BTreeSet<OsString>,
+    pub(crate) refuses_links: bool,
 }
 
 impl<'a> Root<'a> {
     pub fn new(directory: BorrowedFd<'a>) -> Self {
-        Self { directory, last: None, implied: BTreeSet::new() }
+        Self { directory, last: None, implied: BTreeSet::new(), refuses_links: false }
     }
 
     /// Opens the directory with this path. With `make`, missing directories are created.
@@ -50,7 +51,10 @@ impl<'a> Root<'a> {
     }
 
     fn resolve(&self, path: &OsStr) -> Result<OwnedFd> {
-        resolve(self.directory, path, OFlags::DIRECTORY)
+        match self.refuses_links {
+            true => resolve_without_links(self.directory, path),
+            false => resolve(self.directory, path, OFlags::DIRECTORY),
+        }
     }
 
     fn make(&mut self, parts: &[&OsStr]) -> Result<OwnedFd> {

@@ -88,4 +88,35 @@ mod tests {
         mknodat(CWD, from.join("device"), FileType::CharacterDevice, Mode::RUSR, 0).unwrap();
         assert!(copied("from/device", untrusted()).unwrap_err().to_string().contains("it is a device"));
     }
+
+    #[test]
+    fn no_link_leads_out_of_the_destination() {
+        use tar::EntryType::{Link, Regular, Symlink};
+        let home = tempfile::tempdir().unwrap();
+        fs::create_dir(home.path().join("to")).unwrap();
+        fs::write(home.path().join("marker"), "kept").unwrap();
+        for entry in
+            [(Regular, "link/marker", "-"), (Regular, "link/new/file", "-"), (Link, "same", "link/marker")]
+        {
+            let mut archive = tar::Builder::new(Vec::new());
+            for (kind, path, target) in [(Symlink, "link", ".."), entry] {
+                let mut header = tar::Header::new_gnu();
+                header.set_entry_type(kind);
+                header.set_mode(0o644);
+                header.set_size(0);
+                archive.append_link(&mut header, path, target).unwrap();
+            }
+            let options = UnpackOptions {
+                below: vec!["to".into()],
+                owners: Owners::Own,
+                refuses_links: true,
+                ..UnpackOptions::default()
+            };
+            let unpacked =
+                unpack(File::open(home.path()).unwrap(), archive.into_inner().unwrap().as_slice(), options);
+            assert!(unpacked.unwrap_err().to_string().contains(entry.1));
+        }
+        assert_eq!(fs::read_to_string(home.path().join("marker")).unwrap(), "kept");
+        assert_eq!(fs::read_dir(home.path()).unwrap().count(), 2);
+    }
 }

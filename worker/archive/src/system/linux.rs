@@ -12,9 +12,18 @@ const RESOLVE_TRIES: usize = 1000;
 
 /// Opens a path as a handle, as if `root` were `/`. An empty path means the root.
 pub(crate) fn resolve(root: BorrowedFd<'_>, path: &OsStr, flags: OFlags) -> Result<OwnedFd> {
+    open_inside(root, path, flags, ResolveFlags::NO_MAGICLINKS)
+}
+
+/// The same for a directory whose path has no symbolic link.
+pub(crate) fn resolve_without_links(root: BorrowedFd<'_>, path: &OsStr) -> Result<OwnedFd> {
+    open_inside(root, path, OFlags::DIRECTORY, ResolveFlags::NO_SYMLINKS)
+}
+
+fn open_inside(root: BorrowedFd<'_>, path: &OsStr, flags: OFlags, links: ResolveFlags) -> Result<OwnedFd> {
     let path = if path.is_empty() { OsStr::new(".") } else { path };
     let flags = flags | OFlags::PATH | OFlags::CLOEXEC;
-    let inside = ResolveFlags::IN_ROOT | ResolveFlags::NO_MAGICLINKS;
+    let inside = ResolveFlags::IN_ROOT | links;
     for _ in 0..RESOLVE_TRIES {
         match openat2(root, path, flags, Mode::empty(), inside) {
             Err(Errno::AGAIN | Errno::INTR) => {}

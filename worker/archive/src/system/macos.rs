@@ -24,6 +24,10 @@ pub(crate) fn resolve(root: BorrowedFd<'_>, path: &OsStr, flags: OFlags) -> Resu
     }
 }
 
+pub(crate) fn resolve_without_links(root: BorrowedFd<'_>, path: &OsStr) -> Result<OwnedFd> {
+    resolve(root, path, OFlags::DIRECTORY | OFlags::NOFOLLOW_ANY)
+}
+
 pub(crate) fn open_handle(dir: impl AsFd, name: impl rustix::path::Arg) -> Result<OwnedFd> {
     match openat(dir, name, HANDLE | OFlags::SYMLINK, Mode::empty()) {
         // A socket cannot be opened. It is never packed, so it counts as missing.

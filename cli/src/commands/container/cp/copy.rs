@@ -66,6 +66,8 @@ impl Copy<'_> {
             owners: if self.owners { Owners::Archived } else { Owners::Own },
             keeps_kinds: true,
             is_untrusted: matches!(self.holder, RemoteKind::Task) && !self.owners,
+            // The root is this machine's, so a link in the archive could lead anywhere.
+            refuses_links: true,
             is_sole_writer: false,
         };
         let pieces = TryStreamExt::map_err(response.into_body().into_data_stream(), std::io::Error::other);
