@@ -98,6 +98,10 @@ pub(crate) fn read(image: &str, bytes: &[u8]) -> Result<Content, TransferError> 
     let wrong = |reason: String| TransferError::Manifest { image: image.to_owned(), reason };
     let document: Document = serde_json::from_slice(bytes).map_err(|error| wrong(error.to_string()))?;
     if let Some(manifests) = document.manifests {
+        // A scanner could take it for the image, and so check other layers than those that run.
+        if document.config.is_some() || document.layers.is_some_and(|layers| !layers.is_empty()) {
+            return Err(wrong("it is both an index and an image".into()));
+        }
         return Ok(Content::Index(manifests.into_iter().filter_map(offer).collect()));
     }
     let config = document.config.ok_or_else(|| wrong("it does not name a configuration".into()))?;
@@ -237,5 +241,12 @@ mod tests {
         assert_eq!(types(&gzip), [DOCKER_MANIFEST, DOCKER_CONFIG, DOCKER_LAYER, DOCKER_LAYER]);
         assert_eq!(types(&zstd), [OCI_MANIFEST, OCI_CONFIG, &zstd, &gzip]);
         assert_eq!(types(OCI_LAYER), [OCI_MANIFEST, OCI_CONFIG, OCI_LAYER, &gzip]);
+    }
+
+    #[test]
+    fn an_index_that_is_also_an_image_is_refused() {
+        for text in [r#"{"manifests": [], "config": {}}"#, r#"{"manifests": [], "layers": [{}]}"#] {
+            assert!(read("x", text.as_bytes()).unwrap_err().to_string().contains("both an index and"));
+        }
     }
 }

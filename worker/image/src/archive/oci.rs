@@ -110,6 +110,9 @@ impl ImageSearch<'_> {
         let name = own.map(|text| text.parse()).transpose()?.or(name);
         let document: Document = json(&descriptor.digest, &blob(self.spool, descriptor)?)?;
         if let Some(manifests) = &document.manifests {
+            if document.config.is_some() || document.layers.is_some_and(|layers| !layers.is_empty()) {
+                return Err(Error::Archive(format!("'{}' is both an index and an image", descriptor.digest)));
+            }
             for manifest in manifests {
                 // The author lists the preferred image first.
                 if self.visit(manifest, name.clone(), depth + 1)? {

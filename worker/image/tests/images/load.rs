@@ -225,3 +225,11 @@ fn more_layers_than_a_container_can_have_are_refused() {
     let text = refused(&docker_archive(&["web"], &config("run", architecture(), &layers), &layers));
     assert!(text.ends_with("the image has 601 layers, more than the limit of 500"), "{text}");
 }
+
+#[test]
+fn an_index_that_is_also_an_image_is_refused() {
+    let mut layout = Layout::default();
+    let both = serde_json::json!({"manifests": [], "config": layout.blob(b"{}")});
+    layout.manifests = vec![layout.blob(both.to_string().as_bytes())];
+    assert!(refused(&layout.bytes()).ends_with("is both an index and an image"));
+}
