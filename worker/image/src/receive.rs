@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::io::Read;
 
+use parking_lot::Mutex;
 use skep_model::ImageReference;
 
 use crate::config::ConfigFile;
@@ -19,6 +20,8 @@ pub struct IncomingImage {
     /// The digest of each layer's uncompressed archive, and its blob; the lowest layer first.
     layers: Vec<(String, RemoteLayer)>,
     new_layers: NewLayers,
+    /// The indexes of the layers whose blobs were unpacked, and so checked.
+    unpacked: Mutex<BTreeSet<usize>>,
 }
 
 impl ImageStore {
@@ -65,6 +68,7 @@ impl ImageStore {
             config: config.to_owned(),
             layers,
             new_layers: NewLayers::new(self),
+            unpacked: Mutex::default(),
         })
     }
 }
@@ -94,7 +98,9 @@ impl IncomingImage {
             blob: Some((&remote.digest, remote.size)),
             diff_id: Some(diff_id),
         };
-        self.store.reported(self.new_layers.unpack(blob, stated)).map(drop)
+        self.store.reported(self.new_layers.unpack(blob, stated))?;
+        self.unpacked.lock().insert(index);
+        Ok(())
     }
 
     /// Adds the image to the store, synced to disk, and assigns the names, which other images lose.
@@ -143,8 +149,11 @@ impl IncomingImage {
         let names: Vec<ImageReference> = names.iter().chain(&digest).cloned().collect();
         let _change = self.new_layers.place()?;
         if let Some(repository) = names.last().map(ImageReference::repository) {
-            for (diff_id, layer) in &self.layers {
-                self.store.add_source(digits(diff_id), &repository, layer.clone())?;
+            for (index, (diff_id, layer)) in self.layers.iter().enumerate() {
+                // An image can claim that any blob holds a layer which the store has. Pushes of other images would use it.
+                if self.unpacked.lock().contains(&index) || self.store.is_known_blob(digits(diff_id), layer) {
+                    self.store.add_source(digits(diff_id), &repository, layer.clone())?;
+                }
             }
         }
         self.store.keep(&self.config, layers, &names)
@@ -179,6 +188,11 @@ impl ImageStore {
         let known = self.images().get(id).cloned();
         // It may have been removed meanwhile.
         known.map_or(Ok(()), |image| self.reported(self.name(image, &[by_id, name])))
+    }
+
+    fn is_known_blob(&self, name: &str, blob: &RemoteLayer) -> bool {
+        let sources = provenance::sources(&store_files::archive(self.root(), name));
+        sources.iter().any(|known| known.layer.digest == blob.digest && known.layer.size == blob.size)
     }
 
     fn add_source(&self, name: &str, repository: &str, layer: RemoteLayer) -> Result<(), Error> {

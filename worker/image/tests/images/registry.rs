@@ -200,3 +200,17 @@ fn a_layer_without_its_outline_gets_a_new_archive() {
     assert!(fs::symlink_metadata(top.join("gone")).is_ok(), "the mark is there again");
     assert!(store.send("copy").unwrap().is_original(), "now it has an archive");
 }
+
+#[test]
+fn an_unchecked_blob_never_stands_for_a_layer() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = ImageStore::open(directory.path()).unwrap();
+    let layer = tar(&[("a", b"1")]);
+    receive(&store, "web", &[&layer]);
+    receive(&store, "honest", &[&layer]);
+    let claim = store.receive(&config("other", architecture(), &[&layer]), vec![remote(b"marker")]);
+    claim.unwrap().finish(&names(&["other"]), None).unwrap();
+    let sending = store.send("web").unwrap();
+    let blobs: Vec<_> = sending.layers()[0].sources.iter().map(|source| &source.layer).collect();
+    assert_eq!(blobs, [&remote(&gzip(&layer)); 2]);
+}
