@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use ipnet::IpNet;
+use ipnet::{IpNet, Ipv4Net, Ipv6Net};
 use reqwest::Url;
 
 use super::address::host_and_port;
@@ -45,23 +45,25 @@ impl Insecure {
         Self { checks_loopback: true, ..self }
     }
 
-    /// Whether the URL's host is insecure. If there are address ranges, a host name is looked up to compare
-    /// its addresses.
-    pub(crate) async fn holds(&self, url: &Url) -> bool {
+    /// The addresses at which the URL's host is insecure; none if it is secure. If there are address ranges, a host name
+    /// is looked up to compare its addresses.
+    pub(crate) async fn addresses(&self, url: &Url) -> Option<Vec<IpNet>> {
         let host = url.host_str().unwrap_or_default();
         if self.is_own(url) || self.hosts.iter().any(|entry| *entry == host || *entry == host_and_port(url)) {
-            return true;
+            // 0.0.0.0/0 and ::/0.
+            return Some(vec![Ipv4Net::default().into(), Ipv6Net::default().into()]);
         }
         if self.ranges.is_empty() {
-            return false;
+            return None;
         }
         let port = url.port_or_known_default().unwrap_or_default();
-        match address(url) {
+        let is_in_range = match address(url) {
             Some(address) => self.in_range(address),
             None => tokio::net::lookup_host((host, port))
                 .await
                 .is_ok_and(|mut found| found.any(|address| self.in_range(address.ip()))),
-        }
+        };
+        is_in_range.then(|| self.ranges.clone())
     }
 
     /// Whether the URL points to this machine.
@@ -89,7 +91,7 @@ mod tests {
     async fn holds(entries: &[&str], host: &str) -> bool {
         let entries: Vec<String> = entries.iter().map(|entry| (*entry).to_owned()).collect();
         let url = Url::parse(&format!("https://{host}/v2/")).unwrap();
-        Insecure::new(&entries).unwrap().holds(&url).await
+        Insecure::new(&entries).unwrap().addresses(&url).await.is_some()
     }
 
     #[tokio::test]

@@ -174,8 +174,11 @@ impl Remote {
     pub(crate) async fn forget_after(&self, error: &Error) {
         let mut transport = self.transport.lock().await;
         let is_plain = transport.as_ref().is_some_and(|transport| transport.base.scheme() == "http");
+        let is_insecure = transport.as_ref().is_some_and(|transport| transport.insecure);
         let is_outdated = match error {
             Error::Certificate { .. } | Error::Unreachable { reason: Connection::NotTls, .. } => true,
+            // It may have left the insecure ranges.
+            Error::Unreachable { reason: Connection::NoSuchHost, .. } if is_insecure => true,
             Error::Unreachable { .. } => is_plain,
             _ => false,
         };

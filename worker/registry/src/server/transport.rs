@@ -45,9 +45,11 @@ impl Transport {
         let Some(base) = address.base.clone() else {
             return Err(Error::Name { what: "registry", value: name }.into());
         };
-        let (is_own, insecure) = (insecure.is_own(&base), insecure.holds(&base).await);
+        let (is_own, ranges) = (insecure.is_own(&base), insecure.addresses(&base).await);
+        let insecure = ranges.is_some();
+        let resolver = Resolver { registry: base.host_str().unwrap_or_default().to_owned(), ranges };
         let tls = tls(&name, &base, insecure, dirs.to_owned()).await?;
-        let client = client(tls, is_own).map_err(|error| setup(&name, &error))?;
+        let client = client(tls, resolver, is_own).map_err(|error| setup(&name, &error))?;
         let transport = Self { name, client, base, insecure };
         if address.fixed || !insecure { Ok(transport) } else { transport.with_found_scheme().await }
     }
@@ -90,10 +92,10 @@ async fn tls(name: &str, base: &Url, insecure: bool, dirs: Vec<PathBuf>) -> Resu
     made.await.map_err(|error| setup(name, &error))??.map_err(|error| setup(name, &error))
 }
 
-fn client(tls: ClientConfig, is_own: bool) -> reqwest::Result<Client> {
+fn client(tls: ClientConfig, resolver: Resolver, is_own: bool) -> reqwest::Result<Client> {
     let builder = Client::builder()
         .tls_backend_preconfigured(tls)
-        .dns_resolver(Resolver)
+        .dns_resolver(resolver)
         .connect_timeout(CONNECT_TIMEOUT)
         // reqwest removes the credentials when a redirect leads to another host.
         .redirect(Policy::limited(HOPS))
