@@ -16,7 +16,6 @@ use crate::containers::model::standalone::StandaloneRecord;
 use crate::containers::model::state::Phase;
 use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
-use crate::host::apparmor::AppArmor;
 use crate::host::disk_users::LastMeasurement;
 use crate::images::{Images, merged_view};
 use crate::networks::Networks;
@@ -204,7 +203,7 @@ impl Engine {
     pub async fn end_all(self: &Arc<Self>) -> Result<(), EngineError> {
         self.containers.processes.drain(None).await;
         self.end_keeper().await?;
-        AppArmor::unload();
+        self.containers.launcher.apparmor.unload();
         Ok(())
     }
 

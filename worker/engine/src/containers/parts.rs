@@ -77,6 +77,9 @@ impl Containers {
         let adoption = Adoption::new(&shared, &logs, &health_checks, &cleanup, &commits);
         adoption.adopt(records).await?;
         exits::start(&cleanup, Arc::clone(&shared.keeper)).map_err(EngineError::file("start a thread"))?;
+        let (env, renewing) = (shared.env.clone(), Arc::clone(&launcher));
+        let renew = async move { env.spawn_blocking("apparmor", move || renewing.apparmor.renew()).await };
+        shared.env.spawn("apparmor", renew).detach();
         let Dependencies { store, table, keeper, links, directories, contents, api_socket, .. } = shared;
         Ok(Arc::new(Self {
             store,

@@ -45,7 +45,7 @@ pub(crate) struct Launcher {
     mount_sources: Arc<MountSources>,
     quota_groups: Arc<QuotaGroups>,
     cleanup: Arc<Cleanup>,
-    apparmor: AppArmor,
+    pub(crate) apparmor: AppArmor,
     /// The host's search domains.
     search: String,
 }

@@ -43,8 +43,22 @@ impl AppArmor {
         Some(wanted.to_owned())
     }
 
+    /// Replaces the profiles that an earlier daemon has loaded, so that running containers get this version's rules.
+    /// Blocks.
+    pub(crate) fn renew(&self) {
+        let mut tried = self.tried.lock();
+        if !*tried && is_loaded(DEFAULT) {
+            if let Err(error) = load() {
+                tracing::warn!(%error, "containers keep the AppArmor profiles of an earlier daemon");
+            }
+            *tried = true;
+        }
+    }
+
     /// Unloads Skep's profiles, unless the containers of another daemon on this host still use them.
-    pub(crate) fn unload() {
+    pub(crate) fn unload(&self) {
+        // A renewal that is under way would load them again.
+        let _loading = self.tried.lock();
         let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
         let mut labels = processes.filter_map(|process| label(&process.path()));
         if !is_on() || labels.any(|label| OWN.contains(&label.as_str())) {

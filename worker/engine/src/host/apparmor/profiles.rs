@@ -24,6 +24,9 @@ const COMMON: &str = "
   ptrace (readby, tracedby),
   ptrace (read, trace) peer=skep-*,
 
+  # The kernel's cryptography. Seccomp cannot see the family that a 32-bit program passes to socketcall(2).
+  deny network alg,
+
   # Settings of the whole kernel. Those of the container's own network and IPC namespaces are left out.
   deny /proc/[^0-9/]* w,
   deny /proc/{acpi,asound,bus,driver,fs,irq,scsi}/** w,
@@ -37,7 +40,8 @@ const COMMON: &str = "
   deny /proc/{kcore,sysrq-trigger} rw,
   deny /sys/{firmware,kernel/security,devices/virtual/powercap}/** rw,
 ";
-const ONLY_DEFAULT: &str = "  deny mount,\n";
+/// vsock reaches the hypervisor. A container that needs it runs without seccomp, and so has the relaxed profile.
+const ONLY_DEFAULT: &str = "  deny mount,\n  deny network vsock,\n";
 const ONLY_RELAXED: &str = "  mount,\n  pivot_root,\n  ptrace,\n  signal,\n";
 
 /// The name of a container's profile. Unless the spec names one, a container that was given the right to mount or to
@@ -85,5 +89,14 @@ mod tests {
         assert_eq!(of(|spec| spec.privileged = true, "mine"), "mine");
         assert_eq!(of(|spec| spec.pid_mode = NamespaceMode::Host, "docker-default"), DEFAULT);
         assert_eq!(of(|_| {}, "unconfined"), UNCONFINED);
+    }
+
+    #[test]
+    fn socket_families_that_get_past_seccomp_are_denied() {
+        for text in [text(false), text(true)] {
+            let (default, relaxed) = text.split_once(RELAXED).unwrap();
+            assert!(default.contains("deny network alg,") && default.contains("deny network vsock,"));
+            assert!(relaxed.contains("deny network alg,"));
+        }
     }
 }
