@@ -167,11 +167,6 @@ mod tests {
         let ran = host.skep(&["doctor"]);
         assert!(ran.out.starts_with("6 checks on 1 node: "), "{ran:?}");
         // The host cannot reach the machine's DNS servers, if there are any.
-        let servers = std::fs::read_to_string("/etc/resolv.conf").unwrap_or_default().contains("nameserver");
-        assert_eq!(
-            (ran.code, ran.out.contains("none of this host's DNS servers answers")),
-            (i32::from(servers), servers),
-            "{ran:?}"
-        );
+        assert!(ran.code == 1 && ran.out.contains("cannot resolve names outside the swarm"), "{ran:?}");
     }
 }

@@ -42,6 +42,7 @@ mod guestbook;
 mod health;
 mod hello;
 mod hooks;
+mod host_dns;
 mod images;
 mod incidents;
 mod ipv6;

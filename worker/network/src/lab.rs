@@ -243,7 +243,7 @@ impl Lab {
     fn options(&self) -> Options {
         Options {
             directory: self.state(),
-            dns_upstreams: self.upstreams.clone(),
+            dns_upstreams: crate::DnsServers::Fixed(self.upstreams.clone()),
             mtu: MTU_BYTES,
             firewall: self.firewall,
             wireguard: self.wireguard,

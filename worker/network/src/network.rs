@@ -12,7 +12,7 @@ use skep_model::{EndpointTable, Finding, PathReport, TaskId, TunnelKey};
 use tokio::sync::watch;
 
 use crate::check;
-use crate::dns::{Directory, DnsClient, NamedAttachment, RunningServer, Upstreams, serve};
+use crate::dns::{Directory, DnsClient, DnsServers, NamedAttachment, RunningServer, serve};
 use crate::firewall::{Exceptions, FirewallMode};
 use crate::host::{ContainerLink, Host, HostThread, links};
 use crate::namespace::in_namespace;
@@ -30,8 +30,8 @@ use crate::{
 pub struct Options {
     /// A directory for our own small state; created if missing.
     pub directory: PathBuf,
-    /// Upstream DNS servers for names that are not ours; see [`crate::upstreams_of_host`].
-    pub dns_upstreams: Vec<SocketAddr>,
+    /// Upstream DNS servers for names that are not ours.
+    pub dns_upstreams: DnsServers,
     /// MTU of the containers' links in bytes. 1450 leaves room for VXLAN on an Ethernet link.
     pub mtu: u32,
     /// Keeps the DNS sockets and the namespace of the kernel's WireGuard while no daemon runs.
@@ -53,7 +53,7 @@ pub struct Network {
     host: Arc<HostThread>,
     prober: Prober,
     directory: Arc<Directory>,
-    upstreams: Arc<Upstreams>,
+    upstreams: Arc<DnsServers>,
     descriptors: Arc<dyn DescriptorStore>,
     served: Mutex<BTreeMap<String, Resolver>>,
     /// Whether containers on this host have IPv6. If not, the IPv6 subnets of networks are ignored.
@@ -101,7 +101,7 @@ impl Network {
             unreachable,
             ipv6,
             directory: Arc::new(Directory::new(fresh)),
-            upstreams: Arc::new(Upstreams(dns_upstreams)),
+            upstreams: Arc::new(dns_upstreams),
             descriptors,
             served: Mutex::default(),
         })
@@ -290,7 +290,7 @@ impl Network {
     /// Looks for problems on this host that keep services from working. Takes at most a few seconds.
     pub async fn check(&self) -> Vec<Finding> {
         let (mut found, member) = tokio::join!(
-            check::check_host(&self.upstreams.0, self.firewall),
+            check::check_host(&self.upstreams, self.firewall),
             check::check_member(&self.host, self.firewall)
         );
         found.extend(member);
@@ -300,7 +300,7 @@ impl Network {
 
     /// The part of [`Self::check`] that runs no program and connects to no service.
     pub async fn check_routinely(&self) -> Vec<Finding> {
-        let mut found = check::check_routinely(&self.upstreams.0).await;
+        let mut found = check::check_routinely(&self.upstreams).await;
         found.extend(self.host.call(|host| Ok(host.check_services())).await.unwrap_or_default());
         found.extend(self.watcher().as_ref().and_then(Watcher::failure).map(check::judge_firewall_failure));
         found
@@ -450,7 +450,9 @@ impl Network {
         };
         let upstreams = match inside.nameservers.as_slice() {
             [] => Arc::clone(&self.upstreams),
-            own => Arc::new(Upstreams(own.iter().map(|server| SocketAddr::new(*server, 53)).collect())),
+            own => {
+                Arc::new(DnsServers::Fixed(own.iter().map(|server| SocketAddr::new(*server, 53)).collect()))
+            }
         };
         let name = held_name(&container);
         let held = if inside.adopted { self.descriptors.take(&name) } else { None };

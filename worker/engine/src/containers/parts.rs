@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use skep_keeper::protocol::Record;
+use skep_runtime::Task;
 
 use super::adopt::Adoption;
 use super::api_socket::ApiSocket;
@@ -53,6 +54,7 @@ pub struct Containers {
     pub(crate) directories: Arc<Directories>,
     pub(crate) contents: Arc<Contents>,
     pub(crate) api_socket: Arc<ApiSocket>,
+    _following_host: Task<()>,
 }
 
 impl Containers {
@@ -80,6 +82,7 @@ impl Containers {
         let (env, renewing) = (shared.env.clone(), Arc::clone(&launcher));
         let renew = async move { env.spawn_blocking("apparmor", move || renewing.apparmor.renew()).await };
         shared.env.spawn("apparmor", renew).detach();
+        let following_host = shared.env.spawn("resolv.conf", Arc::clone(&launcher.etc_files).follow_host());
         let Dependencies { store, table, keeper, links, directories, contents, api_socket, .. } = shared;
         Ok(Arc::new(Self {
             store,
@@ -101,6 +104,7 @@ impl Containers {
             directories,
             contents,
             api_socket,
+            _following_host: following_host,
         }))
     }
 }

@@ -35,7 +35,7 @@ pub async fn check_host(
     firewall: FirewallMode,
     engine: Option<&Engine>,
 ) -> Vec<Finding> {
-    let upstreams = skep_network::upstreams_of_host();
+    let upstreams = skep_network::DnsServers::OfHost;
     let (mut found, disk) =
         tokio::join!(skep_network::check_host(&upstreams, firewall), check_disk(env, data_root, engine));
     found.extend(disk);

@@ -5,4 +5,5 @@ pub(crate) mod cdi;
 pub(crate) mod disk_space;
 pub(crate) mod disk_users;
 pub(crate) mod facts;
+pub(crate) mod file_watch;
 pub(crate) mod id;

@@ -8,8 +8,7 @@ use std::sync::Arc;
 use parking_lot::{Mutex, MutexGuard};
 use skep_model::{Protocol, PublishedPort};
 use skep_network::{
-    DescriptorStore, FirewallMode, Network, NetworkError, Options, Sandbox, WireGuardOptions,
-    upstreams_of_host,
+    DescriptorStore, DnsServers, FirewallMode, Network, NetworkError, Options, Sandbox, WireGuardOptions,
 };
 use skep_runtime::Env;
 
@@ -38,7 +37,7 @@ impl Links {
     ) -> Result<Self, EngineError> {
         let options = Options {
             directory,
-            dns_upstreams: upstreams_of_host(),
+            dns_upstreams: DnsServers::OfHost,
             mtu: MTU_BYTES,
             descriptors,
             firewall,

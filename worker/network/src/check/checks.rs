@@ -1,24 +1,24 @@
 //! Runs the checks that apply to a host.
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 
 use skep_model::{Finding, Protocol};
 
 use super::{dns, firewall, firewall_ports, kernel, ports};
 use crate::conntrack_usage;
+use crate::dns::DnsServers;
 use crate::firewall::{DetectedFirewalls, FirewallMode};
 use crate::host::HostThread;
 
 /// Checks a host that is in no swarm, in the calling thread's network namespace. Takes at most a few seconds.
-pub async fn check_host(upstreams: &[SocketAddr], mode: FirewallMode) -> Vec<Finding> {
+pub async fn check_host(upstreams: &DnsServers, mode: FirewallMode) -> Vec<Finding> {
     let (mut found, basics) = tokio::join!(dns::check(upstreams), check_basics(mode));
     found.extend(basics);
     found
 }
 
 /// The part of [`check_host`] that runs no program.
-pub(crate) async fn check_routinely(upstreams: &[SocketAddr]) -> Vec<Finding> {
+pub(crate) async fn check_routinely(upstreams: &DnsServers) -> Vec<Finding> {
     let mut found = dns::check(upstreams).await;
     found.extend(conntrack_usage::room().and_then(conntrack_usage::judge));
     found

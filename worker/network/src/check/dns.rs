@@ -5,21 +5,34 @@ use std::net::SocketAddr;
 use skep_model::{Check, Finding};
 use tokio::task::JoinSet;
 
-use crate::dns::Upstreams;
+use crate::dns::{DnsServers, Upstreams};
 
 /// A query for the root's name servers, which every resolver can answer: an id, one question with recursion,
 /// the root, NS, IN.
 const QUERY: [u8; 17] = [0x73, 0x6b, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 2, 0, 1];
 
 /// Queries every server.
-pub(super) async fn check(upstreams: &[SocketAddr]) -> Vec<Finding> {
+pub(super) async fn check(servers: &DnsServers) -> Vec<Finding> {
+    let Some(upstreams) = servers.named() else {
+        let answer = servers.current().ask(&QUERY, false).await;
+        return answer.is_none().then(no_server).into_iter().collect();
+    };
     let mut asking = JoinSet::new();
-    for server in upstreams.iter().copied() {
+    for server in upstreams {
         asking.spawn(async move { (server, Upstreams(vec![server]).ask(&QUERY, false).await.is_some()) });
     }
     let mut answers = asking.join_all().await;
     answers.sort_unstable();
     judge(&answers).into_iter().collect()
+}
+
+fn no_server() -> Finding {
+    Finding::fault(
+        Check::Dns,
+        "this host has no DNS server: containers cannot resolve names outside the swarm",
+    )
+    .cause("/etc/resolv.conf names none, and none answers on 127.0.0.1")
+    .fix("add a nameserver line to /etc/resolv.conf, or check the program that writes it")
 }
 
 /// The finding for these results; true means that the server answered.
@@ -30,7 +43,7 @@ fn judge(answers: &[(SocketAddr, bool)]) -> Option<Finding> {
         return None;
     }
     let names = silent.join(", ");
-    let fix = "correct the nameserver lines of /etc/resolv.conf, or allow outgoing UDP port 53, and restart the daemon";
+    let fix = "correct the nameserver lines of /etc/resolv.conf, or allow outgoing UDP port 53";
     Some(if silent.len() == answers.len() {
         Finding::fault(
             Check::Dns,
@@ -75,7 +88,7 @@ mod tests {
             server.send_to(&bytes[..length], from).await.unwrap();
             hickory_proto::op::Message::from_vec(&bytes[..length]).unwrap()
         });
-        assert!(check(&[address]).await.is_empty());
+        assert!(check(&DnsServers::Fixed(vec![address])).await.is_empty());
         let asked = answering.await.unwrap();
         assert_eq!(asked.queries[0].name().to_string(), ".");
     }

@@ -14,6 +14,7 @@ mod zones;
 pub(crate) use directory::{Directory, DnsClient, NamedAttachment};
 pub(crate) use forward::Upstreams;
 pub(crate) use listener::open_listener;
+pub use resolv_conf::DnsServers;
 pub(crate) use server::{RunningServer, serve};
 
 use std::net::Ipv4Addr;
@@ -33,4 +34,3 @@ pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const FIRST_TABLE_TIMEOUT: Duration = Duration::from_secs(4);
 /// Most forwarded queries, and most TCP connections, that a container may have open at a time.
 pub(crate) const IN_FLIGHT: usize = 100;
-pub use resolv_conf::upstreams_of_host;

@@ -12,7 +12,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use super::answer::{Decision, decide};
-use super::{Directory, DnsClient, IDLE_TIMEOUT, IN_FLIGHT, Upstreams};
+use super::{Directory, DnsClient, DnsServers, IDLE_TIMEOUT, IN_FLIGHT};
 
 /// Largest UDP query in bytes.
 const QUERY_BYTES: usize = 4096;
@@ -33,7 +33,7 @@ impl Drop for RunningServer {
 struct Server {
     asker: DnsClient,
     directory: Arc<Directory>,
-    upstreams: Arc<Upstreams>,
+    upstreams: Arc<DnsServers>,
     in_flight: Arc<Semaphore>,
 }
 
@@ -42,7 +42,7 @@ pub(crate) fn serve(
     sockets: Vec<OwnedFd>,
     asker: DnsClient,
     directory: Arc<Directory>,
-    upstreams: Arc<Upstreams>,
+    upstreams: Arc<DnsServers>,
 ) -> io::Result<RunningServer> {
     let mut sockets = sockets.into_iter();
     let (Some(udp), Some(tcp)) = (sockets.next(), sockets.next()) else {
@@ -66,7 +66,7 @@ async fn serve_udp(server: Arc<Server>, socket: Arc<UdpSocket>) {
             };
             let (server, socket) = (Arc::clone(&server), Arc::clone(&socket));
             tokio::spawn(async move {
-                let answer = server.upstreams.ask(&query, false).await.unwrap_or(failure);
+                let answer = server.upstreams.current().ask(&query, false).await.unwrap_or(failure);
                 // The client may be gone.
                 let _ = socket.send_to(&answer, client).await;
                 drop(permit);
@@ -96,7 +96,9 @@ impl Server {
     async fn answer_tcp(&self, query: &[u8]) -> Option<Vec<u8>> {
         match decide(query, true, &self.asker, &self.directory) {
             Decision::Reply(answer) => Some(answer),
-            Decision::Forward { failure } => Some(self.upstreams.ask(query, true).await.unwrap_or(failure)),
+            Decision::Forward { failure } => {
+                Some(self.upstreams.current().ask(query, true).await.unwrap_or(failure))
+            }
             Decision::Ignore => None,
         }
     }

@@ -134,10 +134,10 @@ fn process(spec: &ContainerSpec, info: &ContainerInfo) -> ProcessConfig {
     }
 }
 
-/// The files of /etc that the engine writes: name and content.
-pub(crate) fn etc_files(info: &ContainerInfo, search: &str) -> Vec<(&'static str, String)> {
+/// The files of /etc that the engine writes: name and content. `of_host` is the host's resolv.conf.
+pub(crate) fn etc_files(info: &ContainerInfo, of_host: &str) -> Vec<(&'static str, String)> {
     if info.on_host_network() {
-        return host_files(info);
+        return host_files(info, of_host);
     }
     let mut hosts = String::from("127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n");
     let own = own_names(info);
@@ -155,7 +155,7 @@ pub(crate) fn etc_files(info: &ContainerInfo, search: &str) -> Vec<(&'static str
     vec![
         ("hosts", hosts),
         ("hostname", format!("{}\n", info.hostname)),
-        ("resolv.conf", resolver(&info.dns, search)),
+        ("resolv.conf", resolv_conf(info, of_host)),
     ]
 }
 
@@ -166,13 +166,12 @@ fn own_names(info: &ContainerInfo) -> String {
 }
 
 /// Name resolution of a container on the node's network: the same as the node's.
-fn host_files(info: &ContainerInfo) -> Vec<(&'static str, String)> {
-    let read = |path: &str| std::fs::read_to_string(path).unwrap_or_default();
+fn host_files(info: &ContainerInfo, of_host: &str) -> Vec<(&'static str, String)> {
     let own: String = info.hosts.iter().map(|entry| host_line(entry, "127.0.0.1")).collect();
     vec![
-        ("hosts", read("/etc/hosts") + &own),
+        ("hosts", std::fs::read_to_string("/etc/hosts").unwrap_or_default() + &own),
         ("hostname", format!("{}\n", info.hostname)),
-        ("resolv.conf", read("/etc/resolv.conf")),
+        ("resolv.conf", resolv_conf(info, of_host)),
     ]
 }
 
@@ -182,7 +181,16 @@ fn host_line(entry: &str, node: &str) -> String {
     format!("{}\n", words.collect::<Vec<_>>().join("\t"))
 }
 
-/// The container's resolv.conf. It names the container's own DNS server, which asks the upstream servers.
+/// A container's resolv.conf, given the host's.
+pub(super) fn resolv_conf(info: &ContainerInfo, of_host: &str) -> String {
+    if info.on_host_network() {
+        return of_host.to_owned();
+    }
+    let search = of_host.lines().find_map(|line| line.strip_prefix("search "));
+    resolver(&info.dns, search.unwrap_or_default().trim())
+}
+
+/// A resolv.conf that names the container's own DNS server, which asks the upstream servers.
 fn resolver(dns: &StoredDns, search: &str) -> String {
     let own = dns.search.join(" ");
     // A single dot means no search domains.
@@ -302,7 +310,7 @@ mod tests {
     fn names_are_looked_up_as_asked() {
         let file = |spec: &ContainerSpec, name: &str| {
             let (info, _) = made(spec, LogFiles::default());
-            etc_files(&info, "host.example").into_iter().find(|(known, _)| *known == name).unwrap().1
+            etc_files(&info, "search host.example").into_iter().find(|(known, _)| *known == name).unwrap().1
         };
         let plain = ContainerSpec::default();
         assert_eq!(

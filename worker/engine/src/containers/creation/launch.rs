@@ -9,8 +9,9 @@ use skep_model::Ulimit;
 use skep_network::{namespace_of, new_namespace};
 use skep_runtime::{Env, Task};
 
+use super::etc_files::EtcFiles;
+use super::isolation;
 use super::mount_sources::{MountSources, create_directory};
-use super::{isolation, keeper_config};
 use crate::containers::cgroups::quota::QuotaGroups;
 use crate::containers::dependencies::Dependencies;
 use crate::containers::lifecycle::cleanup::Cleanup;
@@ -46,8 +47,7 @@ pub(crate) struct Launcher {
     quota_groups: Arc<QuotaGroups>,
     cleanup: Arc<Cleanup>,
     pub(crate) apparmor: AppArmor,
-    /// The host's search domains.
-    search: String,
+    pub(crate) etc_files: Arc<EtcFiles>,
 }
 
 impl Launcher {
@@ -70,7 +70,7 @@ impl Launcher {
             quota_groups: quota_groups.clone(),
             cleanup: cleanup.clone(),
             apparmor: AppArmor::default(),
-            search: search_of_host(),
+            etc_files: EtcFiles::new(shared),
         })
     }
 
@@ -141,7 +141,7 @@ impl Launcher {
         let beside = info.network_owner();
         match beside {
             Some(other) => self.share_files(info, other)?,
-            None => self.directories.of(&info.id).create(&keeper_config::etc_files(info, &self.search))?,
+            None => self.etc_files.write(info)?,
         }
         self.mount_sources.prepare(info)?;
         for mount in &config.mounts {
@@ -237,10 +237,4 @@ impl Launcher {
         }
         Ok(())
     }
-}
-
-/// The host's search domains, which containers get too.
-fn search_of_host() -> String {
-    let file = std::fs::read_to_string("/etc/resolv.conf").unwrap_or_default();
-    file.lines().find_map(|line| line.strip_prefix("search ")).unwrap_or_default().trim().to_owned()
 }

@@ -12,9 +12,11 @@
 //! keeper_config.rs   spec and image -> record and keeper's configuration, with mounts.rs and image_volumes.rs
 //! isolation.rs       how far it is isolated from its node
 //! host_settings.rs   what it uses of its node and of other containers
+//! etc_files.rs       its hosts, hostname and resolv.conf
 //! mount_sources.rs   creates what it mounts
 //! ```
 
+pub(crate) mod etc_files;
 pub(crate) mod factory;
 mod host_settings;
 mod image_volumes;
