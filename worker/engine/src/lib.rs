@@ -70,6 +70,7 @@ pub use event::{EngineEvent, EngineEvents};
 pub use host::disk_space::DiskSpace;
 pub use host::disk_users::DiskUser;
 pub use host::facts::read_host_facts;
+pub use host::kernel::missing_kernel_features;
 pub use images::{ImageSearch, Images, SwarmImages};
 pub use networks::{HostPort, NetworkConnection, Networks, StoredDns, default_network, port_in_use};
 pub use options::{ApiCalls, ApiListeners, EngineOptions};

@@ -97,7 +97,7 @@ mod tunnel_restart_test;
 #[cfg(test)]
 mod tunnel_test;
 
-pub use check::{check_basics, check_host, check_node_ports, check_port, check_published_ports};
+pub use check::{check_basics, check_host, check_node_ports, check_port, check_published_ports, try_kernel};
 pub use dns::DnsServers;
 #[doc(hidden)]
 pub use dns::fuzzing;

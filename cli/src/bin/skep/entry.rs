@@ -16,6 +16,7 @@ pub(crate) fn hidden(arguments: impl Iterator<Item = OsString>) -> Option<ExitCo
         "whoami" => Some(whoami(&rest())),
         "proxy" => Some(skep_proxy::run()),
         skep_network::WIREGUARD_ARGUMENT => Some(skep_network::run_wireguard()),
+        "try-kernel" => Some(try_kernel()),
         _ => None,
     }
 }
@@ -55,4 +56,12 @@ fn unpack(arguments: &[String]) -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+/// Tells `skep node add` what this host's kernel lacks, before any daemon is installed.
+fn try_kernel() -> ExitCode {
+    let mut missing = skep_node::missing_kernel_features();
+    missing.extend(skep_network::try_kernel().err().map(|error| format!("a network feature ({error})")));
+    missing.iter().for_each(|feature| skep::warning(&format!("lacks={feature}")));
+    if missing.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

@@ -108,7 +108,7 @@ pub(super) fn architecture(machine: &str) -> &str {
     }
 }
 
-/// The numbers with which a version of Skep or Linux begins, for comparisons.
+/// The numbers with which a version of Skep begins, for comparisons.
 pub(crate) fn numbers(version: &str) -> Vec<u64> {
     let plain =
         version.split(|letter: char| !letter.is_ascii_digit() && letter != '.').next().unwrap_or_default();

@@ -13,6 +13,7 @@ pub(crate) const DIAL: &str =
 
 pub(crate) const STAGE: &str = script!("stage.sh");
 pub(crate) const UNSTAGE: &str = script!(text r#"find_daemon; rm -f "$new" "$new.deb""#);
+pub(crate) const KERNEL: &str = script!("kernel.sh");
 pub(crate) const INSTALL: &str = script!("install.sh");
 pub(crate) const JOIN_GROUP: &str = script!(text r#"lock; getent group skep >/dev/null || quietly groupadd --system skep; quietly usermod -aG skep "$user""#);
 pub(crate) const FIREWALL: &str = script!("firewall.sh");

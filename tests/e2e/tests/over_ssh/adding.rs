@@ -52,21 +52,21 @@ fn wrong_hosts_are_refused(site: &Site) {
     );
     std::fs::write(&known, keys).unwrap();
 
-    replace(one, "uname", r#"exec setarch --uname-2.6 real "$@""#);
     replace(two, "date", r#"exec real -d "1 hour" "$@""#);
     three.run("hostname host2").ok();
     assert_refused(
         site,
         ADD,
-        &[
-            "ann@host1: its kernel is 2.6",
-            "root@host2: its clock is 3",
-            "root@host3: its hostname host2 is also that of root@host2",
-        ],
+        &["root@host2: its clock is 3", "root@host3: its hostname host2 is also that of root@host2"],
     );
-    one.run("mv /usr/bin/real /usr/bin/uname").ok();
     two.run("mv /usr/bin/real /usr/bin/date").ok();
     three.run("hostname host3").ok();
+
+    // What counts is what a kernel can do, not its version.
+    replace(one, "uname", r#"exec setarch --uname-2.6 real "$@""#);
+    replace(two, "timeout", r#"exec strace -f -o /dev/null -e inject=mount_setattr:error=ENOSYS real "$@""#);
+    assert_refused(site, ADD, &["root@host2: its kernel ", " lacks mount_setattr(2): boot"]);
+    two.run("mv /usr/bin/real /usr/bin/timeout").ok();
 
     assert!(site.laptop.run(&format!("{ADD} --dry-run")).ok().contains("host2 (203.0.113.12): install Skep"));
     for server in &site.servers {

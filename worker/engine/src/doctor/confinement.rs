@@ -1,16 +1,28 @@
-//! Checks for `skep doctor` whether this host can limit and confine containers.
+//! Checks for `skep doctor` whether this host can run, limit and confine containers.
 
 use skep_keeper::runtime::missing_controllers;
 use skep_model::{Check, Finding};
 use skep_runtime::Env;
 
 use crate::host::apparmor;
+use crate::host::kernel::missing_kernel_features;
 
-/// Warnings only: containers run in any case.
+/// A feature that the kernel lacks is a fault. The rest are warnings, since containers still run.
 pub async fn check_confinement(env: &Env) -> Vec<Finding> {
-    let look =
-        || missing_controllers().into_iter().map(judge_controller).chain(apparmor::finding()).collect();
+    let look = || {
+        let features = missing_kernel_features().into_iter().map(judge_feature);
+        features
+            .chain(missing_controllers().into_iter().map(judge_controller))
+            .chain(apparmor::finding())
+            .collect()
+    };
     env.spawn_blocking("confinement check", look).await.unwrap_or_default()
+}
+
+fn judge_feature(name: String) -> Finding {
+    Finding::fault(Check::Kernel, format!("the kernel lacks {name}, which containers need"))
+        .cause("the kernel is too old, was built without it, or does not let the daemon use it")
+        .fix("boot your distribution's current kernel, with its modules")
 }
 
 fn judge_controller(name: &str) -> Finding {

@@ -7,3 +7,4 @@ pub(crate) mod disk_users;
 pub(crate) mod facts;
 pub(crate) mod file_watch;
 pub(crate) mod id;
+pub(crate) mod kernel;

@@ -19,12 +19,8 @@ pub(super) async fn check() -> Option<Finding> {
     }
     let (sender, receiver) = oneshot::channel();
     let work = move || {
-        let tried = match unshare(CloneFlags::CLONE_NEWNET) {
-            Ok(()) => try_all(),
-            Err(error) => Err(format!("cannot create a network namespace: {error}")),
-        };
         // The receiver may be gone.
-        let _ = sender.send(tried);
+        let _ = sender.send(try_kernel());
     };
     // The thread, and with it the namespace, ends after the trial.
     let started = std::thread::Builder::new().name("skep-trial".into()).spawn(work);
@@ -36,7 +32,13 @@ pub(super) async fn check() -> Option<Finding> {
     tried.err().map(judge)
 }
 
-fn try_all() -> std::result::Result<(), String> {
+/// Moves the calling thread to a new network namespace, and creates all parts of a host's network there.
+///
+/// # Errors
+/// What the kernel has refused, for users.
+pub fn try_kernel() -> std::result::Result<(), String> {
+    unshare(CloneFlags::CLONE_NEWNET)
+        .map_err(|error| format!("cannot create a network namespace: {error}"))?;
     let made: Result<()> = try_everything(Ipv4Addr::LOCALHOST, limits::TUNNEL_PORT_DEFAULT);
     made.map_err(|error| error.to_string())
 }

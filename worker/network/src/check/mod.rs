@@ -12,5 +12,6 @@ mod sessions;
 pub use checks::{check_basics, check_host, check_node_ports, check_published_ports};
 pub(crate) use checks::{check_member, check_routinely, check_unheard};
 pub(crate) use firewall::judge_firewall_failure;
+pub use kernel::try_kernel;
 pub use ports::check_port;
 pub(crate) use sessions::check_sessions;

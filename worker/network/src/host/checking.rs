@@ -1,18 +1,19 @@
 //! Information for `skep doctor` about this host's network.
 
 use std::net::{IpAddr, Ipv4Addr};
+use std::os::fd::AsFd;
 
 use skep_model::{Check, Finding, Protocol};
 
-use super::Host;
 use super::ruleset::{install, table};
 use super::services::Key;
 use super::tunnel::{Device, Kind, Number, OuterAddress, TunnelEnd};
+use super::{Host, links};
 use crate::family::Family;
 use crate::netlink::NetlinkSocket;
-use crate::nft::Batch;
+use crate::nft::{Batch, Expression, Register};
 use crate::sysctl::has_ipv6;
-use crate::{Result, reserve};
+use crate::{Result, namespace_of, reserve};
 
 /// MTU of the link that is created for a trial.
 const MTU_BYTES: u32 = 1450;
@@ -109,6 +110,9 @@ fn is_own(address: IpAddr) -> bool {
 /// Creates all parts of a host's network in the calling thread's network namespace, which must not be used
 /// afterwards.
 pub(crate) fn try_everything(address: Ipv4Addr, port: u16) -> Result<()> {
+    // The link and the chain are named after the modules that they need, because an error shows their names.
+    let namespace = namespace_of(nix::unistd::gettid().as_raw())?;
+    NetlinkSocket::route()?.all(&[links::make_pair("veth", &[], MTU_BYTES, namespace.as_fd())], &[])?;
     let outer = OuterAddress { address, port };
     if let Some(number) = Number::new(1) {
         let device = Device { kind: Kind::Unencrypted, number, outer: Some(outer), mtu: MTU_BYTES };
@@ -119,6 +123,8 @@ pub(crate) fn try_everything(address: Ipv4Addr, port: u16) -> Result<()> {
     let batches = families.map(|family| {
         let mut batch = Batch::new(table(family));
         install(&mut batch, end.map(|end| end.shown(family)), end.as_ref());
+        batch.chain("nft_numgen", None);
+        batch.rule("nft_numgen", &[Expression::Next { modulus: 2, to: Register(0) }]);
         batch
     });
     Batch::commit_all(batches, &mut NetlinkSocket::netfilter()?)

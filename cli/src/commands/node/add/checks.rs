@@ -5,9 +5,8 @@ use std::ops::RangeInclusive;
 use skep_model::limits::CLUSTER_PORT_DEFAULT;
 
 use super::plan::Request;
-use crate::commands::hosts::{Facts, numbers};
+use crate::commands::hosts::Facts;
 
-const OLDEST_KERNEL: [u64; 2] = [5, 15];
 /// Clocks that differ by more seconds than this are not synchronised.
 const CLOCKS_APART: i64 = 10;
 
@@ -19,7 +18,7 @@ pub(super) fn problems(request: &Request<'_>, host: &Facts) -> Vec<String> {
     if let Some(problem) = other_swarm(host) {
         return vec![problem];
     }
-    [kernel(host), clock(request, host), name(request, host), service(host)].into_iter().flatten().collect()
+    [clock(request, host), name(request, host), service(host)].into_iter().flatten().collect()
 }
 
 fn other_swarm(host: &Facts) -> Option<String> {
@@ -38,12 +37,6 @@ fn other_swarm(host: &Facts) -> Option<String> {
             format!("port {CLUSTER_PORT_DEFAULT} is in use. If Docker is in a swarm there, run \"docker swarm leave\" first")
         })
     }
-}
-
-fn kernel(host: &Facts) -> Option<String> {
-    let (kernel, [major, minor]) = (host.get("kernel"), OLDEST_KERNEL);
-    (numbers(kernel).as_slice() < OLDEST_KERNEL.as_slice())
-        .then(|| format!("its kernel is {kernel}, and Skep needs {major}.{minor} or newer"))
 }
 
 /// A clock is wrong if it disagrees with most others. This computer's is one of them.

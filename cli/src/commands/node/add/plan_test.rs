@@ -108,7 +108,6 @@ fn ports_of_other_servers_and_of_the_users_rules_stay_as_they_are() {
 fn a_problem_is_named_with_its_host() {
     for (lines, words) in [
         ("system=Darwin", "it runs Darwin"),
-        ("kernel=5.4.0-200-generic", "its kernel is 5.4.0-200-generic, and Skep needs 5.15"),
         ("clock=1300", "its clock is 299 s ahead of the others"),
         ("clock=900", "its clock is 100 s behind the others"),
         ("name=h1", "its hostname h1 is also that of root@h1"),

@@ -8,7 +8,7 @@ use skep_rest::{Info, Node};
 
 use super::plan::{Entry, HostPlan, Plan, manager_address};
 use super::target::{Target, existing};
-use crate::commands::hosts::{Host, Lines, scripts, trouble, within};
+use crate::commands::hosts::{Host, Lines, refuse, scripts, trouble, within};
 use crate::commands::node::change;
 
 /// How long a node may take to become ready, or a manager.
@@ -16,6 +16,13 @@ const READY: Duration = Duration::from_secs(120);
 
 pub(super) async fn carry_out(plan: &Plan, hosts: &[Host], target: &mut Target) -> Result<(), Failure> {
     let all = || plan.hosts.iter().zip(hosts);
+    let new = || all().filter(|(own, _)| own.is_new());
+    if let Err(failure) = together(new().map(|(own, host)| try_host(own, host))).await {
+        // A host that cannot be reached keeps its upload until the next one replaces it.
+        let staged = new().filter(|(own, _)| own.upload.is_some());
+        join_all(staged.map(|(_, host)| host.run(scripts::UNSTAGE, &[]))).await;
+        return Err(refuse(&[failure.to_string()]));
+    }
     together(all().map(|(own, host)| prepare(plan, own, host))).await?;
     if let Some((own, host)) = all().find(|(own, _)| own.entry == Entry::Creates) {
         target.adopt()?;
@@ -57,12 +64,24 @@ pub(super) async fn carry_out(plan: &Plan, hosts: &[Host], target: &mut Target) 
     Ok(())
 }
 
-/// Everything before the swarm.
-async fn prepare(plan: &Plan, own: &HostPlan, host: &Host) -> Result<(), Failure> {
+/// Uploads the program if the host has none, and lets it try the kernel's features.
+async fn try_host(own: &HostPlan, host: &Host) -> Result<(), Failure> {
     if let Some(binary) = &own.upload {
         let staged = host.stage(binary).await?;
-        host.say(&format!("installing Skep {}", Lines(&staged).get("version")))?;
+        host.say(&format!("trying the kernel with Skep {}", Lines(&staged).get("version")))?;
     }
+    let tried = host.run(scripts::KERNEL, &[]).await?;
+    let missing: Vec<&str> = Lines(&tried).all("lacks").collect();
+    if missing.is_empty() {
+        return Ok(());
+    }
+    let (kernel, missing) = (host.facts.get("kernel"), missing.join(", "));
+    let advice = "boot the distribution's current kernel, with its modules";
+    Err(Failure::operation(&host.facts.destination, format!("its kernel {kernel} lacks {missing}: {advice}")))
+}
+
+/// Everything else before the swarm.
+async fn prepare(plan: &Plan, own: &HostPlan, host: &Host) -> Result<(), Failure> {
     if own.admits_user {
         host.run(scripts::JOIN_GROUP, &[("user", host.facts.get("user"))]).await?;
         host.shell.log_out().await;
