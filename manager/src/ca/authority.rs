@@ -352,4 +352,11 @@ mod tests {
             assert!(matches!(refused, Err(CaError::OtherKey(_))), "recorded: '{recorded}'");
         }
     }
+
+    #[test]
+    fn a_worker_that_renews_like_a_manager_stays_a_worker() {
+        let worker = manager().into_worker();
+        let renewal = Renewal { address: "10.0.0.2:2377".into(), lost_raft_id: Some(2), format: FORMAT };
+        assert_eq!(renewed(&worker, 9, &renewal), worker);
+    }
 }

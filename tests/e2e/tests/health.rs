@@ -135,4 +135,14 @@ mod tests {
         until("it is shown", || listed(&host).contains("(unhealthy)").then_some(()));
         host.skep(&["rm", "-f", "plain"]).ok();
     }
+
+    #[test]
+    fn a_check_that_writes_much_and_leaves_a_child_ends_with_little_output() {
+        let host = host();
+        let script = "sleep 1000 & busybox seq 200000";
+        serve(&host, "loud", "sleep 1000", json!({ "Test": ["CMD-SHELL", script], "Interval": 10 * SHORT }));
+        let container = inspected(&host, &in_state(&host, "loud", "running"));
+        let output = container["State"]["Health"]["Log"][0]["Output"].as_str().unwrap();
+        assert!(output.len() <= 4096 && output.contains("200000"), "{}", output.len());
+    }
 }

@@ -70,4 +70,15 @@ mod tests {
         host.skep(&["config", "rm", "site"]).ok();
         assert_eq!(host.skep(&["secret", "ls", "-q"]).ok(), "");
     }
+
+    #[test]
+    fn the_debug_log_has_no_secret() {
+        let host = Host::started();
+        host.skep(&["swarm", "init"]).ok();
+        host.skep_with_input(&["secret", "create", "key", "-"], "marker-one").ok();
+        host.skep_with_input(&["secret", "update", "--update-from", "-", "key"], "marker-two").ok();
+        let log = host.daemon_log();
+        // "marker" as text, in Base64 and as a list of bytes.
+        assert!(!["marker-", "bWFya2Vy", "109, 97, 114, 107"].iter().any(|form| log.contains(form)), "{log}");
+    }
 }

@@ -56,3 +56,24 @@ fn fields(root: Option<&Path>, file: &str, name: &str) -> Result<Vec<String>, Bu
     let found = text.lines().map(|line| line.split(':')).find(|fields| fields.clone().next() == Some(name));
     Ok(found.into_iter().flatten().map(str::to_owned).collect())
 }
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::FileExt;
+
+    use rustix::fs::{CWD, FileType, Mode, mknodat};
+
+    use super::*;
+
+    #[test]
+    fn only_the_start_of_a_regular_file_is_read() {
+        let root = tempfile::tempdir().unwrap();
+        std::fs::create_dir(root.path().join("etc")).unwrap();
+        mknodat(CWD, root.path().join("etc/group"), FileType::Fifo, Mode::RUSR, 0).unwrap();
+        let passwd = File::create(root.path().join("etc/passwd")).unwrap();
+        passwd.write_all_at(b"early:x:1:2:\n7:x:0:0:\n", 0).unwrap();
+        passwd.write_all_at(b"\nlate:x:3:4:\n", MAX_ACCOUNTS).unwrap();
+        let found = ["early", "7", "late", "1:staff"].map(|text| owner(text, Some(root.path())).ok());
+        assert_eq!(found, [Some((1, 2)), Some((7, 7)), None, None]);
+    }
+}

@@ -331,3 +331,20 @@ fn a_damaged_archive_is_not_called_a_layer() {
         unpack_archive(&root, &b"no archive"[..], UnpackOptions::default()).unwrap_err().to_string();
     assert!(damaged.starts_with("cannot unpack the archive: "), "{damaged}");
 }
+
+#[test]
+fn the_map_of_a_sparse_file_has_a_limit() {
+    let map = "0,0,".repeat((1 << 19) + 1);
+    let layer = Layer::new().xattrs(&[("GNU.sparse.map", map.as_bytes())]).file("x", "");
+    assert!(layer.refused().contains("too many holes"));
+}
+
+#[test]
+fn modes_and_attributes_are_not_set_through_links() {
+    let marker = tempfile::NamedTempFile::new().unwrap();
+    let note = [("SCHILY.xattr.user.note", &b"x"[..])];
+    let layer = Layer::new().xattrs(&note).link(EntryType::Symlink, "soft", marker.path().to_str().unwrap());
+    layer.xattrs(&note).link(EntryType::Link, "hard", "soft").extract().unwrap();
+    assert_eq!(marker.path().metadata().unwrap().mode() & 0o777, 0o600);
+    assert!(getxattr(marker.path(), "user.note", &mut [0; 1]).is_err());
+}

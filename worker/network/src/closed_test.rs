@@ -1,6 +1,6 @@
-//! Tests of what must stay closed: ports on 127.0.0.1, and the ingress network.
+//! Tests of what must stay closed: ports on 127.0.0.1, the ingress network, and link-local IPv6.
 
-use std::net::{Ipv4Addr, TcpStream};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddrV6, TcpStream, UdpSocket};
 use std::time::Duration;
 
 use hickory_proto::rr::RecordType;
@@ -80,5 +80,27 @@ fn no_name_leads_to_another_container_on_the_ingress_network() {
         assert_eq!([found(&web, "db-name"), found(&db, "db-name")], [["10.0.1.6"], ["10.0.1.6"]]);
         assert_eq!(found(&alone, "alone-name"), ["10.0.3.7"]);
         assert!(found(&alone, "db-name").is_empty());
+    });
+}
+
+/// Router advertisements count only from such an address.
+#[test]
+fn nothing_arrives_from_a_link_local_address_of_a_container() {
+    in_lab(|lab| async move {
+        let network = lab.open().await;
+        let only_ipv4 = Cell::attached(&network, "four", vec![on(1, 5)]).await;
+        let both = Cell::attached(&network, "both", vec![on6(2, 5)]).await;
+        assert_eq!(run(&only_ipv4.namespace, "ip -6 -o address show dev eth0"), "");
+        let listener = UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 9)).unwrap();
+        listener.set_read_timeout(Some(Duration::from_millis(300))).unwrap();
+        for cell in [only_ipv4, both] {
+            run(&cell.namespace, "ip address add fe80::5/64 dev eth0 nodad");
+            inside(&cell.namespace, || {
+                let link = nix::net::if_::if_nametoindex("eth0").unwrap();
+                let at = |address: &str| SocketAddrV6::new(address.parse().unwrap(), 9, 0, link);
+                UdpSocket::bind(at("fe80::5")).unwrap().send_to(b"marker", at("ff02::1")).unwrap();
+            });
+            assert!(listener.recv(&mut [0; 8]).is_err());
+        }
     });
 }

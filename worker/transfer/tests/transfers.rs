@@ -235,3 +235,24 @@ async fn a_layer_that_may_not_be_mounted_is_uploaded() {
     node.transfers.push(PushRequest { image: copy.clone(), login: None }).outcome().await.unwrap();
     assert_eq!(Node::new().pull(&copy.to_string()).await.unwrap().id, id);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_malformed_digest_fails_only_its_pull() {
+    let (server, node) = (Server::start(), Node::new());
+    let good = server.push_image("team/app", "good", &[layer("a", 10)]);
+    let (kind, bytes) = server.manifest("team/app", &good).unwrap();
+    let image: serde_json::Value = serde_json::from_slice(&bytes).unwrap();
+    for digest in ["", "sha256:", "sha256:ä", "sha256:../../marker", "none:00"] {
+        let entry = json!({"digest": digest, "size": 1});
+        for bad in [
+            json!({"manifests": [entry]}),
+            json!({"config": entry}),
+            json!({"config": image["config"], "layers": [entry]}),
+        ] {
+            server.put_manifest("team/app", "bad", &kind, bad.to_string());
+            let error = node.pull(&format!("{}/team/app:bad", server.address())).await.unwrap_err();
+            assert!(!matches!(*error, TransferError::Stopped), "{bad} caused a panic");
+        }
+    }
+    node.pull(&format!("{}/team/app:good", server.address())).await.unwrap();
+}

@@ -76,3 +76,12 @@ async fn archives_can_not_leave_their_directory() {
     archive.finish().unwrap();
     assert!(site.error("FROM scratch\nADD t.tar /n/").await.contains("may lead out of it"));
 }
+
+#[tokio::test]
+async fn special_files_are_not_copied() {
+    use rustix::fs::{CWD, FileType, Mode, mknodat};
+    let (site, _outside) = site();
+    mknodat(CWD, site.context.path().join("dir/pipe"), FileType::Fifo, Mode::RUSR, 0).unwrap();
+    site.build("FROM scratch\nCOPY dir /").await;
+    assert_eq!(site.files(), ["644 0:0 a a"]);
+}

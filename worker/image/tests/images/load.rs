@@ -233,3 +233,10 @@ fn an_index_that_is_also_an_image_is_refused() {
     layout.manifests = vec![layout.blob(both.to_string().as_bytes())];
     assert!(refused(&layout.bytes()).ends_with("is both an index and an image"));
 }
+
+#[test]
+fn a_huge_manifest_is_not_read() {
+    let mut layout = Layout::default();
+    layout.manifests = vec![layout.blob(&vec![b' '; skep_model::limits::IMAGE_DOCUMENT_BYTES_MAX + 1])];
+    assert!(refused(&layout.bytes()).contains("is longer than the limit"));
+}

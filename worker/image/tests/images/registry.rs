@@ -214,3 +214,16 @@ fn an_unchecked_blob_never_stands_for_a_layer() {
     let blobs: Vec<_> = sending.layers()[0].sources.iter().map(|source| &source.layer).collect();
     assert_eq!(blobs, [&remote(&gzip(&layer)); 2]);
 }
+
+#[test]
+fn a_history_need_not_match_the_layers() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = ImageStore::open(directory.path()).unwrap();
+    let layer = tar(&[("a", b"1")]);
+    let rootfs = serde_json::json!({"type": "layers", "diff_ids": [digest(&layer)]});
+    let raw = serde_json::json!({"rootfs": rootfs, "history": [{}, {"created": null}, {}]}).to_string();
+    let receiving = store.receive(raw.as_bytes(), vec![remote(&layer)]).unwrap();
+    receiving.unpack(0, layer.as_slice()).unwrap();
+    receiving.finish(&names(&["web"]), None).unwrap();
+    assert_eq!(store.history(&store.find("web").unwrap()).unwrap().len(), 3);
+}

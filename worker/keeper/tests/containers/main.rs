@@ -2,6 +2,8 @@
 //! busybox-static).
 
 #[cfg(test)]
+mod advisories;
+#[cfg(test)]
 mod bench;
 #[cfg(test)]
 mod deadlines;
