@@ -13,9 +13,9 @@ mod map;
 #[cfg(test)]
 mod packages;
 #[cfg(test)]
-mod scenarios;
-#[cfg(test)]
 mod sizes;
+#[cfg(test)]
+mod tables;
 #[cfg(test)]
 mod tree;
 #[cfg(test)]

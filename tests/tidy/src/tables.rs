@@ -1,4 +1,4 @@
-//! Checks that tests/SCENARIOS.md only names existing tests.
+//! Checks that tests/SCENARIOS.md and tests/ADVISORIES.md name only existing tests.
 
 use std::fs;
 
@@ -6,7 +6,16 @@ use crate::tree::root;
 
 #[test]
 fn every_test_that_the_scenarios_name_exists() {
-    let table = fs::read_to_string(root().join("tests/SCENARIOS.md")).unwrap();
+    assert_tests_exist("tests/SCENARIOS.md", 100);
+}
+
+#[test]
+fn every_test_that_the_advisories_name_exists() {
+    assert_tests_exist("tests/ADVISORIES.md", 60);
+}
+
+fn assert_tests_exist(page: &str, more_than: usize) {
+    let table = fs::read_to_string(root().join(page)).unwrap();
     let (mut missing, mut named) = (Vec::new(), 0);
     for line in table.lines().filter(|line| line.starts_with("| ")) {
         // The file that contains the tests named after it.
@@ -22,6 +31,6 @@ fn every_test_that_the_scenarios_name_exists() {
             }
         }
     }
-    assert!(named > 100, "the table was not read: {named} tests");
-    assert!(missing.is_empty(), "tests/SCENARIOS.md names what is not there:\n{}", missing.join("\n"));
+    assert!(named > more_than, "the table was not read: {named} tests");
+    assert!(missing.is_empty(), "{page} names what is not there:\n{}", missing.join("\n"));
 }
