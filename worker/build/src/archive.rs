@@ -1,5 +1,6 @@
 //! Unpacks tar archives for `ADD`.
 
+use std::cell::Cell;
 use std::fs::File;
 use std::io::{BufReader, Cursor, Read};
 use std::path::{Component, Path, PathBuf};
@@ -9,6 +10,9 @@ use tar::{EntryType, Header};
 use crate::entry::Look;
 use crate::layer::Layer;
 use crate::{BuildError, attributes};
+
+/// Most bytes before an entry's content. The tar crate holds its long names, attributes and map of holes in memory.
+const HEADER_BYTES_MAX: usize = 4 << 20;
 
 /// Opens a file if it is a tar archive, plain or compressed. What can't be read as one is a file like others.
 pub(crate) fn open(path: &Path) -> Result<Option<Box<dyn Read>>, BuildError> {
@@ -37,18 +41,19 @@ pub(crate) fn unpack(
     layer: &mut Layer,
 ) -> Result<(), BuildError> {
     let wrong = || BuildError::file("unpack", path);
-    let mut archive = tar::Archive::new(BufReader::with_capacity(1 << 18, content));
+    let left = Cell::new(HEADER_BYTES_MAX);
+    let mut archive =
+        tar::Archive::new(Limited { source: BufReader::with_capacity(1 << 18, content), left: &left });
     layer.dir(dir, Look::new(0o755, owner.unwrap_or_default()), false)?;
     for entry in archive.entries().map_err(wrong())? {
         let mut entry = entry.map_err(wrong())?;
+        left.set(usize::MAX);
         let name = inside(&entry.path().map_err(wrong())?)?;
-        if name.as_os_str().is_empty() {
-            continue;
-        }
-        let place = dir.join(name);
+        let place = dir.join(&name);
         let look = look(entry.header(), owner).map_err(wrong())?;
         let link = entry.link_name().map_err(wrong())?.map(std::borrow::Cow::into_owned);
         match (entry.header().entry_type(), link) {
+            _ if name.as_os_str().is_empty() => {}
             (EntryType::Directory, _) => drop(layer.dir(&place, look, true)?),
             (EntryType::Symlink, Some(link)) => layer.link(&place, EntryType::Symlink, &link, look)?,
             (EntryType::Link, Some(link)) => {
@@ -65,8 +70,27 @@ pub(crate) fn unpack(
             }
             _ => {}
         }
+        // Content that was not needed counts too, since it is skipped on the way to the next entry.
+        left.set(HEADER_BYTES_MAX);
     }
     Ok(())
+}
+
+/// Fails after `left` bytes.
+struct Limited<'a, R> {
+    source: R,
+    left: &'a Cell<usize>,
+}
+
+impl<R: Read> Read for Limited<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
+        let count = self.source.read(buffer)?;
+        let too_long = || {
+            std::io::Error::other(format!("an entry's header has more than {} MiB", HEADER_BYTES_MAX >> 20))
+        };
+        self.left.set(self.left.get().checked_sub(count).ok_or_else(too_long)?);
+        Ok(count)
+    }
 }
 
 fn look(header: &Header, owner: Option<(u32, u32)>) -> std::io::Result<Look> {

@@ -82,3 +82,19 @@ fn parallel_copies_do_not_take_all_blocking_threads() {
     runtime.block_on(site.build(&format!("{stages}FROM base\n{copies}")));
     assert_eq!(site.ran().len(), 12);
 }
+
+#[tokio::test]
+async fn headers_in_an_added_archive_are_limited_and_files_are_not() {
+    let (site, large) = (Site::new(&[]), vec![b'x'; 5 << 20]);
+    for (name, comment) in [("file.tar", &b"short"[..]), ("header.tar", &large)] {
+        let mut archive = tar::Builder::new(std::fs::File::create(site.context.path().join(name)).unwrap());
+        let mut header = tar::Header::new_gnu();
+        header.set_metadata(&archive.get_ref().metadata().unwrap());
+        header.set_size(large.len() as u64);
+        archive.append_data(&mut header, "first", large.as_slice()).unwrap();
+        archive.append_pax_extensions([("comment", comment)]).unwrap();
+        archive.append_data(&mut header, "second", large.as_slice()).unwrap();
+    }
+    site.build("FROM scratch\nADD file.tar /").await;
+    assert!(site.error("FROM scratch\nADD header.tar /").await.contains("header has more than 4 MiB"));
+}
