@@ -4,11 +4,12 @@ use std::collections::HashMap;
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, Metadata};
 use std::io::{self, Write};
+use std::os::fd::AsRawFd;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{major, minor};
+use rustix::fs::{Mode, OFlags, ResolveFlags, major, minor, openat2};
 use skep_archive::pax_time;
 use skep_files::{LowerReferences, SELINUX_LABEL, Xattrs};
 use tar::{Builder, EntryType, Header};
@@ -29,33 +30,35 @@ pub(crate) const INCOMPLETE_LAYER: &str = "an older version of Skep made a layer
 /// # Errors
 /// When the directory cannot be read, or `out` fails.
 pub(crate) fn write_plain(directory: &Path, out: impl Write) -> io::Result<()> {
-    let mut archive = LayerPacker { root: directory, builder: Builder::new(out), linked: HashMap::new() };
-    archive.entry(Path::new("."), &fs::symlink_metadata(directory)?)?;
+    let mut archive =
+        LayerPacker { root: File::open(directory)?, builder: Builder::new(out), linked: HashMap::new() };
+    archive.entry(Path::new("."), &archive.open(Path::new("."))?)?;
     archive.contents()?;
     archive.builder.into_inner()?.flush()
 }
 
-struct LayerPacker<'a, W: Write> {
-    root: &'a Path,
+struct LayerPacker<W: Write> {
+    root: File,
     builder: Builder<W>,
     /// Files with several names, by device and inode number. The first name has the content; the others
     /// become hard links.
     linked: HashMap<(u64, u64), PathBuf>,
 }
 
-impl<W: Write> LayerPacker<'_, W> {
+impl<W: Write> LayerPacker<W> {
     /// Writes everything below the root, each directory followed by its contents.
     fn contents(&mut self) -> io::Result<()> {
         let mut waiting = self.paths_in(Path::new(""))?;
         while let Some(path) = waiting.pop() {
-            let found = fs::symlink_metadata(self.root.join(&path))?;
+            let file = self.open(&path)?;
+            let found = file.metadata()?;
             let kind = found.file_type();
             if kind.is_char_device() && found.rdev() == 0 {
                 let (dir, name) = (path.parent(), path.file_name().unwrap_or_default());
                 self.mark(dir.unwrap_or(Path::new("")), &[OsStr::new(REMOVED_MARK), name])?;
             } else if !kind.is_socket() {
                 // A socket is useless without the process that created it, and archives cannot contain one.
-                self.entry(&path, &found)?;
+                self.entry(&path, &file)?;
             }
             if kind.is_dir() {
                 waiting.extend(self.paths_in(&path)?);
@@ -66,14 +69,23 @@ impl<W: Write> LayerPacker<'_, W> {
 
     /// The paths of a directory's entries, in descending order.
     fn paths_in(&self, dir: &Path) -> io::Result<Vec<PathBuf>> {
-        let names = fs::read_dir(self.root.join(dir))?.map(|entry| Ok(entry?.file_name()));
+        let names = fs::read_dir(path_of(&self.open(dir)?))?.map(|entry| Ok(entry?.file_name()));
         let mut names = names.collect::<io::Result<Vec<OsString>>>()?;
         names.sort_unstable();
         Ok(names.into_iter().rev().map(|name| dir.join(name)).collect())
     }
 
-    fn entry(&mut self, path: &Path, found: &Metadata) -> io::Result<()> {
-        let whole = self.root.join(path);
+    /// A handle (`O_PATH`) that was reached through no link. A container that is committed without a pause can replace
+    /// any part of a path by one, which would be resolved on the node.
+    fn open(&self, path: &Path) -> io::Result<File> {
+        let flags = OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+        Ok(openat2(&self.root, Path::new(".").join(path), flags, Mode::empty(), ResolveFlags::NO_SYMLINKS)?
+            .into())
+    }
+
+    fn entry(&mut self, path: &Path, file: &File) -> io::Result<()> {
+        let (found, parent) = (&file.metadata()?, self.open(path.parent().unwrap_or(path))?);
+        let whole = path_of(&parent).join(path.file_name().unwrap_or(OsStr::new(".")));
         let mut header = Header::new_gnu();
         header.set_mode(found.mode() & 0o7777);
         header.set_uid(found.uid().into());
@@ -99,7 +111,7 @@ impl<W: Write> LayerPacker<'_, W> {
         }
         if kind.is_file() {
             header.set_size(found.len());
-            return self.builder.append_data(&mut header, path, File::open(&whole)?);
+            return self.builder.append_data(&mut header, path, File::open(path_of(file))?);
         }
         header.set_entry_type(if kind.is_dir() {
             EntryType::Directory
@@ -147,4 +159,8 @@ impl<W: Write> LayerPacker<'_, W> {
         }
         Ok(records)
     }
+}
+
+fn path_of(handle: &File) -> PathBuf {
+    format!("/proc/self/fd/{}", handle.as_raw_fd()).into()
 }

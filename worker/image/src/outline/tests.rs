@@ -1,6 +1,6 @@
 //! Tests that every archive is restored byte for byte, or is known not to be restorable.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io;
 
 use proptest::prelude::*;
@@ -151,5 +151,33 @@ proptest! {
                 prop_assert!(again.unwrap() == bytes, "not the same archive");
             }
         }
+    }
+}
+
+#[test]
+fn a_directory_that_becomes_a_link_is_not_followed() {
+    /// Replaces the directory as soon as this name is in the archive.
+    struct Replacing<'a>(&'a std::path::Path, &'a str);
+    impl io::Write for Replacing<'_> {
+        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+            assert!(!bytes.starts_with(b"outside"));
+            if bytes.starts_with(self.1.as_bytes()) && !self.0.join("moved").exists() {
+                fs::rename(self.0.join("layer/dir"), self.0.join("moved"))?;
+                std::os::unix::fs::symlink("../outside", self.0.join("layer/dir"))?;
+            }
+            Ok(bytes.len())
+        }
+
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+    for moment in ["dir", "dir/a"] {
+        let home = tempfile::tempdir().unwrap();
+        for file in ["layer/dir/a", "layer/dir/marker", "outside/marker"] {
+            fs::create_dir_all(home.path().join(file).parent().unwrap()).unwrap();
+            fs::write(home.path().join(file), file).unwrap();
+        }
+        write_plain(&home.path().join("layer"), Replacing(home.path(), moment)).unwrap_err();
     }
 }
