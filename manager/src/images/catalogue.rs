@@ -123,6 +123,7 @@ impl ImageCatalogue {
             }
             duties.kept.push(id.clone());
             if keepers.len() < COPIES
+                && now.connected.contains(&node)
                 && let Some(to) = place(&reports, now, (node, id, name), unfit)
                 && !is_pulling(now.view, to.node, name)
             {
@@ -192,7 +193,9 @@ fn with_addresses(
 /// Whether what `source` has pulled is of use to `node`. A registry gives each architecture another image.
 fn can_supply(now: SwarmSnapshot<'_>, source: NodeId, node: NodeId) -> bool {
     let architecture = |id| now.view.node(id).map(|node| &node.description.architecture);
-    now.connected.contains(&source) && architecture(source) == architecture(node)
+    // A node reports to a new leader before it has a session there, and must not be told that nobody relies on it.
+    let is_there = source == node || now.connected.contains(&source);
+    is_there && architecture(source) == architecture(node)
 }
 
 fn holder(now: SwarmSnapshot<'_>, node: NodeId, report: &Report) -> Option<ImageHolder> {
@@ -379,6 +382,11 @@ mod tests {
         assert_eq!(copies_and_kept(1, &images), (1, "sha256:a".into()));
         assert_eq!(copies_and_kept(2, &images), (0, "sha256:a".into()));
         assert_eq!(copies_and_kept(3, &images), (0, String::new()), "a third node may prune it");
+
+        let (new_leader, mut duties) =
+            (SwarmSnapshot { connected: &BTreeSet::new(), ..now }, ImageDuties::default());
+        catalogue.report_pulled(NodeId::new(3), &images, &[], new_leader, &mut duties);
+        assert_eq!(duties.kept, ["sha256:a"]);
 
         let sources = |image| catalogue.find_pulled(NodeId::new(3), image, now).holders.len();
         assert_eq!(sources("ghcr.io/shop/web:1@sha256:m"), 3);

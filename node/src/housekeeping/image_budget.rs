@@ -7,7 +7,7 @@ use std::time::Duration;
 use skep_engine::Engine;
 use skep_image::Image;
 use skep_manager::needed;
-use skep_model::ImageReference;
+use skep_model::{ImageName, ImageReference};
 
 use crate::member::running::Member;
 use crate::state::local::LocalState;
@@ -71,7 +71,8 @@ pub(crate) async fn named(state: &LocalState) -> Option<BTreeSet<String>> {
 
 /// An image may be stored under the tag or the digest that a service names, and the digest may be its id.
 fn names_of(name: &ImageReference) -> Vec<String> {
-    let tag = name.tag().map(|tag| name.with_tag(tag).canonical());
+    let implied_tag = name.digest().is_none().then_some(ImageName::DEFAULT_TAG);
+    let tag = name.tag().or(implied_tag).map(|tag| name.with_tag(tag).canonical());
     let digest = name.digest().map(|digest| [format!("{}@{digest}", name.repository()), digest.to_owned()]);
     tag.into_iter().chain(digest.into_iter().flatten()).collect()
 }

@@ -1,5 +1,6 @@
 //! The parts of a swarm member: engine, manager and worker, started and stopped together.
 
+use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
@@ -68,8 +69,8 @@ pub(crate) struct Member {
     sharing: Option<Task<()>>,
     /// Gets images from other nodes, while this node shares its own.
     pub(crate) swarm_images: Option<Weak<dyn SwarmImages>>,
-    /// The ids of the images from registries for which the swarm relies on this node.
-    pub(crate) kept_images: Latest<Vec<String>>,
+    /// The ids of the images from registries that the swarm does not need on this node, by the leader's last answer.
+    pub(crate) dispensable_images: Latest<BTreeSet<String>>,
     /// Pulls the images of scheduled jobs.
     pub(crate) pulling: Option<Task<()>>,
     /// Keeps the node's proxy up to date.
@@ -171,7 +172,7 @@ impl Member {
             locking,
             sharing,
             swarm_images: None,
-            kept_images: Latest::new(Vec::new()),
+            dispensable_images: Latest::new(BTreeSet::new()),
             pulling: None,
             routing: None,
             worker: Some(worker),

@@ -45,7 +45,7 @@ impl Member {
             managers,
             images,
             changed,
-            kept: self.kept_images.clone(),
+            dispensable: self.dispensable_images.clone(),
             unsendable: Arc::default(),
             failure: Mutex::default(),
         };

@@ -75,19 +75,17 @@ impl ImageHost for NodeImages {
         Ok(self.reported(&id.to_string(), removed))
     }
 
-    /// Removes those of these images that no container uses. Images that services need and no registry has are kept,
-    /// and if no manager says which ones these are, all that no registry has.
+    /// Removes those of these images that no container uses. An image that a service may need stays, unless a registry has
+    /// it and the leader has said that this node need not keep it. If no manager answers, any image may be needed.
     async fn images_prune(&self, wanted: Vec<String>) -> Result<(Vec<DeletedImage>, u64), HostError> {
         let engine = self.engine.clone();
         let named = image_budget::named(&self.state).await;
-        // Their registries may no longer give them out.
-        let kept = self.state.member(|member| member.kept_images.get()).unwrap_or_default();
+        let dispensable = self.state.member(|member| member.dispensable_images.get()).unwrap_or_default();
         let is_needed = move |image: &Image| {
-            image.is_local() && named.as_ref().is_none_or(|named| image_budget::is_named(image, named))
+            let is_named = named.as_ref().is_none_or(|named| image_budget::is_named(image, named));
+            is_named && (image.is_local() || !dispensable.contains(&image.id.to_string()))
         };
-        let in_use = move |image: &Image| {
-            user(&engine, image).is_some() || is_needed(image) || kept.contains(&image.id.to_string())
-        };
+        let in_use = move |image: &Image| user(&engine, image).is_some() || is_needed(image);
         let pruned = self.blocking(move |images| images.prune(&wanted, in_use)).await?;
         let mut deleted = Vec::new();
         let mut untagged = Vec::new();
