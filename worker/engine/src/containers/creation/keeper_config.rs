@@ -186,8 +186,10 @@ pub(super) fn resolv_conf(info: &ContainerInfo, of_host: &str) -> String {
     if info.on_host_network() {
         return of_host.to_owned();
     }
-    let search = of_host.lines().find_map(|line| line.strip_prefix("search "));
-    resolver(&info.dns, search.unwrap_or_default().trim())
+    // The last line of either kind counts (resolv.conf(5)).
+    let mut settings = of_host.lines().filter_map(|line| line.split_once([' ', '\t']));
+    let search = settings.rfind(|(key, _)| matches!(*key, "search" | "domain"));
+    resolver(&info.dns, search.map_or("", |(_, domains)| domains.trim()))
 }
 
 /// A resolv.conf that names the container's own DNS server, which asks the upstream servers.
@@ -310,7 +312,11 @@ mod tests {
     fn names_are_looked_up_as_asked() {
         let file = |spec: &ContainerSpec, name: &str| {
             let (info, _) = made(spec, LogFiles::default());
-            etc_files(&info, "search host.example").into_iter().find(|(known, _)| *known == name).unwrap().1
+            etc_files(&info, "search earlier.example\ndomain\thost.example")
+                .into_iter()
+                .find(|(known, _)| *known == name)
+                .unwrap()
+                .1
         };
         let plain = ContainerSpec::default();
         assert_eq!(
