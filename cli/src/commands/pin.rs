@@ -13,11 +13,21 @@ use crate::output;
 #[derive(Debug)]
 pub(crate) struct Pins<'a> {
     client: &'a Client,
-    known: BTreeMap<String, Option<Pin>>,
+    known: BTreeMap<String, Resolved>,
     /// The ids of the images that this command has built, by their canonical names.
     built: BTreeMap<String, String>,
     /// Those of them that the daemon does not know by name.
     planned: BTreeMap<String, Pin>,
+}
+
+/// The answer for one name.
+#[derive(Debug)]
+enum Resolved {
+    Pinned(Pin),
+    /// It has a digest already, or no registry can have it.
+    AsItIs,
+    /// Why the registry did not tell.
+    Unknown(String),
 }
 
 /// What an image's tag resolves to.
@@ -55,30 +65,51 @@ impl<'a> Pins<'a> {
 
     /// Adds the digest to the spec's image and the image's platforms to the spec. An image that no registry has
     /// gets its id as the digest; nodes send it to each other. Returns false if the registry does not answer,
-    /// which only gives a warning.
+    /// which only gives a warning. The spec then keeps the digest of its `current` image, if that has the same tag: a node
+    /// may have an older image under the tag alone.
     ///
     /// # Errors
     /// If the user's login cannot be read.
-    pub(crate) async fn pin(&mut self, spec: &mut ServiceSpec) -> Result<bool, Failure> {
+    pub(crate) async fn pin(
+        &mut self,
+        spec: &mut ServiceSpec,
+        current: Option<&str>,
+    ) -> Result<bool, Failure> {
         let name = spec.task.container.image.clone();
-        if !self.known.contains_key(&name) {
-            let pin = self.ask(&name).await?;
-            self.known.insert(name.clone(), pin);
+        let is_first = !self.known.contains_key(&name);
+        if is_first {
+            let resolved = self.ask(&name).await?;
+            self.known.insert(name.clone(), resolved);
         }
-        let Some(Some(pin)) = self.known.get(&name) else { return Ok(false) };
-        spec.task.container.image.clone_from(&pin.image);
-        spec.task.placement.platforms.clone_from(&pin.platforms);
-        Ok(true)
+        match (self.known.get(&name), current.filter(|current| is_pin_of(current, &name))) {
+            (Some(Resolved::Pinned(pin)), _) => {
+                spec.task.container.image.clone_from(&pin.image);
+                spec.task.placement.platforms.clone_from(&pin.platforms);
+                return Ok(true);
+            }
+            (Some(Resolved::Unknown(reason)), Some(current)) => {
+                current.clone_into(&mut spec.task.container.image);
+                output::warning(&format!(
+                    "WARNING: cannot pin {name} to a digest, so {} keeps its current image, even if the tag has moved: {reason}",
+                    spec.name
+                ));
+            }
+            (Some(Resolved::Unknown(reason)), None) if is_first => output::warning(&format!(
+                "WARNING: cannot pin {name} to a digest, so nodes may run different versions of it: {reason}"
+            )),
+            _ => {}
+        }
+        Ok(false)
     }
 
-    async fn ask(&self, name: &str) -> Result<Option<Pin>, Failure> {
+    async fn ask(&self, name: &str) -> Result<Resolved, Failure> {
         // The daemon refuses an invalid name and says why.
-        let Ok(image) = name.parse::<ImageReference>() else { return Ok(None) };
+        let Ok(image) = name.parse::<ImageReference>() else { return Ok(Resolved::AsItIs) };
         if image.digest().is_some() || is_builtin_image(name) {
-            return Ok(None);
+            return Ok(Resolved::AsItIs);
         }
         if let Some(pin) = self.planned.get(&image.canonical()) {
-            return Ok(Some(pin.clone()));
+            return Ok(Resolved::Pinned(pin.clone()));
         }
         let path = format!("/distribution/{}/json", Query::segment(name));
         match logged_in(self.client, image.domain())?.get::<DistributionInspect>(&path).await {
@@ -86,17 +117,18 @@ impl<'a> Pins<'a> {
                 // An image that has been pushed has a manifest, by whose digest nodes pull it.
                 let built = self.built.get(&image.canonical()).filter(|_| found.descriptor.size == 0);
                 let image = format!("{image}@{}", built.unwrap_or(&found.descriptor.digest));
-                Ok(Some(Pin { image, platforms: platforms(found) }))
+                Ok(Resolved::Pinned(Pin { image, platforms: platforms(found) }))
             }
-            Err(Failure::Daemon { message, .. }) => {
-                output::warning(&format!(
-                    "WARNING: cannot pin {name} to a digest, so nodes may run different versions of it: {message}"
-                ));
-                Ok(None)
-            }
+            Err(Failure::Daemon { message, .. }) => Ok(Resolved::Unknown(message)),
             Err(failure) => Err(failure),
         }
     }
+}
+
+/// Whether `image` is `name` with a digest.
+fn is_pin_of(image: &str, name: &str) -> bool {
+    let canonical = |name: &str| name.parse::<ImageReference>().ok().map(|name| name.canonical());
+    image.split_once('@').is_some_and(|(tagged, _)| canonical(tagged) == canonical(name))
 }
 
 fn platforms(found: DistributionInspect) -> Vec<Platform> {

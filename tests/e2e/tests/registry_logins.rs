@@ -89,6 +89,7 @@ mod tests {
         skep(manager, &format!("service create --name unpinned {options} {first}/unpinned")).ok();
         skep(manager, &format!("service update --no-resolve-image --image {second}/unpinned unpinned"))
             .failed();
+        assert!(skep(manager, "service ps --no-trunc unpinned").ok().contains("update --with-registry-auth"));
         skep(manager, "service rollback unpinned").ok();
         until_all_run_on(manager, "host1");
 
@@ -114,6 +115,12 @@ mod tests {
         skep(manager, "node update --availability active host2").ok();
         until_all_run_on(manager, "host2");
         assert_eq!(skep(manager, "service exec app_web cat /web").ok(), "first-user web\n");
+
+        let updated = skep(manager, &format!("service update -d --image {first}/web app_web"));
+        assert!(updated.err.contains("app_web keeps its current image"), "{updated:?}");
+        let image =
+            skep(manager, "service inspect -f {{.Spec.TaskTemplate.ContainerSpec.Image}} app_web").ok();
+        assert!(image.contains("@sha256:"), "{image}");
     }
 
     fn another_stack_cannot_use_the_copies(cluster: &Cluster, registry: &str, ids: &[String]) {

@@ -51,9 +51,9 @@ pub(super) async fn service(
 async fn with_image(client: &Client, spec: ServiceSpec, image: String) -> Result<ServiceSpec, Failure> {
     let mut spec =
         skep_model::ServiceSpec::try_from(spec).map_err(|error| Failure::Invalid(error.to_string()))?;
-    spec.task.container.image = image;
+    let current = std::mem::replace(&mut spec.task.container.image, image);
     let mut spec = spec.with_familiar_image();
-    Pins::new(client).pin(&mut spec).await?;
+    Pins::new(client).pin(&mut spec, Some(&current)).await?;
     Ok(ServiceSpec::from(&spec))
 }
 

@@ -69,7 +69,7 @@ pub(crate) struct Create {
 impl Create {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let mut spec = self.spec()?;
-        self.registry.pin(client, &mut spec).await?;
+        self.registry.pin(client, &mut spec, None).await?;
         let caller = self.registry.client(client, self.program.image())?;
         let created: ServiceCreated =
             caller.post("/services/create", &skep_rest::ServiceSpec::from(&spec)).await?;

@@ -19,9 +19,14 @@ pub(crate) struct RegistryFlags {
 
 impl RegistryFlags {
     /// Replaces the image's tag with its digest, unless --no-resolve-image is given.
-    pub(crate) async fn pin(&self, client: &Client, spec: &mut ServiceSpec) -> Result<(), Failure> {
+    pub(crate) async fn pin(
+        &self,
+        client: &Client,
+        spec: &mut ServiceSpec,
+        current: Option<&str>,
+    ) -> Result<(), Failure> {
         if self.no_resolve_image != Some(true) {
-            Pins::new(client).pin(spec).await?;
+            Pins::new(client).pin(spec, current).await?;
         }
         Ok(())
     }

@@ -99,7 +99,7 @@ impl Update {
         }
         if self.image.is_some() {
             spec = spec.with_familiar_image();
-            self.registry.pin(client, &mut spec).await?;
+            self.registry.pin(client, &mut spec, Some(&before.task.container.image)).await?;
         }
         let caller = self.registry.client(client, &spec.task.container.image)?;
         let goal = Goal::service(client, &service.id, self.waiting.timeout, self.waiting.quiet).await?;

@@ -61,7 +61,8 @@ pub(crate) async fn pin(
             .filter(|before| before.labels.get(IMAGE_LABEL) == spec.labels.get(IMAGE_LABEL));
         pin_steps(&mut pins, spec, present.get(&spec.name), when).await?;
         let asked = same.is_none() || when == ResolveImage::Always;
-        if asked && pins.pin(spec).await? {
+        let current = present.get(&spec.name).map(|before| before.task.container.image.as_str());
+        if asked && pins.pin(spec, current).await? {
             continue;
         }
         // If the registry does not answer, keep the current digest. Otherwise every task would be replaced.
@@ -91,9 +92,10 @@ async fn pin_steps(
             .into_iter()
             .flat_map(|before| &before.pre_start)
             .find(|known| tag(&known.image) == tag(&step.image));
-        let mut own = ServiceSpec::default();
+        let mut own = ServiceSpec { name: format!("a step of {}", spec.name), ..ServiceSpec::default() };
+        let current = known.map(|known| known.image.as_str());
         own.task.container.image.clone_from(&step.image);
-        if (known.is_none() || when == ResolveImage::Always) && pins.pin(&mut own).await? {
+        if (known.is_none() || when == ResolveImage::Always) && pins.pin(&mut own, current).await? {
             step.image = own.task.container.image;
         } else if let Some(known) = known {
             step.image.clone_from(&known.image);

@@ -55,7 +55,8 @@ impl BuildHost for ConfinedBuild<'_> {
             if !self.registries.image_origin(name, login.clone()).await.is_open_to(&self.access.stack) {
                 self.need(
                     &format!(
-                        "image {name} was not built for the stack, and its registry does not give it to you"
+                        "image {name} was not built for the stack, and its registry does not give it to you: if it is \
+                         private, run skep login"
                     ),
                     &grant,
                 )?;

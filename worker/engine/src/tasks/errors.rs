@@ -4,6 +4,8 @@ use skep_executor::ControllerError;
 use skep_keeper::FailureKind;
 use skep_keeper::protocol::LEASE_MISSING;
 use skep_model::TaskError;
+use skep_registry::Error as RegistryError;
+use skep_transfer::TransferError;
 
 use crate::error::EngineError;
 
@@ -65,6 +67,16 @@ pub(super) fn reason(error: &EngineError) -> TaskError {
             FailureKind::Limit => TaskError::ResourceLimit { detail },
             _ => TaskError::Node { detail },
         },
+        // A login on the user's machine does not reach a service by itself.
+        EngineError::Pull { source, .. }
+            if matches!(
+                **source,
+                TransferError::Registry(RegistryError::Unauthorized { .. } | RegistryError::Denied { .. })
+            ) =>
+        {
+            let advice = "To give the service your login, run skep up again, or: skep service update --with-registry-auth SERVICE";
+            TaskError::Image { detail: format!("{detail}. {advice}") }
+        }
         EngineError::Image(_) | EngineError::Pull { .. } | EngineError::Fetch { .. } => {
             TaskError::Image { detail }
         }
