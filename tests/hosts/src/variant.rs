@@ -31,11 +31,13 @@ const DOCKER: &str = "systemctl enable --now docker
 tar -C / -c --transform s,usr/,, usr/bin/busybox | docker import - busybox
 docker run -d --restart always --stop-signal KILL -p 8070:80 -v /mnt/web:/web:ro busybox busybox httpd -f -h /web
 iptables -S FORWARD | grep -x -- '-P FORWARD DROP'";
+// By default, NetworkManager would hand its servers to the `resolvconf` of systemd-resolved, which is still installed.
 const NETWORK_MANAGER: &str = r#". <(grep -E '^(Address|Gateway)=' /etc/systemd/network/50-card.network)
 card=$(ip -o route show default | awk '{ print $5 }')
 systemctl mask --now $(systemctl list-unit-files --no-legend 'systemd-networkd*' 'systemd-resolved*' | awk '!/@/ { print $1 }')
 ip address flush $card
 rm /etc/resolv.conf
+printf '[main]\ndns=default\nrc-manager=file\n' > /etc/NetworkManager/conf.d/dns.conf
 systemctl enable --now NetworkManager
 nmcli connection add type ethernet con-name card ifname $card ipv6.method disabled \
   ipv4.method manual ipv4.addresses $Address ipv4.gateway $Gateway ipv4.dns $Gateway
