@@ -26,6 +26,11 @@ impl Dispatcher {
         self.with_images(|images, now| images.find_pulled(node, image, now))
     }
 
+    /// The ids of a node's images from registries for which the swarm does not rely on it.
+    pub(crate) fn spare_images(&self, node: NodeId) -> Vec<String> {
+        self.with_images(|images, now| images.spare(node, now))
+    }
+
     /// Finds the nodes with an image, which is given by its id or canonical name.
     pub(crate) fn find_image(&self, image: &str) -> FoundImage {
         self.with_images(|images, now| images.find(image, now))
@@ -33,7 +38,8 @@ impl Dispatcher {
 
     pub(super) fn with_images<T>(&self, read: impl FnOnce(&ImageCatalogue, SwarmSnapshot<'_>) -> T) -> T {
         let (view, connected) = (self.writer.view(), self.sessions.nodes());
-        let (used, time) = (self.named_images(), self.env.uptime());
+        let used = self.images.used(&view);
+        let time = self.env.uptime();
         read(&self.images, SwarmSnapshot { view: &view, connected: &connected, used: &used, time })
     }
 }

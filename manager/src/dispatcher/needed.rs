@@ -19,6 +19,9 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 pub struct Needed {
     /// References to images, as specs write them.
     pub images: Vec<String>,
+    /// The ids of this node's images from registries that it may prune all the same, because the swarm does not rely on it
+    /// for them. An older leader names none.
+    pub spare_images: Vec<String>,
     /// Names of volumes.
     pub volumes: Vec<String>,
 }
@@ -51,7 +54,7 @@ pub async fn needed(contacts: &Contacts) -> Result<Needed, NoLeader> {
         let mut request = Request::new(v1::NamedImagesRequest {});
         request.set_timeout(CALL_TIMEOUT);
         let answer = DispatcherClient::new(channel).named_images(request).await?.into_inner();
-        Ok(Needed { images: answer.images, volumes: answer.volumes })
+        Ok(Needed { images: answer.images, spare_images: answer.spare_images, volumes: answer.volumes })
     });
     asked.await
 }

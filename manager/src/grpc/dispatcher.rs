@@ -198,6 +198,7 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
     ) -> Result<Response<v1::NamedImagesResponse>, Status> {
         let (peer, dispatcher) = (self.authorizer.member(&request)?, self.dispatcher()?);
         let (images, volumes) = (dispatcher.named_images(), dispatcher.named_volumes(peer.node));
-        Ok(Response::new(v1::NamedImagesResponse { images, volumes }))
+        let spare_images = dispatcher.spare_images(peer.node);
+        Ok(Response::new(v1::NamedImagesResponse { images, volumes, spare_images }))
     }
 }

@@ -4,16 +4,18 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use skep_model::{
-    Availability, FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder, ImageName, Node, NodeId,
-    NodeRole, NodeState, PulledImage, TaskState,
+    Availability, FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder, Node, NodeId, NodeRole,
+    NodeState, PulledImage, TaskState,
 };
 use skep_store::View;
 
-use super::pulled::{PulledImages, canonical, used_names};
+use super::pulled::{PulledImages, canonical};
+use super::used::UsedImages;
 
 /// Number of nodes that should have an image that a service uses.
 const COPIES: usize = 2;
@@ -41,6 +43,7 @@ pub(crate) struct ImageCatalogue {
     reports: Mutex<BTreeMap<NodeId, Report>>,
     /// Locked after `reports`.
     pulled: Mutex<PulledImages>,
+    used: Mutex<Arc<UsedImages>>,
 }
 
 /// The state of the swarm at the moment.
@@ -49,13 +52,20 @@ pub(crate) struct SwarmSnapshot<'a> {
     pub(crate) view: &'a View,
     /// The nodes that have a session. Others may be gone.
     pub(crate) connected: &'a BTreeSet<NodeId>,
-    /// The images of services, as they name them.
-    pub(crate) used: &'a [String],
+    pub(crate) used: &'a UsedImages,
     /// The leader's uptime.
     pub(crate) time: Duration,
 }
 
 impl ImageCatalogue {
+    pub(crate) fn used(&self, view: &View) -> Arc<UsedImages> {
+        let mut used = self.used.lock();
+        if !used.is_current(view) {
+            *used = Arc::new(UsedImages::of(view));
+        }
+        Arc::clone(&used)
+    }
+
     /// Replaces a node's report, and returns what the node should do. `unfit` are nodes that it could not give
     /// a copy to.
     pub(crate) fn report(
@@ -72,17 +82,13 @@ impl ImageCatalogue {
         let images = report.images.clone();
         reports.insert(node, report);
         let mut duties = ImageDuties { again: LATER, ..ImageDuties::default() };
-        let used: BTreeMap<String, &String> = match images.is_empty() {
-            true => BTreeMap::new(),
-            false => now.used.iter().map(|name| (key(name), name)).collect(),
-        };
         for image in &images {
             let holders = holders(&reports, now, &image.id);
             if holders.iter().take(COPIES).any(|holder| holder.node == node) {
                 duties.again = SOON;
             }
             let mut keys = [&image.id].into_iter().chain(&image.names);
-            let name = keys.find_map(|key| used.get(key));
+            let name = keys.find_map(|key| now.used.named.get(key));
             if let (Some(name), [only]) = (name, holders.as_slice())
                 && only.node == node
                 && let Some(to) = place(&reports, now, (node, &image.id, name), unfit)
@@ -107,22 +113,17 @@ impl ImageCatalogue {
         now: SwarmSnapshot<'_>,
         duties: &mut ImageDuties,
     ) {
-        let used = if images.is_empty() { BTreeSet::new() } else { used_names(now.view) };
         let (reports, mut pulled) = (self.reports.lock(), self.pulled.lock());
         pulled.replace(node, images);
-        for PulledImage { name, id, .. } in images {
-            let found = pulled.find(name, COPIES, |other| can_supply(now, other, node));
-            let Some((_, keepers)) = found.filter(|(best, keepers)| best == id && keepers.contains(&node))
-            else {
-                continue;
-            };
-            // Also for an unused image: a service may name it at any moment, and nothing changes on the node then.
-            duties.again = SOON;
-            if !used.contains(name) {
+        for image @ PulledImage { name, id, .. } in images {
+            let keepers = keepers(&pulled, now, node, image);
+            if !keepers.contains(&node) {
                 continue;
             }
-            duties.kept.push(id.clone());
-            if keepers.len() < COPIES
+            // Also for an unused image: a service may name it at any moment, and nothing changes on the node then.
+            duties.again = SOON;
+            if now.used.running.contains(name)
+                && keepers.len() < COPIES
                 && now.connected.contains(&node)
                 && let Some(to) = place(&reports, now, (node, id, name), unfit)
                 && !is_pulling(now.view, to.node, name)
@@ -133,10 +134,22 @@ impl ImageCatalogue {
         }
     }
 
+    /// The ids of a node's images from registries for which no service relies on it. None before it has reported.
+    pub(crate) fn spare(&self, node: NodeId, now: SwarmSnapshot<'_>) -> Vec<String> {
+        let pulled = self.pulled.lock();
+        let mut spare: BTreeSet<&String> = pulled.of_node(node).iter().map(|image| &image.id).collect();
+        for image in pulled.of_node(node) {
+            if now.used.running.contains(&image.name) && keepers(&pulled, now, node, image).contains(&node) {
+                spare.remove(&image.id);
+            }
+        }
+        spare.into_iter().cloned().collect()
+    }
+
     /// The nodes from which `node` can get a service's image in place of its registry.
     pub(crate) fn find_pulled(&self, node: NodeId, image: &str, now: SwarmSnapshot<'_>) -> FoundImage {
         let name = canonical(image);
-        let is_used = used_names(now.view).contains(&name);
+        let is_used = now.used.running.contains(&name);
         let (reports, pulled) = (self.reports.lock(), self.pulled.lock());
         match pulled.find(&name, SOURCES_MAX, |other| can_supply(now, other, node)) {
             Some((id, nodes)) if is_used => {
@@ -182,6 +195,14 @@ fn holders(reports: &BTreeMap<NodeId, Report>, now: SwarmSnapshot<'_>, id: &str)
     having.filter_map(|(node, report)| holder(now, *node, report)).collect()
 }
 
+/// The nodes that are to keep an image of `node`. None if its name stands for a newer image by now.
+fn keepers(pulled: &PulledImages, now: SwarmSnapshot<'_>, node: NodeId, image: &PulledImage) -> Vec<NodeId> {
+    match pulled.find(&image.name, COPIES, |other| can_supply(now, other, node)) {
+        Some((best, keepers)) if best == image.id => keepers,
+        _ => Vec::new(),
+    }
+}
+
 fn with_addresses(
     reports: &BTreeMap<NodeId, Report>,
     now: SwarmSnapshot<'_>,
@@ -202,11 +223,6 @@ fn holder(now: SwarmSnapshot<'_>, node: NodeId, report: &Report) -> Option<Image
     let address: IpAddr = now.view.node(node)?.status.address.parse().ok()?;
     let address = SocketAddr::new(address, report.port).to_string();
     now.connected.contains(&node).then_some(ImageHolder { node, address })
-}
-
-/// What an image is found by when a service names it like this: its digest, or else its canonical name.
-fn key(name: &str) -> String {
-    ImageName::split(name).digest.map_or_else(|| canonical(name), str::to_owned)
 }
 
 /// The node for another copy: one that runs the service, if possible, because it gets the image anyway.
@@ -250,7 +266,7 @@ fn is_pulling(view: &View, node: NodeId, name: &str) -> bool {
         .filter(|task| task.status.state <= TaskState::Preparing && task.desired <= TaskState::Running);
     preparing
         .filter_map(|task| view.task_spec(task))
-        .any(|spec| canonical(&spec.task.container.image) == name)
+        .any(|spec| spec.pulled_images().any(|image| canonical(image) == name))
 }
 
 #[cfg(test)]
@@ -299,7 +315,12 @@ mod tests {
     fn an_image_is_found_by_id_and_the_newest_by_name() {
         let (store, catalogue) = (store(3), ImageCatalogue::default());
         let (view, connected) = (store.view(), (1..=3).map(NodeId::new).collect::<BTreeSet<_>>());
-        let now = SwarmSnapshot { view: &view, connected: &connected, used: &[], time: Duration::ZERO };
+        let now = SwarmSnapshot {
+            view: &view,
+            connected: &connected,
+            used: &catalogue.used(&view),
+            time: Duration::ZERO,
+        };
         let web = "docker.io/library/web:1";
         catalogue.report(NodeId::new(1), report(vec![held("sha256:a", web, "2026-01-01")]), &[], now);
         catalogue.report(NodeId::new(2), report(vec![held("sha256:b", web, "2026-01-02")]), &[], now);
@@ -326,7 +347,7 @@ mod tests {
     fn an_image_of_a_service_gets_a_second_copy() {
         let (store, catalogue) = (store(3), ImageCatalogue::default());
         let (view, connected) = (store.view(), (1..=3).map(NodeId::new).collect::<BTreeSet<_>>());
-        let used = ["web".to_owned(), "db:1@sha256:b".to_owned()];
+        let used = UsedImages::named(vec!["web".to_owned(), "db:1@sha256:b".to_owned()]);
         let now = SwarmSnapshot { view: &view, connected: &connected, used: &used, time: Duration::ZERO };
         for node in [2, 3] {
             let duties = catalogue.report(NodeId::new(node), report(Vec::new()), &[], now);
@@ -366,27 +387,33 @@ mod tests {
             spec.task.container.image = image.into();
             Change::Create(Service::new(ServiceId::new(id), spec.into(), Timestamp::from_nanos(1)).0.into())
         });
+        assert!(catalogue.used(&store.view()).running.is_empty());
         store.apply(2, Timestamp::from_nanos(2), Transaction { changes: changes.into() }).unwrap();
         let (view, connected) = (store.view(), (1..=3).map(NodeId::new).collect::<BTreeSet<_>>());
-        let now = SwarmSnapshot { view: &view, connected: &connected, used: &[], time: Duration::ZERO };
+        let now = SwarmSnapshot {
+            view: &view,
+            connected: &connected,
+            used: &catalogue.used(&view),
+            time: Duration::ZERO,
+        };
         let pulled =
             |name: &str, id: &str| PulledImage { name: name.into(), id: id.into(), ..Default::default() };
         let images =
             [pulled("ghcr.io/shop/web@sha256:m", "sha256:a"), pulled("ghcr.io/unused:1", "sha256:b")];
-        let copies_and_kept = |node, images: &[PulledImage]| {
+        let copies_and_spare = |node, images: &[PulledImage]| {
             let mut duties = catalogue.report(NodeId::new(node), report(Vec::new()), &[], now);
             catalogue.report_pulled(NodeId::new(node), images, &[], now, &mut duties);
-            (duties.pulled_copies.len(), duties.kept.join(" "))
+            (duties.pulled_copies.len(), catalogue.spare(NodeId::new(node), now).join(" "))
         };
-        assert_eq!(copies_and_kept(2, &[]), (0, String::new()));
-        assert_eq!(copies_and_kept(1, &images), (1, "sha256:a".into()));
-        assert_eq!(copies_and_kept(2, &images), (0, "sha256:a".into()));
-        assert_eq!(copies_and_kept(3, &images), (0, String::new()), "a third node may prune it");
+        assert!(catalogue.spare(NodeId::new(1), now).is_empty(), "a new leader knows of no other copy");
+        assert_eq!(copies_and_spare(2, &[]), (0, String::new()));
+        assert_eq!(copies_and_spare(1, &images), (1, "sha256:b".into()));
+        assert_eq!(copies_and_spare(2, &images), (0, "sha256:b".into()));
+        assert_eq!(copies_and_spare(3, &images), (0, "sha256:a sha256:b".into()), "two others have it");
 
-        let (new_leader, mut duties) =
-            (SwarmSnapshot { connected: &BTreeSet::new(), ..now }, ImageDuties::default());
-        catalogue.report_pulled(NodeId::new(3), &images, &[], new_leader, &mut duties);
-        assert_eq!(duties.kept, ["sha256:a"]);
+        let one_is_lost = SwarmSnapshot { connected: &BTreeSet::from([NodeId::new(2)]), ..now };
+        assert_eq!(catalogue.spare(NodeId::new(3), one_is_lost), ["sha256:b"]);
+        assert!(std::ptr::eq(now.used, &*catalogue.used(&view)), "reports do not walk the specs again");
 
         let sources = |image| catalogue.find_pulled(NodeId::new(3), image, now).holders.len();
         assert_eq!(sources("ghcr.io/shop/web:1@sha256:m"), 3);
@@ -394,17 +421,5 @@ mod tests {
         assert_eq!(catalogue.find("sha256:a", now), FoundImage::default());
         catalogue.report(NodeId::new(1), report(vec![held("sha256:own", "sha256:m", "")]), &[], now);
         assert_eq!(catalogue.find("sha256:m", now), FoundImage::default());
-    }
-
-    #[test]
-    fn services_may_use_short_names() {
-        for (name, canonical) in [
-            ("web", "docker.io/library/web:latest"),
-            ("team/web:2", "docker.io/team/web:2"),
-            ("localhost:5000/web", "localhost:5000/web:latest"),
-            ("web:1@sha256:a", "sha256:a"),
-        ] {
-            assert_eq!(key(name), canonical);
-        }
     }
 }

@@ -8,6 +8,7 @@ mod catalogue;
 mod client;
 mod logins;
 mod pulled;
+mod used;
 
 pub(crate) use catalogue::{ImageCatalogue, Report, SwarmSnapshot};
 pub use client::{find, find_pulled, report};

@@ -6,11 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use skep_model::{ImageName, NodeId, PulledImage};
-use skep_store::{Hold, View};
 
-/// What the nodes reported, by canonical name.
+/// What the nodes reported.
 #[derive(Debug, Default)]
-pub(super) struct PulledImages(BTreeMap<String, BTreeMap<ImageVersion, BTreeSet<NodeId>>>);
+pub(super) struct PulledImages {
+    by_node: BTreeMap<NodeId, Vec<PulledImage>>,
+    /// The keys are canonical names.
+    by_name: BTreeMap<String, BTreeMap<ImageVersion, BTreeSet<NodeId>>>,
+}
 
 /// One of the images that have a name. A name has one for each architecture, and more if its tag has moved. The greatest
 /// is most likely what the registry has now.
@@ -21,20 +24,37 @@ struct ImageVersion {
     id: String,
 }
 
+impl ImageVersion {
+    fn of(image: &PulledImage) -> Self {
+        Self { is_from_registry: !image.is_copy, created: image.created.clone(), id: image.id.clone() }
+    }
+}
+
 impl PulledImages {
     /// Replaces what a node has reported before.
     pub(super) fn replace(&mut self, node: NodeId, images: &[PulledImage]) {
-        self.0.retain(|_, versions| {
+        if self.of_node(node) == images {
+            return;
+        }
+        for old in self.by_node.remove(&node).unwrap_or_default() {
+            let Some(versions) = self.by_name.get_mut(&old.name) else { continue };
             versions.retain(|_, nodes| {
                 nodes.remove(&node);
                 !nodes.is_empty()
             });
-            !versions.is_empty()
-        });
-        for PulledImage { name, id, created, is_copy } in images.iter().cloned() {
-            let version = ImageVersion { is_from_registry: !is_copy, created, id };
-            self.0.entry(name).or_default().entry(version).or_default().insert(node);
+            if versions.is_empty() {
+                self.by_name.remove(&old.name);
+            }
         }
+        for image in images {
+            let versions = self.by_name.entry(image.name.clone()).or_default();
+            versions.entry(ImageVersion::of(image)).or_default().insert(node);
+            self.by_node.entry(node).or_default().push(image.clone());
+        }
+    }
+
+    pub(super) fn of_node(&self, node: NodeId) -> &[PulledImage] {
+        self.by_node.get(&node).map_or(&[], Vec::as_slice)
     }
 
     /// The id of the image that a canonical name stands for, and the first `most` nodes that have it. Only nodes that
@@ -45,18 +65,11 @@ impl PulledImages {
         most: usize,
         counts: impl Fn(NodeId) -> bool,
     ) -> Option<(&str, Vec<NodeId>)> {
-        let best_first = self.0.get(name)?.iter().rev();
+        let best_first = self.by_name.get(name)?.iter().rev();
         let (best, _) = best_first.clone().find(|(_, nodes)| nodes.iter().any(|node| counts(*node)))?;
         let nodes = best_first.filter(|(version, _)| version.id == best.id).flat_map(|(_, nodes)| nodes);
         Some((&best.id, nodes.copied().filter(|node| counts(*node)).take(most).collect()))
     }
-}
-
-/// The canonical names of the images that services run, or that one rollback returns to.
-pub(super) fn used_names(view: &View) -> BTreeSet<String> {
-    let specs = view.references().filter(|it| it.hold <= Hold::Previous).map(|it| it.spec);
-    let images: BTreeSet<&str> = specs.flat_map(|spec| spec.pulled_images()).collect();
-    images.into_iter().map(canonical).collect()
 }
 
 /// The name under which nodes store an image. If it has a digest, the tag does not count.
@@ -89,6 +102,6 @@ mod tests {
         assert_eq!(images.find("web", 9, |_| true), Some(("b", vec![NodeId::new(2), NodeId::new(3)])));
         assert_eq!(images.find("web", 9, |node| node == NodeId::new(3)), Some(("b", vec![NodeId::new(3)])));
         (1..=4).for_each(|node| images.replace(NodeId::new(node), &[]));
-        assert!(images.0.is_empty());
+        assert!(images.by_name.is_empty() && images.by_node.is_empty());
     }
 }

@@ -1,6 +1,5 @@
 //! Tells managers which images this node has, and gets others from other nodes.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,8 +42,6 @@ pub(crate) struct MemberImages {
     pub(crate) images: ImageStore,
     /// Changes with each change to the node's images.
     pub(crate) changed: Latest<u64>,
-    /// The ids of the images from registries that the swarm does not need on this node, by the leader's last answer.
-    pub(crate) dispensable: Latest<BTreeSet<String>>,
     pub(crate) unsendable: Arc<UnsendableImages>,
     /// Why the last image did not arrive, and when.
     pub(crate) failure: Mutex<Option<(Timestamp, String)>>,
@@ -83,8 +80,6 @@ impl MemberImages {
         let held: Vec<HeldImage> = self.images.select(|image| is_offered(image).then(|| held(image)));
         let pulled = pulled::report(&self.images);
         let duties = images::report(&self.contacts(), self.exchange.port(), &held, &pulled, unfit).await?;
-        self.dispensable
-            .set(pulled.into_iter().map(|image| image.id).filter(|id| !duties.kept.contains(id)).collect());
         unfit.clear();
 
         let (unsendable, store) = (Arc::clone(&self.unsendable), self.images.clone());

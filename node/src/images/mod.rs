@@ -2,4 +2,5 @@
 
 pub(crate) mod exchange;
 pub(crate) mod jobs;
+pub(crate) mod needed;
 pub(crate) mod pulled;

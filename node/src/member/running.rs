@@ -1,6 +1,5 @@
 //! The parts of a swarm member: engine, manager and worker, started and stopped together.
 
-use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
@@ -69,8 +68,6 @@ pub(crate) struct Member {
     sharing: Option<Task<()>>,
     /// Gets images from other nodes, while this node shares its own.
     pub(crate) swarm_images: Option<Weak<dyn SwarmImages>>,
-    /// The ids of the images from registries that the swarm does not need on this node, by the leader's last answer.
-    pub(crate) dispensable_images: Latest<BTreeSet<String>>,
     /// Pulls the images of scheduled jobs.
     pub(crate) pulling: Option<Task<()>>,
     /// Keeps the node's proxy up to date.
@@ -172,7 +169,6 @@ impl Member {
             locking,
             sharing,
             swarm_images: None,
-            dispensable_images: Latest::new(BTreeSet::new()),
             pulling: None,
             routing: None,
             worker: Some(worker),

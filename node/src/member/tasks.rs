@@ -45,7 +45,6 @@ impl Member {
             managers,
             images,
             changed,
-            dispensable: self.dispensable_images.clone(),
             unsendable: Arc::default(),
             failure: Mutex::default(),
         };

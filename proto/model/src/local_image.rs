@@ -63,8 +63,6 @@ pub struct ImageDuties {
     pub copies: Vec<ImageCopy>,
     /// The same for its images from registries.
     pub pulled_copies: Vec<ImageCopy>,
-    /// The ids of the images from registries for which the swarm relies on this node. Pruning spares them.
-    pub kept: Vec<String>,
     /// When it should report again, even if nothing has changed.
     pub again: Duration,
 }

@@ -16,7 +16,7 @@ use tokio_util::io::{StreamReader, SyncIoBridge};
 use super::inspect;
 use crate::api::download::download;
 use crate::api::engine::{EngineAccess, image_code};
-use crate::housekeeping::image_budget;
+use crate::images::needed::NeededImages;
 use crate::state::local::LocalState;
 
 /// The image store of this node.
@@ -79,12 +79,8 @@ impl ImageHost for NodeImages {
     /// it and the leader has said that this node need not keep it. If no manager answers, any image may be needed.
     async fn images_prune(&self, wanted: Vec<String>) -> Result<(Vec<DeletedImage>, u64), HostError> {
         let engine = self.engine.clone();
-        let named = image_budget::named(&self.state).await;
-        let dispensable = self.state.member(|member| member.dispensable_images.get()).unwrap_or_default();
-        let is_needed = move |image: &Image| {
-            let is_named = named.as_ref().is_none_or(|named| image_budget::is_named(image, named));
-            is_named && (image.is_local() || !dispensable.contains(&image.id.to_string()))
-        };
+        let needed = NeededImages::ask(&self.state).await;
+        let is_needed = move |image: &Image| needed.as_ref().is_none_or(|needed| !needed.may_prune(image));
         let in_use = move |image: &Image| user(&engine, image).is_some() || is_needed(image);
         let pruned = self.blocking(move |images| images.prune(&wanted, in_use)).await?;
         let mut deleted = Vec::new();

@@ -6,5 +6,5 @@ message!(ImageHolder { node, address });
 message!(HeldImage { id, names, created, platform });
 message!(PulledImage { name, id, created, is_copy });
 message!(ImageCopy { image, name, holders } nested { to });
-message!(ImageDuties { copies, pulled_copies, kept } nested { again });
+message!(ImageDuties { copies, pulled_copies } nested { again });
 message!(FoundImage { id, platform, certain, holders });
