@@ -33,7 +33,7 @@ impl NodeIdentity {
     /// When the machine cannot create keys.
     pub fn request() -> Result<(String, Vec<u8>), IdentityError> {
         let unusable = IdentityError::unusable("node key");
-        let key = KeyPair::generate().map_err(|error| unusable(&error))?;
+        let key = crate::key::new_key().map_err(|error| unusable(&error))?;
         let request =
             CertificateParams::default().serialize_request(&key).map_err(|error| unusable(&error))?;
         Ok((key.serialize_pem(), request.der().to_vec()))

@@ -24,6 +24,7 @@ mod cross;
 mod error;
 mod identity;
 mod joiner;
+mod key;
 mod key_encryption_key;
 mod live;
 mod peer;

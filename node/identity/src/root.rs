@@ -20,7 +20,7 @@ const END: &str = "-----END CERTIFICATE-----";
 /// When the machine cannot create keys.
 pub fn new_root(now: Timestamp) -> Result<RootCa, IdentityError> {
     let unusable = IdentityError::unusable(CERTIFICATE);
-    let key = KeyPair::generate().map_err(|error| unusable(&error))?;
+    let key = crate::key::new_key().map_err(|error| unusable(&error))?;
     let certificate = certificate::root(now).self_signed(&key).map_err(|error| unusable(&error))?;
     let certificate_pem = certificate.pem();
     let issuer = issuer_of(&certificate_pem)?;

@@ -74,7 +74,7 @@ pub fn new_root(cluster: ClusterId, old: &str, now: Timestamp) -> Result<String,
     let mut params = root(cluster);
     (params.not_before, params.not_after) = validity(now, limits::ROOT_CERTIFICATE_VALIDITY);
     let key =
-        if old.is_empty() { KeyPair::generate()? } else { KeyPair::from_pem(&old[chain(old).len()..])? };
+        if old.is_empty() { crate::key::new_key()? } else { KeyPair::from_pem(&old[chain(old).len()..])? };
     // By default it follows from the key, and browsers refuse two certificates with one issuer and number.
     params.serial_number = Some(now.as_nanos().into());
     Ok(params.self_signed(&key)?.pem() + &key.serialize_pem())
@@ -106,7 +106,7 @@ pub fn issue(
     params.distinguished_name.push(DnType::OrganizationName, "Skep");
     params.use_authority_key_identifier_extension = true;
     (params.not_before, params.not_after) = validity(now, VALIDITY);
-    let key = KeyPair::generate()?;
+    let key = crate::key::new_key()?;
     Ok(params.signed_by(&key, &Issuer::new(root(cluster), root_key))?.pem() + &key.serialize_pem())
 }
 
@@ -115,7 +115,7 @@ pub fn issue(
 /// # Errors
 /// If the machine cannot make keys.
 pub fn new_key() -> Result<String, rcgen::Error> {
-    Ok(KeyPair::generate()?.serialize_pem())
+    Ok(crate::key::new_key()?.serialize_pem())
 }
 
 /// Makes a certificate signing request in DER.
@@ -159,7 +159,7 @@ mod tests {
     #[test]
     fn the_root_is_trusted_for_private_names_only() {
         let (cluster, now) = (ClusterId::new(1), skep_runtime::Env::real().now());
-        let (key, mut narrow) = (KeyPair::generate().unwrap(), root(cluster));
+        let (key, mut narrow) = (crate::key::new_key().unwrap(), root(cluster));
         narrow.name_constraints.as_mut().unwrap().permitted_subtrees.truncate(2);
         let old = narrow.self_signed(&key).unwrap().pem() + &key.serialize_pem();
         let root = new_root(cluster, &old, now).unwrap();
