@@ -61,8 +61,9 @@ pub use recovery::state_backup::{BackupError, RestoredSwarm, RestoringNode, rest
 pub use skep_access::{Binding, Proof};
 pub use skep_log::{Key as LogKey, Keys as LogKeys};
 pub use skep_plan::{
-    Delays, Refusal, StackState, Staleness, Verdict, current_revision, current_run, explain, fit_together,
-    gave_up, groups, health, recorded_spec, rollback_target, serving_release, stack_state, stranded_by_drain,
+    Delays, PreStartSteps, Refusal, RollbackOptions, StackState, Staleness, Verdict, current_revision,
+    current_run, depends_on, explain, fit_together, gave_up, groups, health, recorded_spec, rollback_advice,
+    rollback_target, runs_once, serving_release, stack_state, stores_releases, stranded_by_drain,
     unfinished_tasks, unplaceable, user_of,
 };
 pub use skep_raft::{Metrics as RaftMetrics, ReadError, RekeyError};

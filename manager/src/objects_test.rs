@@ -83,6 +83,7 @@ pub(crate) fn service(id: u128, networks: &[u128], port: u16) -> Service {
         runs: None,
         pre_start: None,
         paused_routes: Vec::new(),
+        releases: None,
         proven: 0,
         pruned: None,
         rebalance: Vec::new(),

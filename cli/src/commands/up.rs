@@ -110,6 +110,7 @@ impl Up {
             quiet,
             timeout,
             announce: false,
+            prints_addresses: false,
             resolve_image: ResolveImage::default(),
             with_registry_auth: true,
             release: self.release.clone(),
@@ -123,24 +124,24 @@ impl Up {
         if self.from_docker.is_none() {
             Box::pin(migration::refuse_second_writer(client, &deployment.spec)).await?;
         }
-        let orphans =
-            match !deployment.prune && (self.prune || self.remove_orphans || project.removes_orphans) {
-                true => orphans(client, &mut deployment).await?,
-                false => Vec::new(),
-            };
+        let has_orphans = !deployment.prune && (self.prune || self.remove_orphans || project.removes_orphans);
+        let orphans = if has_orphans { orphans(client, &mut deployment).await? } else { Vec::new() };
+        // Otherwise some addresses are still about to go.
+        let prints_addresses = orphans.is_empty() && self.from_docker.is_none();
+        deployment.prints_addresses = prints_addresses;
         match &self.from_docker {
             Some(socket) => Box::pin(migration::move_in(client, socket, deployment, self.yes)).await?,
             None => deploy(client, deployment).await?,
         }
         if dry_run {
-            orphans.iter().for_each(|it| {
-                output::warning(&format!("Service {} would be removed: it is not in the file", it.spec.name))
-            });
+            warn_of_removal(&orphans);
             return Ok(());
         }
         remove_services(client, &orphans, timeout).await?;
         warn_of_image_volumes(client, name).await?;
-        print_addresses(client, name).await?;
+        if !prints_addresses {
+            print_addresses(client, name).await?;
+        }
         clean_exits.warn(client).await;
         if !quiet && output::stdout_is_terminal() {
             output::line(format!("Next: skep stack ps {name}, skep logs {name}, skep down {name}"))?;
@@ -165,6 +166,12 @@ impl Up {
                 .filter(|name| self.force_recreate && (chosen.is_empty() || chosen.contains(name)))
                 .collect(),
         };
+    }
+}
+
+fn warn_of_removal(orphans: &[Service]) {
+    for orphan in orphans {
+        output::warning(&format!("Service {} would be removed: it is not in the file", orphan.spec.name));
     }
 }
 

@@ -6,6 +6,9 @@ use skep_rest::Service;
 /// Completes "To fix it: ".
 pub(super) fn fix(service: &Service, error: Option<TaskErrorKind>) -> String {
     match (path_in_file(service), error.and_then(compose_key)) {
+        _ if is_rotation(service) => {
+            "check the new content of the secret, and run skep secret update again".into()
+        }
         (Some(path), Some(key)) => format!("check {path}.{key} in the compose file, and run skep up again"),
         (Some(path), None) => format!(
             "check image, command and environment of {path} in the compose file, and run skep up again"
@@ -15,6 +18,20 @@ pub(super) fn fix(service: &Service, error: Option<TaskErrorKind>) -> String {
         }
         _ => format!("skep service update --image IMAGE {} (or another flag)", service.spec.name),
     }
+}
+
+/// The command that ends a failed release. Those that wait for a migration have to go back with it.
+pub(super) fn way_back(service: &Service) -> String {
+    let runs_once = service.release_status.as_ref().is_some_and(|release| release.runs_once);
+    match service.spec.labels.as_ref().and_then(|labels| labels.get(STACK_LABEL)) {
+        Some(stack) if runs_once || is_rotation(service) => format!("skep stack rollback {stack}"),
+        _ => format!("skep service rollback {}", service.spec.name),
+    }
+}
+
+/// Whether its newest release only gives it another content of a secret.
+pub(super) fn is_rotation(service: &Service) -> bool {
+    service.release_status.as_ref().is_some_and(|release| release.cause == "rotation")
 }
 
 /// The key that an error points to.

@@ -1,9 +1,12 @@
-//! Judges how far a service is from its requested state, and whether waiting still makes sense.
+//! Says how far a service is from its requested state, and whether waiting still makes sense.
+//!
+//! The leader judges releases. Tasks are counted here to show the progress, for commands that make no release, and for
+//! older daemons.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use skep_model::{TaskErrorKind, TaskMessageKind};
+use skep_model::{TaskErrorKind, TaskMessageKind, limits};
 use skep_rest::{Service, Task};
 
 use super::baseline::Baseline;
@@ -13,10 +16,6 @@ use super::phase::phase;
 use super::tasks::{ended_badly, has_ended, is_current, place};
 use crate::output::age_of;
 
-/// Number of failed tasks in one slot after which the wait ends.
-const FAILURES_MAX: usize = 3;
-/// Number of rejected tasks in one slot after which the wait ends. Rejections seldom resolve by themselves.
-const REJECTIONS_MAX: usize = 2;
 /// How long a failed task makes its service suspect.
 const FAILURE_COUNTS: Duration = Duration::from_secs(60);
 
@@ -29,6 +28,13 @@ pub(crate) struct ServiceProgress {
     pub(crate) good: BTreeSet<String>,
     /// Whether the service has reached its requested state.
     pub(crate) converged: bool,
+    /// False while the leader is judging the release that the command waits for.
+    pub(crate) has_verdict: bool,
+    /// Whether all that is left of its change comes with the success of the other services.
+    pub(crate) is_waiting_for_stack: bool,
+    pub(crate) is_rolling_back: bool,
+    /// Whether an update has left it without a running task.
+    pub(crate) is_down: bool,
     /// Whether a task with its current spec has just failed, so that those which run may be in a crash loop.
     pub(crate) has_crashed: bool,
     /// A short description of what is happening, for users.
@@ -53,7 +59,8 @@ pub(crate) struct NoNode {
 /// include its status (query parameter `status`).
 pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> ServiceProgress {
     let mine: Vec<&Task> = tasks.iter().filter(|task| task.service_id == service.id).collect();
-    if baseline.is_operating
+    let release = if baseline.awaits_release(service) { service.release_status.as_ref() } else { None };
+    if !baseline.awaits_release(service)
         && let Some((proven, tasks)) = proven(service, &mine)
     {
         return assess(&proven, &tasks, baseline);
@@ -64,7 +71,20 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
     let update = baseline.update_of(service);
     let is_under_way = update.is_some_and(|update| update.is_under_way());
     let of_update = || update.and_then(|update| Ending::of_update(service, update, &mine, baseline));
-    let ended = Ending::of_steps(service).or_else(of_update);
+    let ended = Ending::of_steps(service).or_else(of_update).or_else(|| Ending::of_stop(service, baseline));
+    let failure = release.filter(|release| release.state == "failed");
+    let ended = ended.or_else(|| Some(Ending::of_release(service, failure?, &mine)));
+    let has_verdict = release.is_none_or(|release| matches!(release.state.as_str(), "proven" | "idle"));
+    let is_deferred = baseline.follows_revision && release.is_some_and(|release| release.deferred);
+    let scheduled = |service, phase| ServiceProgress {
+        has_verdict,
+        converged: !is_deferred,
+        is_waiting_for_stack: is_deferred,
+        ..scheduled(service, phase)
+    };
+    if ended.is_none() && service.release_status.as_ref().is_some_and(|release| release.finished) {
+        return scheduled(service, "has run before".into());
+    }
     let steps = service.pre_start_status.as_ref().filter(|steps| steps.state == "running");
     if let Some(schedule) = service.spec.schedule.as_ref().filter(|_| steps.is_none() && ended.is_none()) {
         return scheduled(
@@ -78,11 +98,13 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
     let stopping = if count.wanted == 0 { mine.iter().filter(|task| may_write(task)).count() } else { 0 };
     let is_full = count.is_full(service) && !left_over(service, &mine) && stopping == 0;
     let converged = ended.is_none() && !is_under_way && is_full && steps.is_none();
-    // A running update decides by itself how many failures are too many.
-    let ending = ended.or_else(|| if converged || is_under_way { None } else { hopeless(service, &new) });
+    let is_judged_by_leader = is_under_way || !has_verdict || baseline.follows_revision;
+    let ending =
+        ended.or_else(|| if converged || is_judged_by_leader { None } else { hopeless(service, &new) });
     let has_completed = || count.wanted > 0 && mine.iter().all(|task| has_ended(task));
     let phase = match &ending {
-        Some(ending) => ending.phase().to_owned(),
+        Some(ending) => ended_phase(service, ending, count),
+        None if is_deferred && count.wanted == 0 => "stopped until its turn".into(),
         None if converged => if count.is_job || has_completed() { "complete" } else { "running" }.to_owned(),
         None if let Some(steps) = steps => steps.message.clone(),
         None if stopping > 0 => format!("{stopping} stopping"),
@@ -90,21 +112,39 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
     };
     let good = mine.iter().filter(|task| is_good(service, task)).map(|task| task.id.clone()).collect();
     let no_node = no_node(service, count, &mine).filter(|_| steps.is_none());
-    let crashed = |task: &&Task| {
-        ended_badly(task) && is_current(service, task) && age_of(&task.status.timestamp) < FAILURE_COUNTS
-    };
-    let has_crashed = !count.is_job && mine.iter().any(crashed);
     ServiceProgress {
         name: service.spec.name.clone(),
         count,
         good,
-        converged,
-        has_crashed,
+        converged: converged && !is_deferred,
+        has_verdict,
+        is_waiting_for_stack: is_deferred && converged,
+        is_down: is_down(service),
+        is_rolling_back: update.is_some_and(|update| update.state == "rollback_started"),
+        has_crashed: !count.is_job && mine.iter().any(|task| has_just_crashed(service, task)),
         phase,
         no_node,
         unhealthy: unhealthy(service, &mine).filter(|_| !baseline.healthy.contains(&service.id)),
         ending,
     }
+}
+
+/// The count leaves out the tasks of earlier releases, which may well be serving.
+fn ended_phase(service: &Service, ending: &Ending, count: Count) -> String {
+    match service.service_status.map_or(0, |status| status.running_tasks).saturating_sub(count.done) {
+        0 => ending.phase().to_owned(),
+        old => format!("{}; {old} running with an earlier release", ending.phase()),
+    }
+}
+
+fn has_just_crashed(service: &Service, task: &Task) -> bool {
+    ended_badly(task) && is_current(service, task) && age_of(&task.status.timestamp) < FAILURE_COUNTS
+}
+
+fn is_down(service: &Service) -> bool {
+    service.proven_spec.is_some()
+        && service.update_status.as_ref().is_some_and(|update| update.state == "updating")
+        && service.service_status.is_some_and(|status| status.running_tasks == 0 && status.desired_tasks > 0)
 }
 
 /// The service as its proven release, while the wanted one waits or has failed. Tasks of that count for as long as they run.
@@ -152,6 +192,10 @@ fn scheduled(service: &Service, phase: String) -> ServiceProgress {
         count,
         good,
         converged: true,
+        has_verdict: true,
+        is_waiting_for_stack: false,
+        is_rolling_back: false,
+        is_down: false,
         has_crashed,
         phase,
         no_node,
@@ -200,13 +244,13 @@ fn left_over(service: &Service, mine: &[&Task]) -> bool {
 fn hopeless(service: &Service, new: &[&Task]) -> Option<Ending> {
     let policy = service.spec.task_template.restart_policy.as_ref();
     let once = policy.is_some_and(|policy| policy.condition == "none");
-    let mut ends: BTreeMap<(u32, &str), (usize, usize)> = BTreeMap::new();
+    let mut ends: BTreeMap<(u32, &str), (u32, u32)> = BTreeMap::new();
     for task in new.iter().filter(|task| ended_badly(task)) {
         let (failed, rejected) = ends.entry(place(task)).or_default();
         *(if task.status.known_state() == "failed" { failed } else { rejected }) += 1;
     }
-    let lost = |(_, (failed, rejected)): &(_, (usize, usize))| {
-        once || *failed >= FAILURES_MAX || *rejected >= REJECTIONS_MAX
+    let lost = |(_, (failed, rejected)): &(_, (u32, u32))| {
+        once || *failed >= limits::RELEASE_FAILURES_MAX || *rejected >= limits::RELEASE_REJECTIONS_MAX
     };
     let (lost_place, _) = ends.into_iter().find(lost)?;
     let last = new.iter().filter(|task| place(task) == lost_place && ended_badly(task));

@@ -13,6 +13,8 @@ pub(crate) struct Baseline {
     pub(crate) tasks: BTreeSet<String>,
     /// Ids of the services that had a running task.
     pub(crate) healthy: BTreeSet<String>,
+    /// Ids of the services that were stopped.
+    pub(crate) stopped: BTreeSet<String>,
     /// Whether other services may stay unhealthy.
     pub(crate) allows_unhealthy: bool,
     /// State of the latest update, by service id.
@@ -21,12 +23,21 @@ pub(crate) struct Baseline {
     pub(crate) is_rollback: bool,
     /// Whether the command makes no release: it scales, restarts or rotates a secret.
     pub(crate) is_operating: bool,
+    /// Whether it rotates a secret.
+    pub(crate) is_rotating: bool,
+    /// Whether the outcome of a stack's revision decides how the command ends.
+    pub(crate) follows_revision: bool,
     /// Whether the command is done only when pruned services are gone.
     pub(crate) prunes: bool,
     pub(super) data: DataBefore,
 }
 
 impl Baseline {
+    /// Whether the command succeeds or fails with the service's newest release.
+    pub(crate) fn awaits_release(&self, service: &Service) -> bool {
+        !self.is_operating || (self.is_rotating && super::advice::is_rotation(service))
+    }
+
     /// The state of the service's update, unless that update had already ended before the command.
     pub(crate) fn update_of<'a>(&self, service: &'a Service) -> Option<&'a UpdateStatus> {
         let update = service.update_status.as_ref()?;

@@ -1,11 +1,11 @@
 //! The reasons to stop waiting for a service, and their messages.
 
 use skep_client::Failure;
-use skep_rest::{Service, Task, UpdateFailure, UpdateStatus};
+use skep_rest::{ReleaseStatus, Service, Task, UpdateFailure, UpdateStatus};
 
-use super::advice::fix;
+use super::advice::{fix, is_rotation, way_back};
 use super::baseline::Baseline;
-use super::tasks::{label, reason};
+use super::tasks::{ended_badly, is_current, label, reason};
 
 /// Why waiting for a service is useless, with the message to print.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,15 +29,14 @@ impl Ending {
         baseline: &Baseline,
     ) -> Option<Self> {
         let name = &service.spec.name;
+        let back = way_back(service);
         let first = first_failure(name, update, tasks);
         let fix = fix(service, update.first_failure.as_ref().map(UpdateFailure::error_kind));
-        let is_stopped = service.spec.labels.iter().any(|it| it.contains_key(skep_model::STOPPED_LABEL))
-            && service.service_status.is_some_and(|it| it.desired_tasks == 0);
         match update.state.as_str() {
             _ if update.paused_by_user => Some(Self::Held(format!(
                 "The update of {name} was paused by a user. To continue: skep service resume {name}"
             ))),
-            "updating" if is_stopped && !baseline.is_operating => Some(Self::Held(format!(
+            "updating" if is_stopped(service) && !baseline.is_operating => Some(Self::Held(format!(
                 "Service {name} was stopped during its update. To continue: skep start {name}"
             ))),
             "paused" if update.canary => Some(Self::Paused(format!(
@@ -48,7 +47,7 @@ impl Ending {
                 "The update of {name} was rolled back{first}\nThe service runs its previous spec again. More: skep why {name}"
             ))),
             "paused" => Some(Self::Paused(format!(
-                "The update of {name} is paused{}{first}\nTo go back: skep service rollback {name}. To fix it: {fix}. \
+                "The update of {name} is paused{}{first}\nTo go back: {back}. To fix it: {fix}. \
                  More: skep why {name}",
                 share(update)
             ))),
@@ -69,11 +68,39 @@ impl Ending {
             .last()
             .map(|task| format!(" Its output: skep service logs {task}"))
             .unwrap_or_default();
-        let text = format!(
-            "Service {name}: {}\nNo task of the new version was started; deploy again to retry.{output}",
-            steps.message
-        );
+        let next = if is_rotation(service) {
+            "It still has the old secret. Run skep secret update again: with a correct content, or with --skip-pre-start."
+        } else {
+            "No task of its new version was started; deploy again to retry."
+        };
+        let text = format!("Service {name}: {}\n{next}{output}", steps.message);
         Some(if service.update_status.is_some() { Self::Paused(text) } else { Self::Failing(text) })
+    }
+
+    /// The ending for a release that has failed without an update, as a first one does.
+    pub(super) fn of_release(service: &Service, release: &ReleaseStatus, tasks: &[&Task]) -> Self {
+        let failed = tasks.iter().filter(|task| ended_badly(task) && is_current(service, task));
+        match failed.max_by_key(|task| &task.created_at) {
+            Some(task) => Self::of_task(service, task),
+            None => Self::Failing(format!(
+                "Service {0} has failed: {1}\nMore: skep why {0}",
+                service.spec.name, release.error
+            )),
+        }
+    }
+
+    /// The ending for a deployment whose service somebody has stopped since, before its release was proven.
+    pub(super) fn of_stop(service: &Service, baseline: &Baseline) -> Option<Self> {
+        let name = &service.spec.name;
+        let is_unproven = matches!(service.release_status.as_ref()?.state.as_str(), "waiting" | "idle");
+        let is_deployment = baseline.follows_revision && !baseline.is_rollback;
+        (is_deployment && is_unproven && is_stopped(service) && !baseline.stopped.contains(&service.id)).then(
+            || {
+                Self::Held(format!(
+                    "Service {name} was stopped during its update. To continue: skep start {name}"
+                ))
+            },
+        )
     }
 
     pub(super) fn is_by_user(&self) -> bool {
@@ -115,6 +142,12 @@ impl From<Ending> for Failure {
     }
 }
 
+pub(super) fn is_stopped(service: &Service) -> bool {
+    service.spec.schedule.is_none()
+        && service.spec.labels.iter().any(|it| it.contains_key(skep_model::STOPPED_LABEL))
+        && service.service_status.is_some_and(|it| it.desired_tasks == 0)
+}
+
 /// How many tasks failed; empty if unknown.
 fn share(update: &UpdateStatus) -> String {
     match update.failures {
@@ -137,7 +170,7 @@ fn first_failure(service: &str, update: &UpdateStatus, tasks: &[&Task]) -> Strin
     format!(": task {task} failed: {error}{}", quoted(log_tail))
 }
 
-fn quoted(lines: &[String]) -> String {
+pub(super) fn quoted(lines: &[String]) -> String {
     if lines.is_empty() {
         return String::new();
     }

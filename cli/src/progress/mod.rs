@@ -7,6 +7,7 @@ mod count;
 mod data;
 mod display;
 mod ending;
+mod goal;
 mod patience;
 mod phase;
 mod retry;
@@ -24,8 +25,9 @@ mod wait;
 mod assess_test;
 
 pub(crate) use display::ProgressDisplay;
+pub(crate) use goal::{Goal, steps_id};
 pub(crate) use retry::get as get_patiently;
 pub(crate) use revision::check_not_replaced;
 pub(crate) use root::root_rotated;
 pub(crate) use run::run_ended;
-pub(crate) use wait::{Goal, POLL_PERIOD, converge, gone, steps_id};
+pub(crate) use wait::{POLL_PERIOD, converge, gone};

@@ -22,7 +22,8 @@ impl Patience {
         now: Instant,
         services: &'a [ServiceProgress],
     ) -> Vec<&'a ServiceProgress> {
-        let open: Vec<_> = services.iter().filter(|service| !service.converged).collect();
+        let open: Vec<_> =
+            services.iter().filter(|service| !service.converged && !service.is_waiting_for_stack).collect();
         if open.is_empty() || !open.iter().all(|service| service.no_node.is_some()) {
             self.since = None;
             return Vec::new();
@@ -70,6 +71,10 @@ mod tests {
             good: BTreeSet::new(),
             converged,
             has_crashed: false,
+            has_verdict: true,
+            is_waiting_for_stack: false,
+            is_rolling_back: false,
+            is_down: false,
             phase: String::new(),
             no_node: no_node
                 .map(|why| crate::progress::assess::NoNode { why: why.into(), awaits_event: false }),

@@ -11,6 +11,8 @@ use crate::commands::stack_path;
 pub(super) struct Revision {
     pub(super) stack: String,
     pub(super) number: u64,
+    /// Whether the file has `on_failure` or a `timeout`, so that the stack fails as a whole.
+    pub(super) has_policy: bool,
 }
 
 impl Revision {
@@ -21,7 +23,7 @@ impl Revision {
     pub(super) async fn has_succeeded(&self, client: &Client) -> Result<bool, Failure> {
         let history: Vec<HistoryEntry> =
             retry::get(client, &format!("{}/history", stack_path(&self.stack))).await?;
-        let Self { stack, number } = self;
+        let Self { stack, number, .. } = self;
         let Some(own) = history.iter().find(|entry| entry.revision == *number) else { return Ok(true) };
         let failed = format!("Revision {number} of {stack} failed: {}", own.error);
         let back = history.iter().rfind(|entry| entry.revision > *number && entry.restores != 0);
@@ -38,7 +40,7 @@ impl Revision {
                 back.map(|back| format!(" to revision {}", back.restores)).unwrap_or_default()
             ))),
             ("superseded", _) => Err(Failure::NotConverged(format!(
-                "Revision {number} of {stack} was replaced before it was complete. More: skep stack history {stack}"
+                "Revision {number} of {stack} was superseded before it was complete. More: skep stack history {stack}"
             ))),
             _ => Err(Failure::NotConverged(format!("{failed}\nMore: skep why {stack}"))),
         }

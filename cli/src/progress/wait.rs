@@ -1,212 +1,30 @@
 //! Waits until services have converged, or until tasks are gone.
 
-use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use skep_client::{Client, Failure, Filters, Query};
-use skep_model::ServiceId;
-use skep_rest::{Service, Task};
+use skep_rest::Task;
 
-use super::assess::{ServiceProgress, assess};
-use super::baseline::Baseline;
-use super::data::DataBefore;
+use super::assess::ServiceProgress;
 use super::display::ProgressDisplay;
+use super::goal::Goal;
 use super::patience::Patience;
 use super::retry;
-use super::revision::Revision;
 use super::stability::Stability;
 use super::task_output::TaskOutput;
-use super::tasks::{has_ended, has_started};
+use super::tasks::{ended_badly, has_ended};
+use crate::commands::print_addresses;
 use crate::output;
 
 /// Time between two polls.
 pub(crate) const POLL_PERIOD: Duration = Duration::from_millis(150);
 /// The exit code after Ctrl-C, as in shells.
 const INTERRUPTED: u8 = 130;
-/// How long services must keep the same running tasks to count as converged. A program that exits at once is
-/// also running for a moment.
-const STEADY_FOR: Duration = Duration::from_millis(600);
-/// The same for a service that has just crashed.
+/// How long a service that has just crashed must keep the same running tasks.
 const STEADY_AFTER_CRASH: Duration = Duration::from_secs(5);
 
-/// What to wait for.
-pub(crate) struct Goal {
-    /// Filters that select the services.
-    pub(crate) services: Filters,
-    /// Filters that select the tasks.
-    pub(crate) tasks: Filters,
-    /// Names of services to ignore.
-    left_out: Vec<String>,
-    baseline: Baseline,
-    /// Set if the leader decides when the wait is over.
-    revision: Option<Revision>,
-    /// How long the services must be stable.
-    steady_for: Duration,
-    pub(crate) timeout: Duration,
-    pub(crate) quiet: bool,
-}
-
-impl Goal {
-    /// Waits for all services of a stack.
-    pub(crate) async fn stack(
-        client: &Client,
-        name: &str,
-        timeout: Duration,
-        quiet: bool,
-    ) -> Result<Self, Failure> {
-        let filters = Filters::default().with_stack(name);
-        Self::of(client, filters.clone(), filters, timeout, quiet).await
-    }
-
-    /// Waits for one service, by id.
-    pub(crate) async fn service(
-        client: &Client,
-        id: &str,
-        timeout: Duration,
-        quiet: bool,
-    ) -> Result<Self, Failure> {
-        let (services, tasks) = (Filters::default().with("id", id), Filters::default().with("service", id));
-        let tasks = steps_id(id).into_iter().fold(tasks, |tasks, steps| tasks.with("service", &steps));
-        Self::of(client, services, tasks, timeout, quiet).await
-    }
-
-    /// Waits for a service that was just created, by id.
-    pub(crate) fn new_service(id: &str, timeout: Duration, quiet: bool) -> Self {
-        let (services, tasks) = (Filters::default().with("id", id), Filters::default().with("service", id));
-        let (left_out, baseline) = (Vec::new(), Baseline::default());
-        Self { services, tasks, left_out, baseline, revision: None, steady_for: STEADY_FOR, timeout, quiet }
-    }
-
-    /// Requires the services to be stable for at least this long.
-    #[must_use]
-    pub(crate) fn watched_for(self, time: Duration) -> Self {
-        Self { steady_for: time.max(STEADY_FOR), ..self }
-    }
-
-    /// Ignores the services that a deployment has kept, and waits until those that it has pruned are gone.
-    pub(crate) fn leave_out(&mut self, names: Vec<String>) {
-        self.baseline.prunes = true;
-        self.left_out = names;
-    }
-
-    /// Waits until this revision of the stack has an outcome, instead of judging each service.
-    pub(crate) fn follow_revision(&mut self, stack: &str, number: u64) {
-        self.revision = Some(Revision { stack: stack.to_owned(), number });
-    }
-
-    /// Treats a completed rollback as a success, if one is paused now.
-    pub(crate) fn resuming(&mut self) {
-        self.baseline.is_rollback =
-            self.baseline.updates.values().any(|update| update.state == "rollback_paused");
-    }
-
-    /// Treats a completed rollback as a success.
-    #[must_use]
-    pub(crate) fn rolling_back(mut self) -> Self {
-        self.baseline.is_rollback = true;
-        self
-    }
-
-    /// Waits for the tasks of the release that runs, even if a newer one waits or has failed.
-    #[must_use]
-    pub(crate) fn operating(mut self) -> Self {
-        self.baseline.is_operating = true;
-        self
-    }
-
-    /// As Compose does, accepts a service that has not been healthy before and is not now.
-    #[must_use]
-    pub(crate) fn allowing_unhealthy(mut self) -> Self {
-        self.baseline.allows_unhealthy = true;
-        self
-    }
-
-    async fn of(
-        client: &Client,
-        services: Filters,
-        tasks: Filters,
-        timeout: Duration,
-        quiet: bool,
-    ) -> Result<Self, Failure> {
-        let (left_out, baseline) = (Vec::new(), Baseline::default());
-        let mut goal = Self {
-            services,
-            tasks,
-            left_out,
-            baseline,
-            revision: None,
-            steady_for: STEADY_FOR,
-            timeout,
-            quiet,
-        };
-        let (tasks, services) = (goal.tasks(client).await?, goal.services(client).await?);
-        goal.baseline.data = Box::pin(DataBefore::of(client, &services, &tasks)).await;
-        let running = tasks.iter().filter(|task| task.status.known_state() == "running");
-        goal.baseline.healthy = running.map(|task| task.service_id.clone()).collect();
-        goal.baseline.tasks = tasks.into_iter().map(|task| task.id).collect();
-        let updates = services.into_iter();
-        goal.baseline.updates =
-            updates.filter_map(|service| Some((service.id, service.update_status?))).collect();
-        Ok(goal)
-    }
-
-    async fn services(&self, client: &Client) -> Result<Vec<Service>, Failure> {
-        let query = Query::new("/services").with_some("filters", self.services.json().as_deref());
-        let query = query.with_flag("status", true);
-        Ok(retry::get::<Option<Vec<Service>>>(client, query.as_str()).await?.unwrap_or_default())
-    }
-
-    async fn tasks(&self, client: &Client) -> Result<Vec<Task>, Failure> {
-        let query = Query::new("/tasks").with_some("filters", self.tasks.json().as_deref());
-        Ok(retry::get::<Option<Vec<Task>>>(client, query.as_str()).await?.unwrap_or_default())
-    }
-
-    /// Also begins to read the output of new `pre_start` steps, and returns the lines that have arrived.
-    async fn look(
-        &self,
-        client: &Client,
-        steps: &mut TaskOutput,
-    ) -> Result<(Vec<ServiceProgress>, Vec<String>), Failure> {
-        let mut services = self.services(client).await?;
-        services.retain(|service| !self.left_out.contains(&service.spec.name));
-        services.sort_by(|one, other| one.spec.name.cmp(&other.spec.name));
-        let tasks = self.tasks(client).await?;
-        let owners: BTreeMap<String, &String> =
-            services.iter().filter_map(|it| Some((steps_id(&it.id)?, &it.spec.name))).collect();
-        let new = tasks
-            .iter()
-            .filter(|task| has_started(task) && !self.baseline.tasks.contains(&task.id) && !self.quiet);
-        let mut new: Vec<(&Task, &&String)> =
-            new.filter_map(|task| Some((task, owners.get(&task.service_id)?))).collect();
-        new.sort_by_key(|(task, _)| &task.created_at);
-        for (task, name) in new {
-            steps.follow(client, &task.id, format!("{name} pre_start {} | ", task.slot)).await;
-        }
-        let lines = steps.lines(|id| tasks.iter().all(|task| task.id != id || has_ended(task))).await;
-        let assessed = |service| assess(service, &tasks, &self.baseline);
-        let (pruned, others): (Vec<_>, Vec<_>) =
-            services.iter().partition(|it| it.pruned && self.baseline.prunes);
-        let mut all: Vec<_> = others.into_iter().map(assessed).collect();
-        // Those that wait for a migration need nobody's help while it runs.
-        if super::patience::is_migrating(&services) {
-            all.iter_mut().for_each(|service| service.no_node = None);
-        }
-        let is_released = all.iter().all(|service| service.converged);
-        all.extend(pruned.into_iter().map(|service| ServiceProgress {
-            converged: !is_released,
-            phase: "removed when the release has succeeded".into(),
-            no_node: None,
-            ending: None,
-            ..assessed(service)
-        }));
-        Ok((all, lines))
-    }
-}
-
-/// What the tasks of a service's steps have as their service.
-pub(crate) fn steps_id(service: &str) -> Option<String> {
-    Some(service.parse::<ServiceId>().ok()?.steps().to_string())
-}
+/// How long services that a successful revision has not changed are waited for.
+const UNCHANGED_WAIT: Duration = Duration::from_secs(10);
 
 /// Waits until every service has all tasks running, its job completed, and its update finished.
 ///
@@ -233,6 +51,8 @@ async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
     let (mut steady, mut patience) = (Stability::default(), Patience::default());
     let mut interrupted = std::pin::pin!(tokio::signal::ctrl_c());
     let mut steps = TaskOutput::default();
+    let mut addresses_of = goal.addresses_of.as_ref();
+    let mut succeeded_at = None;
     loop {
         let decided = match &goal.revision {
             Some(revision) => Some(revision.has_succeeded(client).await),
@@ -241,39 +61,42 @@ async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
         let (services, output) = Box::pin(goal.look(client, &mut steps)).await?;
         display.insert(&output)?;
         display.show(&services)?;
-        let ending = services
-            .iter()
-            .find_map(|it| it.ending.clone().filter(|ending| decided.is_none() || ending.is_by_user()));
-        if let Some(ending) = ending {
-            return Err(ending.into());
-        }
-        let is_suspect = services.iter().any(|service| service.has_crashed);
+        let has_succeeded = Box::pin(check_outcome(client, goal, decided, &services)).await?;
+        let is_suspect = goal.revision.is_none() && services.iter().any(|service| service.has_crashed);
         let steady_for = if is_suspect { goal.steady_for.max(STEADY_AFTER_CRASH) } else { goal.steady_for };
         let is_steady = steady.look(Instant::now(), &services).is_some_and(|time| time >= steady_for);
-        if decided.transpose()?.unwrap_or(is_steady) {
-            let services = goal.services(client).await?;
-            for name in services
-                .iter()
-                .filter(|it| it.proven_spec.is_some() && it.update_status.is_some())
-                .map(|it| &it.spec.name)
-                .filter(|_| goal.baseline.is_operating)
-            {
-                output::warning(&format!(
-                    "WARNING: the newest release of {name} is not live. More: skep why {name}"
-                ));
-            }
-            let updated = super::skipped::updated(&services, &goal.baseline);
-            if !updated.is_empty() {
-                Box::pin(super::skipped::warn(client, &updated, &goal.tasks(client).await?)).await?;
-            }
-            return goal.baseline.data.compare(client, &services).await;
-        }
-        if goal.baseline.allows_unhealthy && goal.revision.is_none() && warn_if_only_unhealthy(&services) {
-            return Ok(());
-        }
+        let has_verdict = services.iter().all(|service| service.has_verdict);
         let waiting = patience.look(Instant::now(), &services);
-        if !waiting.is_empty() && goal.revision.is_none() {
-            return without_node(&waiting);
+        let is_done = if goal.revision.is_some() && !has_succeeded {
+            false
+        } else if goal.baseline.allows_unhealthy && warn_if_only_unhealthy(&services) {
+            true
+        } else if has_succeeded && !is_steady {
+            let has_waited = succeeded_at.get_or_insert_with(Instant::now).elapsed() >= UNCHANGED_WAIT;
+            let gives_up = (has_waited && has_verdict) || Instant::now() >= deadline;
+            if gives_up {
+                warn_of_unready(&services);
+            }
+            gives_up
+        } else {
+            is_steady && (has_verdict || has_succeeded)
+        };
+        let lacks_node = !is_done && !has_succeeded && !goal.has_policy() && !waiting.is_empty();
+        if lacks_node {
+            without_node(&waiting)?;
+        }
+        if (is_done || lacks_node || is_steady)
+            && let Some(stack) = addresses_of.take()
+        {
+            // A terminal would draw the progress over them.
+            display = ProgressDisplay::new(true);
+            Box::pin(print_addresses(client, stack)).await?;
+            if !is_done && !lacks_node {
+                continue;
+            }
+        }
+        if is_done || lacks_node {
+            return finish(client, goal).await;
         }
         if Instant::now() >= deadline {
             return Err(timed_out(&services, goal.timeout));
@@ -286,6 +109,74 @@ async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
             }
             () = tokio::time::sleep(POLL_PERIOD) => {}
         }
+    }
+}
+
+/// Whether the revision that the command follows has succeeded. `outcome` is what the history says of it.
+///
+/// # Errors
+/// How it, or one of the services, has failed. A service that rolls itself back is waited for first.
+async fn check_outcome(
+    client: &Client,
+    goal: &Goal,
+    outcome: Option<Result<bool, Failure>>,
+    services: &[ServiceProgress],
+) -> Result<bool, Failure> {
+    if matches!(outcome, Some(Ok(true))) {
+        return Ok(true);
+    }
+    let mut endings = services.iter().filter_map(|service| service.ending.clone());
+    if let Some(ending) = endings.find(|ending| !goal.has_policy() || ending.is_by_user()) {
+        return Err(ending.into());
+    }
+    let is_rolling_back =
+        !goal.baseline.is_rollback && services.iter().any(|service| service.is_rolling_back);
+    match outcome {
+        Some(Err(failure)) if !is_rolling_back => {
+            show_last_lines(client, goal).await;
+            Err(failure)
+        }
+        _ => Ok(false),
+    }
+}
+
+/// Says what a successful command has left undone.
+async fn finish(client: &Client, goal: &Goal) -> Result<(), Failure> {
+    let services = goal.services(client).await?;
+    for service in &services {
+        if goal.baseline.is_operating && service.proven_spec.is_some() && service.update_status.is_some() {
+            let name = &service.spec.name;
+            output::warning(&format!(
+                "WARNING: the newest release of {name} is not live. More: skep why {name}"
+            ));
+        }
+    }
+    let updated = super::skipped::updated(&services, &goal.baseline);
+    if !updated.is_empty() {
+        Box::pin(super::skipped::warn(client, &updated, &goal.tasks(client).await?)).await?;
+    }
+    goal.baseline.data.compare(client, &services).await
+}
+
+/// Shows the output of the first task that has failed since the command began. A revision's error does not have it.
+async fn show_last_lines(client: &Client, goal: &Goal) {
+    let tasks = goal.tasks(client).await.unwrap_or_default();
+    let failed = tasks.iter().filter(|task| ended_badly(task) && !goal.baseline.tasks.contains(&task.id));
+    if let Some(task) = failed.min_by_key(|task| &task.status.timestamp)
+        && let Some(container) = task.status.container_status.as_ref().filter(|it| !it.log_tail.is_empty())
+    {
+        output::warning(&format!(
+            "Task {} has failed.{}",
+            task.id,
+            super::ending::quoted(&container.log_tail)
+        ));
+    }
+}
+
+fn warn_of_unready(services: &[ServiceProgress]) {
+    for ServiceProgress { name, phase, no_node, .. } in services.iter().filter(|service| !service.converged) {
+        let why = no_node.as_ref().map_or(phase, |it| &it.why);
+        output::warning(&format!("WARNING: service {name} is not ready: {why}. More: skep why {name}"));
     }
 }
 
@@ -320,7 +211,8 @@ fn without_node(waiting: &[&ServiceProgress]) -> Result<(), Failure> {
 
 fn timed_out(services: &[ServiceProgress], timeout: Duration) -> Failure {
     let seconds = timeout.as_secs();
-    let missing: Vec<&ServiceProgress> = services.iter().filter(|service| !service.converged).collect();
+    let missing: Vec<&ServiceProgress> =
+        services.iter().filter(|it| !(it.converged && it.has_verdict || it.is_waiting_for_stack)).collect();
     let Some(first) = missing.first() else {
         return Failure::TimedOut(format!("The tasks were not stable within {seconds} s"));
     };
@@ -329,6 +221,11 @@ fn timed_out(services: &[ServiceProgress], timeout: Duration) -> Failure {
         format!("{name} has {} of {} {what} ({phase})", count.done, count.wanted)
     });
     let reported: Vec<String> = reported.collect();
+    for ServiceProgress { name, .. } in services.iter().filter(|service| service.is_down) {
+        output::warning(&format!(
+            "WARNING: service {name} is down. Unless its new release is converting data, run: skep service rollback {name}"
+        ));
+    }
     Failure::TimedOut(format!(
         "Not ready after {seconds} s: {}. The swarm keeps working on it. More: skep why {}",
         reported.join("; "),

@@ -180,6 +180,7 @@ fn service(id: u128, spec: &Arc<ServiceSpec>) -> Service {
         runs: None,
         pre_start: None,
         paused_routes: Vec::new(),
+        releases: None,
         proven: 0,
         pruned: None,
         rebalance: Vec::new(),

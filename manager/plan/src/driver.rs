@@ -30,7 +30,7 @@ use crate::steps::Steps;
 use crate::update::Updater;
 use crate::volumes::VolumeRecords;
 use crate::volumes::groups::VolumeGroups;
-use crate::{Handovers, Pruning, Recovery};
+use crate::{Handovers, Pruning, Recovery, ReleaseStates};
 
 /// Delay before the first retry after a failed write. Conflicts are retried at once.
 const RETRY_FIRST: Duration = Duration::from_millis(50);
@@ -42,6 +42,7 @@ const RETRY_LONGEST: Duration = Duration::from_secs(5);
 pub fn planners(leading_since: Timestamp) -> Vec<Box<dyn Reconciler>> {
     vec![
         Box::new(RemovedServices),
+        Box::new(ReleaseStates),
         Box::new(VolumeRecords),
         Box::new(VolumeGroups),
         Box::new(Rebalance),
@@ -54,6 +55,7 @@ pub fn planners(leading_since: Timestamp) -> Vec<Box<dyn Reconciler>> {
         Box::new(Jobs),
         Box::new(Steps),
         Box::new(Updater { leading_since }),
+        Box::new(ReleaseStates),
         Box::new(Recovery),
         Box::new(Restart),
         Box::new(Pruning),

@@ -1,10 +1,11 @@
 //! The orchestrator of jobs: ends tasks of earlier runs and creates the tasks of replicated jobs.
 
-use skep_model::{Change, Kind, Service, ServiceMode, StopReason, TaskState, Timestamp};
+use skep_model::{Change, Kind, Service, ServiceMode, StopReason, Task, TaskState, Timestamp};
 use skep_store::View;
 
 use crate::new_task::{dismiss, new_task};
 use crate::reconciler::{Plan, Reconciler};
+use crate::release::{stand_in, version_for_new_slot};
 use crate::restart::gave_up;
 use crate::runs::has_begun;
 use crate::slots::{SlotKey, free_slots, may_run};
@@ -37,7 +38,9 @@ impl Reconciler for Jobs {
         services.extend(stranded.filter_map(|(id, ..)| view.service(id)));
         services.sort_by_key(|service| service.id);
         services.dedup_by_key(|service| service.id);
-        for service in services.into_iter().filter(|service| service.spec.mode.is_job()) {
+        for service in
+            services.into_iter().filter(|service| service.spec.mode.is_job() && !service.is_finished())
+        {
             let since = service.job.map_or(0, |run| run.since_spec_version);
             if view.oldest_version(service.id).is_some_and(|oldest| oldest < since) {
                 dismiss_earlier(view, now, service, since, &mut plan);
@@ -46,7 +49,10 @@ impl Reconciler for Jobs {
                 stop_ended_run(view, now, service, &mut plan);
                 continue;
             }
-            if service.spec.schedule.is_some() && is_possible(view, service) {
+            if service.spec.schedule.is_some()
+                && is_possible(view, service)
+                && stand_in(view, service).is_none()
+            {
                 renew_waiting(view, now, service, &mut plan);
             }
             if let ServiceMode::ReplicatedJob { max_concurrent, total_completions } = service.spec.mode {
@@ -137,9 +143,10 @@ impl ReplicatedRun<'_> {
         let under_way = slots.saturating_sub(u64::from(counts.complete)).saturating_sub(given_up as u64);
         let free = self.max_concurrent.saturating_sub(under_way).min(self.total_completions - slots);
         let free = usize::try_from(free).unwrap_or(usize::MAX).min(plan.room());
+        let spec_version = version_for_new_slot(view, self.service);
         for slot in free_slots(view, service).take(free) {
             let task = new_task(view, self.now, self.service, SlotKey::slot(slot));
-            plan.group([Change::Create(task.into())]);
+            plan.group([Change::Create(Task { spec_version, ..task }.into())]);
         }
     }
 }

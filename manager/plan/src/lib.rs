@@ -17,7 +17,7 @@
 //! runs/            schedules of jobs, and the results of their runs
 //! steps.rs         pre_start steps
 //! one_offs.rs      one-off commands
-//! release/         the wanted and the proven release of a service
+//! release/         the releases of a service, their states, and what an operator has set
 //! update/          updates and rollbacks
 //! handover/        replaces running tasks; drains
 //! history/         revisions of stacks, and taking a whole stack back
@@ -86,9 +86,9 @@ pub use global::Global;
 pub use handover::Handovers;
 pub use history::kept_revision;
 pub use history::{
-    NewRevision, Pruning, RolledBack, StackHistory, StackState, closed_history, current_revision,
-    is_current_release, is_pruned_at_once, keeps_history, last_good, original, record, recorded_spec,
-    roll_back, stack_state,
+    NewRevision, Pruning, RolledBack, StackHistory, StackState, current_revision, default_target,
+    is_pruned_at_once, keeps_history, last_good, original, record, recorded_spec, roll_back, service_changes,
+    stack_state,
 };
 pub use jobs::Jobs;
 pub use node_matcher::NodeMatcher;
@@ -99,12 +99,16 @@ pub use reaper::Reaper;
 pub use rebalance::{Move, Rebalance, moves};
 pub use reconciler::{Plan, Reconciler};
 pub use release::{
-    Recovery, Transition, reached_spec, records_proof, rollback_target, serving_release, waits_for_health,
+    DeployKind, NoRollback, PreStartSteps, Recovery, ReleaseStates, RollbackOptions, RollbackTarget,
+    Transition, defer_taken_routes, depends_on, follows_rollback, inherited_pauses, is_same_release,
+    is_unproven, monitor_time, reached_spec, records_proof, release_state, releases_of, rollback_advice,
+    rollback_target, runs_once, serving_release, stores_releases, waits_for_health,
 };
 pub use removed_services::RemovedServices;
 pub use replicated::Replicated;
 pub use restart::{Restart, failed_for_good, gave_up, should_restart};
 pub use root_rotation::RootRotations;
+pub use round::plan_once;
 pub use runs::{Schedules, cancelled_tasks, current_run, started, unfinished_tasks};
 pub use scheduler::{Filter, MissingResource, NodeUsage, Refusal, Refusals, Scheduler, Verdict, explain};
 pub use shared_network::SharedNetworks;

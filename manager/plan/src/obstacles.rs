@@ -3,6 +3,8 @@
 use skep_model::{ContentReference, PortConfig, PortMode, Protocol, Service, ServiceId, ServiceSpec};
 use skep_store::View;
 
+use crate::release::kept_after_failure;
+
 /// Names a network, secret or config that a stored spec refers to and that is gone.
 pub fn missing(view: &View, spec: &ServiceSpec) -> Option<String> {
     fn gone<'a, I: Copy + 'a>(
@@ -38,11 +40,23 @@ pub(crate) fn competes(view: &View, own: Option<ServiceId>, spec: &ServiceSpec, 
     Some(other.id) != own && !(spec.stack() == other.spec.stack() && is_pruned())
 }
 
+/// The specs whose routes and ports a service holds against one with the spec `rival`.
+fn claims<'s>(
+    view: &View,
+    service: &'s Service,
+    rival: &ServiceSpec,
+) -> impl Iterator<Item = &'s ServiceSpec> + use<'s> {
+    let kept = if service.spec.stack() == rival.stack() { None } else { kept_after_failure(view, service) };
+    [&*service.spec].into_iter().chain(kept)
+}
+
 fn routed_twice(view: &View, own: Option<ServiceId>, spec: &ServiceSpec) -> Option<String> {
     spec.routes.iter().find_map(|route| {
         let others =
             view.routes_of(&route.host).into_iter().filter(|(service, _)| competes(view, own, spec, service));
-        let (service, _) = others.into_iter().find(|(_, other)| other.path == route.path)?;
+        let (service, _) = others.into_iter().find(|(other, _)| {
+            claims(view, other, spec).flat_map(|it| &it.routes).any(|it| it.has_same_name(route))
+        })?;
         Some(format!(
             "the route {} is already used by service '{}': give service '{}' another host name or path",
             route.name(),
@@ -80,8 +94,10 @@ fn published_twice(view: &View, own: Option<ServiceId>, spec: &ServiceSpec) -> O
     }
     for service in view.services().filter(|service| competes(view, own, spec, service)) {
         let is_current = service.endpoint.spec_version == service.spec_version;
-        let allocated = service.endpoint.ports.iter().filter(|_| is_current);
-        let taken = allocated.chain(&service.spec.endpoint.ports);
+        let is_dynamic =
+            |port: &PortConfig| service.spec.endpoint.ports.contains(&PortConfig { published: 0, ..*port });
+        let allocated = service.endpoint.ports.iter().filter(|port| is_current && is_dynamic(port));
+        let taken = allocated.chain(claims(view, service, spec).flat_map(|it| &it.endpoint.ports));
         for port in taken {
             // Two services may publish the same port in host mode. Their tasks are then placed on different
             // nodes.

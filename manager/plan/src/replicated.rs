@@ -38,7 +38,7 @@ impl Reconciler for Replicated {
             let ServiceMode::Replicated { replicas } = service.spec.mode else { return None };
             let wanted = usize::try_from(replicas).unwrap_or(usize::MAX);
             let difference = wanted.abs_diff(view.task_counts(service.id).slots as usize);
-            (difference > 0).then_some((difference, service, wanted))
+            (difference > 0 && !service.is_finished()).then_some((difference, service, wanted))
         });
         let mut uneven: Vec<(usize, &Arc<Service>, usize)> = uneven.collect();
         uneven.sort_by_key(|each| each.0);

@@ -14,7 +14,7 @@ use crate::new_task::{dismiss, goal, replacement};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
 use crate::release::version_after;
 use crate::runs::runs_only_once;
-use crate::slots::{emptied_because, in_same_slot, may_run};
+use crate::slots::{emptied_because, in_same_slot, is_stopped, may_run};
 use crate::volumes::stopping_writer;
 
 /// Creates replacements (with desired state `Ready`) for tasks that ended or lost their node. Lets them start
@@ -63,7 +63,7 @@ impl Reconciler for Restart {
         });
         services.sort_by_key(|each| each.1);
         for (id, _) in services {
-            let Some(service) = view.service(id) else { continue };
+            let Some(service) = view.service(id).filter(|service| !is_stopped(service)) else { continue };
             for task in view.service_unsettled(id) {
                 if plan.is_full() {
                     return plan;

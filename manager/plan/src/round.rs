@@ -1,9 +1,9 @@
 //! One round of all planners, whose decisions become one transaction.
 
-use skep_model::{Change, Timestamp, limits};
+use skep_model::{Change, Timestamp, Transaction, limits};
 use skep_store::{Scratch, View};
 
-use crate::reconciler::Reconciler;
+use crate::reconciler::{ROUND_OBJECTS_MAX, Reconciler};
 
 /// The decisions of one round.
 #[derive(Debug)]
@@ -57,6 +57,12 @@ impl Round {
             self.scratch.apply(group);
         }
     }
+}
+
+/// One round of all planners, for tests that keep the time themselves. Returns what to write, and when to plan again.
+pub fn plan_once(view: &View, now: Timestamp) -> (Transaction, Option<Timestamp>) {
+    let round = Round::plan(&crate::planners(Timestamp::NEVER), view, now, ROUND_OBJECTS_MAX, &[]);
+    (round.scratch.into_transaction(), round.wake_at)
 }
 
 #[cfg(test)]

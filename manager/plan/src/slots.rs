@@ -93,3 +93,8 @@ pub(crate) fn takes_tasks(node: &Node) -> bool {
 pub(crate) fn is_reached(spec: &ServiceSpec) -> bool {
     !spec.task.networks.is_empty() || spec.uses_ingress()
 }
+
+/// Whether it is to have no tasks. A failed release brings a stop back in the middle of a round, before its slots are removed.
+pub(crate) fn is_stopped(service: &skep_model::Service) -> bool {
+    service.spec.mode.replicas() == Some(0)
+}

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use skep_model::{
-    Change, Credential, Grant, Labels, Object, Role, STACK_LABEL, Service, ServiceSpec, StackAccess, Task,
+    Change, Credential, Grant, Labels, Object, OperatorSettings, Role, STACK_LABEL, Service, ServiceSpec,
+    StackAccess, Task,
 };
 use skep_store::{Scratch, View};
 
@@ -116,6 +117,9 @@ pub(super) fn admit(before: &View, changes: &[Change], call: &Call) -> Result<Ve
         volumes::claim(before, &after, &mut access)?;
         // All of them: services of a stack share networks and volumes, so each is as powerful as the strongest.
         let services = if runs_other_specs { after.stack_services(&stack) } else { Vec::new() };
+        for service in &services {
+            shared::of_kept_exposure(&after, &stack, service, &mut needs);
+        }
         of_specs(&after, &access, services.iter().map(|service| &*service.spec), &mut needs);
         shared::of_forward_auth(before, &after, &mut access, &mut needs);
         for service in services {
@@ -256,8 +260,7 @@ fn only_keeps_revision(view: &View, new: &StackAccess) -> bool {
 
 /// Whether the service is only scaled or restarted, or its update or job is steered.
 fn is_operated(old: &Service, new: &Service) -> bool {
-    let mut spec = ServiceSpec::clone(&old.spec).scaled_like(&new.spec);
-    spec.task.force_update = new.spec.task.force_update;
+    let mut spec = OperatorSettings::of(&new.spec).apply(ServiceSpec::clone(&old.spec));
     if spec.mode.word() == new.spec.mode.word() {
         spec.mode = new.spec.mode;
     }

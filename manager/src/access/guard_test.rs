@@ -208,7 +208,15 @@ async fn what_is_beyond_the_list_is_refused_on_every_path_until_it_is_granted() 
         let swarm = Swarm::new().await;
         let (admin, ci) = (&swarm.admin, swarm.token(Role::Deploy, &["shop"]).await);
         // A secret of a route must be a list of users.
-        admin.rotate_content::<SecretId>("blog_key", None, Content(b"ann:hunter2".to_vec())).await.unwrap();
+        admin
+            .rotate_content::<SecretId>(
+                "blog_key",
+                None,
+                Content(b"ann:hunter2".to_vec()),
+                Default::default(),
+            )
+            .await
+            .unwrap();
         ci.deploy_stack(stack("shop", |_| {}), true).await.unwrap();
         let wanted = stack("shop", change);
         let created =
@@ -225,7 +233,7 @@ async fn what_is_beyond_the_list_is_refused_on_every_path_until_it_is_granted() 
         if !flag.starts_with("--image") {
             admin.deploy_stack(wanted.clone(), true).await.unwrap();
             ci.deploy_stack(stack("shop", |_| {}), true).await.unwrap();
-            refusals.push(denial(ci.rollback_service("shop_web", None).await));
+            refusals.push(denial(ci.rollback_service("shop_web", None, Default::default()).await));
             refusals.push(denial(ci.rollback_stack("shop", Some(2), &RevisionRequest::default()).await));
         }
         assert!(
@@ -252,7 +260,7 @@ async fn what_an_admin_gave_a_service_is_not_handed_on() {
     let mut other = swarm.spec("shop_web");
     other.task.container.command = vec!["sh".into()];
     assert!(denial(ci.update_service("shop_web", None, other).await).contains("--bind /"));
-    denial(ci.rotate_content::<SecretId>("shop_key", None, Content(vec![1])).await);
+    denial(ci.rotate_content::<SecretId>("shop_key", None, Content(vec![1]), Default::default()).await);
     let beside = stack("shop", |it| (it.name, it.routes) = ("shop_beside".into(), Vec::new()));
     denial(ci.create_service(beside.services[0].clone()).await);
     assert!(super::check_image_name(&ci.view(), "shop", "shop-other").is_ok());
@@ -357,7 +365,7 @@ async fn operate_scales_and_restarts_what_it_cannot_read() {
         denial(operator.update_service("blog_web", None, seen).await)
             .contains("needs role deploy for stack blog")
     );
-    denial(operator.rollback_service("blog_web", None).await);
+    denial(operator.rollback_service("blog_web", None, Default::default()).await);
     // A right guess is refused like a wrong one.
     denial(operator.update_service("blog_web", None, stored).await);
 }
@@ -431,4 +439,20 @@ async fn a_change_and_its_audit_entry_are_one_write() {
     assert!(
         view.audit(AuditClass::Refusal).all(|entry| entry.detail.len() < 500 && !entry.detail.contains('\n'))
     );
+}
+
+#[tokio::test]
+async fn a_port_that_stays_until_a_success_is_guarded_like_any_other() {
+    let swarm = Swarm::new().await;
+    let ports = [25, 8080].map(|number| port(number, PortMode::Ingress));
+    swarm.admin.deploy_stack(stack("shop", |web| web.endpoint.ports = ports.into()), true).await.unwrap();
+    let web = skep_model::Service::clone(swarm.admin.view().service_named("shop_web").unwrap());
+    let changes = vec![Change::Update(skep_model::Service { proven: 1, ..web }.into())];
+    swarm.writer.write(Transaction { changes }).await.unwrap();
+    let ci = swarm.token(Role::Deploy, &["shop", "rival"]).await;
+    let other_program = stack("shop", |web| web.task.container.command.push("smtpd".into()));
+    assert!(denial(ci.deploy_stack(other_program, true).await).contains("on its own first"));
+    ci.deploy_stack(stack("shop", |_| {}), true).await.unwrap();
+    let rival = stack("rival", |web| web.endpoint.ports = vec![ports[1]]);
+    assert!(denial(ci.deploy_stack(rival, true).await).contains("still giving up"));
 }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Config, Content, Dismissal, HIDDEN, Object, Reason, Role, Service, ServiceRelease, ServiceSpec, Stack,
-    StackSpec, Task, TaskRecord, TaskStatus,
+    Config, Content, Dismissal, HIDDEN, Object, OperatorSettings, Reason, Role, Service, ServiceRelease,
+    ServiceSpec, Stack, StackSpec, Task, TaskRecord, TaskStatus,
 };
 
 /// Without environments and the contents of configs; for the role view also without lines of logs.
@@ -30,6 +30,11 @@ pub fn redacted(object: Object, role: Role) -> Object {
                 previous_spec: own.previous_spec.as_ref().map(spec),
                 ..Service::clone(&own)
             };
+            if let Some(deferred) = own.releases.as_mut().and_then(|releases| releases.deferred.as_mut()) {
+                deferred.before = deferred.before.as_ref().map(spec);
+                let routes = std::mem::take(&mut deferred.routes);
+                deferred.routes = ServiceSpec { routes, ..ServiceSpec::default() }.redacted().routes;
+            }
             if role < Role::Operate {
                 without_output(&mut own);
             }
@@ -65,6 +70,11 @@ pub fn redacted(object: Object, role: Role) -> Object {
 }
 
 fn without_output(service: &mut Service) {
+    if let Some(releases) = &mut service.releases {
+        for release in releases.earlier.iter_mut().chain([&mut releases.wanted]) {
+            release.error.replace_output(HIDDEN);
+        }
+    }
     service.update.iter_mut().for_each(|update| update.message.replace_output(HIDDEN));
     service
         .runs
@@ -92,11 +102,7 @@ pub(super) fn without_content(config: &Config) -> Object {
 /// The spec that is meant by somebody who has read it with hidden values and sends it back scaled or restarted.
 /// None if it is changed in another way, even to what is hidden: that would confirm a guess.
 pub(crate) fn unhidden(sent: &ServiceSpec, current: &ServiceSpec) -> Option<ServiceSpec> {
-    let operated = |spec: ServiceSpec| {
-        let mut spec = spec.scaled_like(sent);
-        (spec.mode, spec.task.force_update) = (sent.mode, sent.task.force_update);
-        spec
-    };
+    let operated = |spec| ServiceSpec { mode: sent.mode, ..OperatorSettings::of(sent).apply(spec) };
     (operated(current.redacted()) == *sent).then(|| operated(current.clone()))
 }
 

@@ -95,6 +95,19 @@ pub(super) fn of_spec(view: &View, stack: &str, spec: &ServiceSpec, needs: &mut 
     }
 }
 
+/// The ports and routes that a service keeps until its deployment has succeeded lead to its new program too.
+pub(super) fn of_kept_exposure(view: &View, stack: &str, service: &Service, needs: &mut Needs) {
+    let Some(before) = service.spec_before() else { return };
+    if before.task.container == service.spec.task.container {
+        return;
+    }
+    let ports = before.endpoint.ingress_ports().filter_map(|port| of_port(view, stack, port));
+    let routes = before.routes.iter().filter_map(|route| of_route(view, stack, route));
+    let explained =
+        |(grant, why)| (grant, format!("{why} (to remove it, deploy that change on its own first)"));
+    needs.add_with_reasons(&service.spec.name, ports.chain(routes).map(explained));
+}
+
 /// That no other service has the port is checked for everybody.
 fn of_port(view: &View, stack: &str, port: &PortConfig) -> Option<(Grant, String)> {
     let PortConfig { published, mode, protocol: _, target: _, address: _ } = port;
@@ -107,11 +120,16 @@ fn of_port(view: &View, stack: &str, port: &PortConfig) -> Option<(Grant, String
             || [tunnel, tunnel.saturating_add(1)].contains(published)
             || managers.any(|address| address.port() == *published)
     };
+    let is_given_up_by = |other: &Service| {
+        let mut ports = other.spec_before().into_iter().flat_map(|before| &before.endpoint.ports);
+        ports.any(|old| old.clashes(port)) && other.spec.stack() != Some(stack)
+    };
     let why = match *published {
         _ if *mode == PortMode::Host => "is in host mode".into(),
         0 => return None,
         1..FIRST_FREE_PORT => format!("is below {FIRST_FREE_PORT}"),
         _ if is_of_swarm() => "the daemon uses".into(),
+        _ if view.services().any(|other| is_given_up_by(other)) => "another stack is still giving up".into(),
         _ => reserved(view, stack, &grant)?,
     };
     Some((grant, why))
@@ -212,11 +230,9 @@ pub(crate) fn check_reservation(view: &View, stack: &str, grant: &Grant) -> Resu
         let Some(other) = service.spec.stack().filter(|other| *other != stack) else { continue };
         let (name, access) = (&service.spec.name, view.stack_access(other));
         let is_taken = |used: &Grant| grant.includes(used) && access.is_none_or(|own| !own.allows(used));
-        if service
-            .spec
-            .endpoint
-            .ports
-            .iter()
+        let specs = [&service.spec].into_iter().chain(service.spec_before());
+        if specs
+            .flat_map(|spec| &spec.endpoint.ports)
             .filter(|port| port.published != 0)
             .map(port_grant)
             .any(|it| is_taken(&it))
@@ -224,7 +240,7 @@ pub(crate) fn check_reservation(view: &View, stack: &str, grant: &Grant) -> Resu
             return Err(format!("port {} is already used by service {name}", grant.value));
         }
         // Stacks can share a host name.
-        let routes = service.spec.routes.iter().filter(|_| access.is_some_and(|own| own.delegated));
+        let routes = service.routes().filter(|_| access.is_some_and(|own| own.delegated));
         let mut hosts = routes.map(|route| (route, Grant::new(GrantKind::Host, &route.host)));
         if let Some((_, host)) =
             hosts.find(|(route, host)| is_taken(host) && of_route(view, other, route).is_none())

@@ -67,13 +67,16 @@ fn check_internal_routes(before: &View, changes: &[Change]) -> Result<(), String
     Ok(())
 }
 
-/// The route that covers the URL once the pruned services are gone.
+/// The route that covers the URL once the pruned services and routes are gone.
 fn lasting_route<'v>(view: &'v View, auth: &ForwardAuth) -> Option<(&'v Service, &'v Route)> {
     let (host, target) = auth.place();
     let path = target.split('?').next()?;
+    let is_lasting = |service: &Service, route: &Route| {
+        service.pruned.is_none() && service.spec.routes.iter().any(|wanted| wanted.has_same_name(route))
+    };
     let routes = view.routes_of(&host).into_iter().map(|(service, route)| (&**service, route));
     routes
-        .filter(|(service, route)| service.pruned.is_none() && route.covers(path))
+        .filter(|(service, route)| is_lasting(service, route) && route.covers(path))
         .max_by_key(|(_, route)| route.path.len())
 }
 

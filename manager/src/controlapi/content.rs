@@ -14,7 +14,7 @@ use skep_model::{
     Change, ConfigId, Content, ContentKey, ContentObject, ContentSpec, ContentVersion, Invalid, Kind, Meta,
     SecretId, Service, ServiceSpec, Timestamp, Transaction, limits, validate_content_spec,
 };
-use skep_plan::{Transition, records_proof, serving_release};
+use skep_plan::{PreStartSteps, Transition, records_proof};
 use skep_store::{FindError, Scratch, View};
 
 use super::content_kind::ContentKind;
@@ -27,6 +27,7 @@ pub struct ContentRotated {
     pub version: u64,
     /// The names of the services that are updated to it.
     pub services: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 impl ControlApi {
@@ -99,6 +100,7 @@ impl ControlApi {
         reference: &str,
         version: Option<u64>,
         content: Content,
+        steps: PreStartSteps,
     ) -> Result<ContentRotated, ControlError> {
         check_size::<I>(&content)?;
         let now = self.env.now();
@@ -109,10 +111,14 @@ impl ControlApi {
                     Some(&content).filter(|_| secret.id.map(ContentKind::key) == Some(held.id.key()))
                 };
                 if I::KIND == Kind::Secret {
-                    view.routed_services()
-                        .try_for_each(|service| super::route::check_secrets(&service.spec, new))?;
+                    for service in view.routed_services() {
+                        for spec in [&service.spec].into_iter().chain(service.spec_before()) {
+                            super::route::check_secrets(spec, new)?;
+                            super::route::refuse_expired_certificates(spec, new, now)?;
+                        }
+                    }
                 }
-                Ok(rotation(view, held, &content, now))
+                Ok(rotation(view, held, &content, steps, now))
             })
             .await
     }
@@ -141,7 +147,7 @@ impl ControlApi {
 /// A secret or config with its first version.
 pub(super) fn new_content<I>(id: I, spec: ContentSpec, content: Content, now: Timestamp) -> ContentObject<I> {
     let first = ContentVersion { number: 1, created_at: now, content, rotated: false };
-    ContentObject { id, meta: Meta::default(), spec, versions: vec![first] }
+    ContentObject { id, meta: Meta::default(), spec, versions: vec![first], purged: Vec::new() }
 }
 
 /// An operator's change of the content.
@@ -149,26 +155,33 @@ fn rotation<I: ContentKind>(
     view: &View,
     held: &ContentObject<I>,
     content: &Content,
+    steps: PreStartSteps,
     now: Timestamp,
 ) -> (Transaction, ContentRotated) {
     let is_new = held.content(held.latest()) != Some(content);
     let mut next = if is_new { rotated(view, held, content.clone(), now) } else { held.clone() };
     next.versions.last_mut().into_iter().for_each(|last| last.rotated = records_proof(view));
-    let mut done = ContentRotated { version: next.latest(), services: Vec::new() };
+    let mut done = ContentRotated { version: next.latest(), ..ContentRotated::default() };
+    done.warnings.extend(owning_file(view, held));
     let mut scratch = Scratch::new(view.clone());
     scratch.apply([Change::Update(I::object(next))]);
     let view = scratch.view();
     let repoint = |spec: &ServiceSpec| repointed(spec, held.id, done.version);
     for service in view.services() {
         let wanted = repoint(&service.spec);
-        let is_served = || serving_release(&view, service).is_some_and(|it| repoint(&it.spec).is_some());
+        // After a failed rotation, or beside a release that has dropped it, only the proven release has the old content.
+        let proven = view.release(service.id, service.proven).map(|it| &it.spec);
+        let is_served =
+            || proven.into_iter().chain(service.spec_before()).any(|spec| repoint(spec).is_some());
+        let edit = |spec: &mut ServiceSpec| {
+            if let Some(new) = repoint(spec) {
+                *spec = new;
+            }
+        };
         let next = match wanted {
-            _ if I::KIND == Kind::Secret && (wanted.is_some() || is_served()) => Transition::operate(
-                &view,
-                service,
-                &|spec| repoint(spec).into_iter().for_each(|new| *spec = new),
-                now,
-            ),
+            _ if I::KIND == Kind::Secret && (wanted.is_some() || is_served()) => {
+                Transition::rotate(&view, service, &edit, steps, now)
+            }
             Some(spec) => Transition::to(&view, service, spec, now),
             None => continue,
         };
@@ -176,6 +189,15 @@ fn rotation<I: ContentKind>(
         scratch.apply(next.changes());
     }
     (scratch.into_transaction(), done)
+}
+
+/// A warning if the next deployment of its stack will set the content again.
+fn owning_file<I: ContentKind>(view: &View, held: &ContentObject<I>) -> Option<String> {
+    let stack = &view.stack_named(held.spec.labels.get(skep_model::STACK_LABEL)?)?.spec;
+    let declared = if I::KIND == Kind::Secret { &stack.secrets } else { &stack.configs };
+    declared.iter().any(|own| own.spec.name == held.spec.name).then(|| {
+        format!("{} {} comes from a file of stack {}: change that too, or the next deployment brings the old content back", I::KIND.word(), held.spec.name, stack.name)
+    })
 }
 
 /// The changes by which a deployment replaces the content of a secret or config, and updates those of `services` that use it.

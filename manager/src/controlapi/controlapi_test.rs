@@ -165,9 +165,15 @@ async fn what_managers_write_does_not_make_a_users_copy_old() {
     assert_eq!(stale, ControlError::OutOfSequence, "a user changed it meanwhile");
     allocated().await;
     let future = api.view().version() + 1;
-    let unknown = api.rollback_service("web", Some(future)).await.unwrap_err();
+    let unknown = api.rollback_service("web", Some(future), Default::default()).await.unwrap_err();
     assert_eq!(unknown, ControlError::OutOfSequence, "there is no such version");
-    api.rollback_service("web", Some(api.view().service_named("web").unwrap().meta.version)).await.unwrap();
+    api.rollback_service(
+        "web",
+        Some(api.view().service_named("web").unwrap().meta.version),
+        Default::default(),
+    )
+    .await
+    .unwrap();
 
     let node = skep_model::Node {
         id: skep_model::NodeId::new(1),
@@ -334,12 +340,14 @@ async fn new_content_reaches_services_that_were_rolled_back() {
     let file = FileTarget { path: "/site".into(), uid: "0".into(), gid: "0".into(), mode: 0o444 };
     web.task.container.configs = vec![ConfigReference { id: None, name: "site".into(), version: 0, file }];
     api.create_service(web).await.unwrap();
-    let rotate = |text: &str| api.rotate_content::<ConfigId>("site", None, Content(text.as_bytes().to_vec()));
+    let rotate = |text: &str| {
+        api.rotate_content::<ConfigId>("site", None, Content(text.as_bytes().to_vec()), Default::default())
+    };
     for (text, number) in [("two", 2), ("three", 3), ("three", 3)] {
         let done = rotate(text).await.unwrap();
         assert_eq!((done.version, done.services), (number, vec!["web".to_owned()]), "{text}");
         assert_eq!(api.view().service_named("web").unwrap().spec.task.container.configs[0].version, number);
-        api.rollback_service("web", None).await.unwrap();
+        api.rollback_service("web", None, Default::default()).await.unwrap();
     }
 }
 

@@ -17,7 +17,7 @@ async fn scaling_is_no_part_of_the_history() {
     let api = ControlApi::new(Env::real(), DirectProposer::writer(Env::real()));
     api.create_service(web("web:1")).await.unwrap();
     api.scale_service("web", 5).await.unwrap();
-    api.rollback_service("web", None).await.unwrap();
+    api.rollback_service("web", None, Default::default()).await.unwrap();
     assert_eq!(*api.view().service_named("web").unwrap().spec, web("web:1"), "there is nothing else to undo");
     api.update_service("web", None, web("web:2")).await.unwrap();
     let read = api.view().service_named("web").unwrap().meta.version;
@@ -25,7 +25,7 @@ async fn scaling_is_no_part_of_the_history() {
         api.scale_service("web", replicas).await.unwrap();
     }
     assert!(api.update_service("web", Some(read), web("web:3")).await.is_err(), "it would undo the scaling");
-    api.rollback_service("web", None).await.unwrap();
+    api.rollback_service("web", None, Default::default()).await.unwrap();
     let wanted = ServiceSpec { mode: ServiceMode::Replicated { replicas: 3 }, ..web("web:1") };
     assert_eq!(*api.view().service_named("web").unwrap().spec, wanted);
 }
@@ -44,7 +44,7 @@ async fn pruning_spares_what_a_rollback_needs_and_one_that_cannot_work_is_refuse
     api.update_service("web", None, web("web:2")).await.unwrap();
     assert!(api.prune_networks(|_| true).await.unwrap().is_empty());
     api.remove_network("old").await.unwrap();
-    let refused = api.rollback_service("web", None).await.unwrap_err().to_string();
+    let refused = api.rollback_service("web", None, Default::default()).await.unwrap_err().to_string();
     assert!(
         refused.starts_with("service web cannot be rolled back, because its previous spec's network "),
         "{refused}"

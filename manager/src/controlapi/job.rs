@@ -34,7 +34,7 @@ impl ControlApi {
                     return Err(ControlError::Precondition(text));
                 }
                 let run = service.job.map_or(1, |job| job.iteration + 2);
-                Ok((Transaction { changes: started(service, runs, Timestamp::NEVER, now) }, run))
+                Ok((Transaction { changes: started(view, service, runs, Timestamp::NEVER, now) }, run))
             })
             .await
     }

@@ -12,6 +12,8 @@ mod content_kind;
 #[cfg(test)]
 mod controlapi_test;
 mod credential;
+#[cfg(test)]
+mod failed_deployment_test;
 mod grant;
 #[cfg(test)]
 mod history_test;

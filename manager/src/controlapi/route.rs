@@ -1,5 +1,7 @@
 //! Pauses routes, renews their certificates, and promotes canaries.
 
+use std::collections::BTreeMap;
+
 use skep_identity::web;
 use skep_model::{
     CanaryState, Certificate, CertificateRequest, Change, ClusterSpec, Content, Route, SecretReference,
@@ -19,11 +21,21 @@ impl ControlApi {
     pub async fn pause_routes(&self, reference: &str, pause: bool) -> Result<Vec<String>, ControlError> {
         self.writer
             .change(|view| {
-                let (service, routes) = find(view, reference)?;
-                let mut paused_routes = service.paused_routes.clone();
-                paused_routes.retain(|name| routes.iter().all(|route| route.name() != *name));
-                paused_routes.extend(routes.iter().filter(|_| pause).map(|route| route.name()));
-                let changes = vec![Change::Update(Service { paused_routes, ..service.clone() }.into())];
+                let routes = find(view, reference)?;
+                // While a route moves to another service, both have it.
+                let mut owners = BTreeMap::new();
+                for route in &routes {
+                    for (owner, _) in
+                        view.routes_of(&route.host).into_iter().filter(|it| it.1.path == route.path)
+                    {
+                        let next = owners.entry(owner.id).or_insert_with(|| Service::clone(owner));
+                        next.paused_routes.retain(|name| *name != route.name());
+                        if pause {
+                            next.paused_routes.push(route.name());
+                        }
+                    }
+                }
+                let changes = owners.into_values().map(|owner| Change::Update(owner.into())).collect();
                 Ok((Transaction { changes }, routes.iter().map(|route| route.url()).collect()))
             })
             .await
@@ -106,19 +118,17 @@ fn end_trial(service: &Service, verdict: CanaryState, why: &str) -> Option<Trans
     Some(Transaction { changes: vec![Change::Update(next.into())] })
 }
 
-fn find<'v>(view: &'v View, reference: &str) -> Result<(&'v Service, Vec<&'v Route>), ControlError> {
+fn find<'v>(view: &'v View, reference: &str) -> Result<Vec<&'v Route>, ControlError> {
     let wanted = Route::at(reference).unwrap_or_default();
     let by_url = view.routes_of(&wanted.host).into_iter().find(|(_, route)| route.path == wanted.path);
-    let by_service = || {
-        view.find_service(reference).ok().map(|service| (&**service, service.spec.routes.iter().collect()))
-    };
-    let found = by_url.map(|(service, route)| (&**service, vec![route])).or_else(by_service);
+    let by_service = || view.find_service(reference).ok().map(|service| service.routes().collect());
+    let found = by_url.map(|(_, route)| vec![route]).or_else(by_service);
     let unknown = || {
         ControlError::NotFound(format!(
             "no such route, or service with routes: {reference}; see skep route ls"
         ))
     };
-    found.filter(|(_, routes)| !routes.is_empty()).ok_or_else(unknown)
+    found.filter(|routes| !routes.is_empty()).ok_or_else(unknown)
 }
 
 /// Checks that a swarm with these settings can get the certificates of a spec's routes.
@@ -129,6 +139,27 @@ Err(ControlError::Precondition(format!(
 "service {} needs a wildcard certificate for {host}, which takes DNS-01: name its domain in skep swarm update --acme-dns, give the route a 'certificate', or list the names", spec.name
 )))
 })
+}
+
+/// Refuses new content for a route's certificate that has expired. No rollback would bring the old one back.
+pub(super) fn refuse_expired_certificates<'c>(
+    spec: &ServiceSpec,
+    new_content: impl Fn(&SecretReference) -> Option<&'c Content>,
+    now: Timestamp,
+) -> Result<(), ControlError> {
+    for route in &spec.routes {
+        if let Some(secret) = &route.certificate
+            && let Some(content) = new_content(secret)
+            && web::read(&content.0).is_ok_and(|leaf| leaf.expires_at <= now)
+        {
+            return Err(ControlError::Precondition(format!(
+                "secret {} cannot be the certificate of {}: it has expired",
+                secret.name,
+                route.url()
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Checks the secrets of a spec's routes, as far as `content` knows them.

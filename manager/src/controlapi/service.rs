@@ -7,7 +7,7 @@ use skep_model::{
     Change, Kind, NetworkTarget, ObjectKey, Role, Service, ServiceId, ServiceMode, ServiceSpec, TaskError,
     Timestamp, Transaction, free_name, validate_service,
 };
-use skep_plan::Transition;
+use skep_plan::{NoRollback, RollbackOptions, RollbackTarget, Transition};
 use skep_store::View;
 
 use super::content::resolve_contents;
@@ -59,7 +59,7 @@ impl ControlApi {
                 }
                 let spec = resolve_names(view, spec)?;
                 check_ports(view, None, &spec)?;
-                Ok((Transaction { changes: created_with_login(id, spec, &logins, now) }, ()))
+                Ok((Transaction { changes: created_with_login(view, id, spec, &logins, now) }, ()))
             })
             .await?;
         Ok(id)
@@ -118,11 +118,8 @@ impl ControlApi {
         self.writer
             .change(|view| {
                 let service = view.find_service(reference)?;
-                // A rollback may have lowered the counter below that of tasks which still run.
-                let counts = view.service_releases(service.id).map(|it| it.spec.task.force_update);
-                let count = counts.max().unwrap_or_default().wrapping_add(1);
-                let next = Transition::operate(view, service, &|spec| spec.task.force_update = count, now);
-                match service.failed_steps().filter(|steps| steps.holds_tasks && next.service.proven == 0) {
+                let next = Transition::restart(view, service, now);
+                match service.failed_steps().filter(|steps| steps.holds_tasks && next.service().proven == 0) {
                     None => Ok((Transaction { changes: next.changes() }, ())),
                     Some(steps) => Err(ControlError::Precondition(format!(
                         "service {} cannot be restarted, because its {}. Deploy it again to retry that",
@@ -135,12 +132,17 @@ impl ControlApi {
     }
 
     /// Returns a service to its previous spec. The current one becomes the previous one if it has worked. `version` is the one
-    /// that was read; with none, the current one is rolled back.
+    /// that was read; with none, the current one is rolled back. Returns warnings.
     ///
     /// # Errors
     /// If the service does not exist or has no previous spec, somebody else changed it since, or a port,
     /// network or secret of the previous spec is no longer available.
-    pub async fn rollback_service(&self, reference: &str, version: Option<u64>) -> Result<(), ControlError> {
+    pub async fn rollback_service(
+        &self,
+        reference: &str,
+        version: Option<u64>,
+        options: RollbackOptions,
+    ) -> Result<Vec<String>, ControlError> {
         let now = self.env.now();
         self.writer
             .change(|view| {
@@ -149,7 +151,7 @@ impl ControlApi {
                     self.writer.call.as_ref().filter(|call| call.caller.rights.role < Role::Deploy)
                 {
                     if let Some(rejected) = super::route::reject_canary(service) {
-                        return Ok((rejected, ()));
+                        return Ok((rejected, Vec::new()));
                     }
                     return Err(ControlError::Denied(call.caller.lacks(
                         "a rollback",
@@ -157,11 +159,19 @@ impl ControlApi {
                         service.spec.stack(),
                     )));
                 }
-                let Some(before) = skep_plan::rollback_target(view, service) else {
-                    let text = format!("service {} does not have a previous spec", service.spec.name);
-                    return Err(ControlError::Precondition(text));
-                };
-                let spec = resolve_names(view, before)?;
+                let name = &service.spec.name;
+                let RollbackTarget { spec, still_restricted } =
+                    skep_plan::rollback_target(view, service, options).map_err(|reason| {
+                        ControlError::Precondition(match reason {
+                            NoRollback::NoEarlierRelease => {
+                                format!("service {name} does not have a previous spec")
+                            }
+                            reason => format!(
+                                "service {name} was not rolled back: {reason} to skep service rollback"
+                            ),
+                        })
+                    })?;
+                let spec = resolve_names(view, spec)?;
                 if let Some(gone) = skep_plan::missing(view, &spec) {
                     let text = format!(
                         "service {} cannot be rolled back, because its previous spec's {gone}",
@@ -170,12 +180,20 @@ impl ControlApi {
                     return Err(ControlError::Precondition(text));
                 }
                 check_ports(view, Some(service.id), &spec)?;
-                let mut next =
-                    Transition::back(view, service, spec, "manually requested rollback".into(), now);
-                if let Some(update) = next.service.update.as_mut().filter(|_| service.is_on_trial()) {
-                    update.first_failure = Some(Box::new(TaskError::CanaryRejected.into()));
-                }
-                Ok((Transaction { changes: next.changes() }, ()))
+                let warnings = rollback_warnings(view, service, &spec, &still_restricted);
+                let message = "manually requested rollback".into();
+                let next = if service.is_on_trial() {
+                    Transition::back_after(
+                        view,
+                        service,
+                        spec,
+                        (message, TaskError::CanaryRejected.into()),
+                        now,
+                    )
+                } else {
+                    Transition::back(view, service, spec, message, now)
+                };
+                Ok((Transaction { changes: next.changes() }, warnings))
             })
             .await
     }
@@ -211,6 +229,30 @@ impl ControlApi {
             })
             .await
     }
+}
+
+fn rollback_warnings(
+    view: &View,
+    service: &Service,
+    target: &ServiceSpec,
+    still_restricted: &BTreeSet<String>,
+) -> Vec<String> {
+    let name = &service.spec.name;
+    let mut warnings = Vec::new();
+    if skep_plan::follows_rollback(view, service) {
+        let mut text = format!(
+            "the last change of {name} was a rollback, so this one returns to the release that it left ({})",
+            target.task.container.image
+        );
+        if let Some(stack) = service.spec.stack() {
+            text += &format!(". To go further back, see: skep stack history {stack}");
+        }
+        warnings.push(text);
+    }
+    for place in still_restricted {
+        warnings.push(format!("{place} keeps its restriction. To lift it, deploy a version without it"));
+    }
+    warnings
 }
 
 /// Replaces the names of networks, secrets and configs in a spec with their ids.
@@ -280,14 +322,15 @@ fn scaled(mode: ServiceMode, replicas: u64) -> Result<ServiceMode, ControlError>
 }
 
 /// The changes that create a service and its first release.
-pub(super) fn created_with_login(
+fn created_with_login(
+    view: &View,
     id: ServiceId,
     spec: ServiceSpec,
     logins: &RegistryLogins,
     now: Timestamp,
 ) -> Vec<Change> {
     let registry_login = logins.stored_for_new(&spec);
-    let (service, release) = Service::new(id, Arc::new(spec), now);
+    let (service, release) = Transition::create(view, id, spec, now);
     let service = Service { registry_login, ..service };
     vec![Change::Create(service.into()), Change::Create(release.into())]
 }
@@ -304,7 +347,7 @@ pub(super) fn updated(view: &View, service: &Service, spec: ServiceSpec, now: Ti
 
 /// The same, but also stores registry logins. A new login alone does not restart tasks;
 /// it is used for the next pull.
-pub(super) fn updated_with_login(
+fn updated_with_login(
     view: &View,
     service: &Service,
     spec: ServiceSpec,

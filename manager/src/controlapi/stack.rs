@@ -5,18 +5,21 @@ use std::sync::Arc;
 
 use skep_model::{
     Change, ConfigId, Dependency, DependencyCondition, Meta, Network, NetworkId, NetworkTarget, ObjectKey,
-    PreviousStackSpec, RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service, ServiceId,
-    ServiceSpec, Stack, StackId, StackSpec, Timestamp, Transaction, limits, validate_stack,
+    PreviousStackSpec, ReleaseState, RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service,
+    ServiceId, ServiceSpec, Stack, StackId, StackSpec, Timestamp, Transaction, limits, validate_stack,
 };
 use skep_plan::{
-    NewRevision, closed_history, current_revision, failed_for_good, is_pruned_at_once, keeps_history, record,
-    records_proof,
+    DeployKind, NewRevision, Transition, current_revision, defer_taken_routes, failed_for_good,
+    inherited_pauses, is_pruned_at_once, is_same_release, is_unproven, keeps_history, record, records_proof,
+    release_state, service_changes, stores_releases,
 };
 use skep_store::{Scratch, View};
 
 use super::network::{check_place, given_up, is_leaving, kept, known_network, still_leaving};
 use super::port::check_ports;
-use super::service::{check_mode, created_with_login, removed, resolve_names, updated_with_login};
+use super::purge::refuse_purged;
+use super::route::refuse_expired_certificates;
+use super::service::{check_mode, removed, resolve_names};
 use super::stack_contents::{
     ContentsDeployed, deploy_contents, prune_contents, unused_contents, without_data,
 };
@@ -28,6 +31,8 @@ use crate::images::RegistryLogins;
 pub struct StackDeployed {
     /// Number of the stack's revision, from 1. It stays the same if nothing changed.
     pub revision: u64,
+    /// Whether it has made a revision whose outcome says how the deployment ends.
+    pub is_recorded: bool,
     /// New services.
     pub created: Vec<String>,
     /// Changed services.
@@ -67,6 +72,8 @@ pub struct StackRequest {
     pub revision: RevisionRequest,
     /// The services whose tasks are replaced even if nothing has changed.
     pub recreate: Vec<String>,
+    /// See [`skep_model::StackRevision::accepts_unhealthy`].
+    pub accepts_unhealthy: bool,
 }
 
 impl From<StackSpec> for StackRequest {
@@ -107,6 +114,11 @@ impl ControlApi {
         let mut after = Scratch::new(view.clone());
         after.apply(transaction.changes);
         after.apply(done.removed.iter().filter_map(|name| view.service_named(name)).map(|it| removed(it)));
+        let deployed = after.view();
+        for service in done.updated.iter().filter_map(|name| deployed.service_named(name)) {
+            let spec = Arc::new(service.spec_after_success());
+            after.apply([Change::Update(Service { spec, ..Service::clone(service) }.into())]);
+        }
         Ok((done, after.view()))
     }
 
@@ -181,6 +193,7 @@ struct Deploy<'a> {
     registry_logins: &'a BTreeMap<String, RegistryLogins>,
     revision: &'a RevisionRequest,
     recreate: &'a [String],
+    accepts_unhealthy: bool,
     now: Timestamp,
     scratch: Scratch,
     done: StackDeployed,
@@ -188,13 +201,24 @@ struct Deploy<'a> {
 
 impl<'a> Deploy<'a> {
     fn new(view: &'a View, request: &'a StackRequest, now: Timestamp) -> Self {
-        let StackRequest { spec, registry_logins, revision, recreate } = request;
+        let StackRequest { spec, registry_logins, revision, recreate, accepts_unhealthy } = request;
         let (scratch, done) = (Scratch::new(view.clone()), StackDeployed::default());
-        Self { view, spec, registry_logins, revision, recreate, now, scratch, done }
+        Self {
+            view,
+            spec,
+            registry_logins,
+            revision,
+            recreate,
+            accepts_unhealthy: *accepts_unhealthy,
+            now,
+            scratch,
+            done,
+        }
     }
 
     fn run(mut self, ids: &Ids, prune: bool) -> Result<(Transaction, StackDeployed), ControlError> {
         self.revision.check(self.view, &self.spec.name)?;
+        refuse_purged(self.view, &self.spec.secrets)?;
         self.networks(&ids.networks)?;
         self.prune(prune);
         let (spec, now) = (self.spec, self.now);
@@ -203,14 +227,22 @@ impl<'a> Deploy<'a> {
         let of_others = |service: &Service| !spec.services.iter().any(|own| own.name == service.spec.name);
         self.done.secrets = deploy_contents(&mut self.scratch, &ids.secrets, &spec.secrets, now, of_others);
         self.done.configs = deploy_contents(&mut self.scratch, &ids.configs, &spec.configs, now, of_others);
-        for (id, spec) in ids.services.iter().zip(&spec.services) {
-            self.service(*id, spec)?;
+        let resolved = spec.services.iter().map(|spec| self.resolve(spec)).collect::<Result<Vec<_>, _>>()?;
+        let kind = self.kind(&resolved);
+        for (id, spec) in ids.services.iter().zip(resolved) {
+            self.service(*id, spec, kind);
         }
+        self.scratch.apply(inherited_pauses(self.view, &self.scratch.view(), &spec.name));
         self.remove_pruned();
         // Only the result counts: two services may swap their ports.
         let view = self.scratch.view();
         for service in spec.services.iter().filter_map(|spec| view.service_named(&spec.name)) {
             check_ports(&view, Some(service.id), &service.spec)?;
+            let new_content = |secret: &skep_model::SecretReference| {
+                let is_new = self.done.secrets.updated.contains(&secret.name);
+                if is_new { view.secret(secret.id?)?.content(secret.version) } else { None }
+            };
+            refuse_expired_certificates(&service.spec, new_content, now)?;
         }
         if prune {
             let secrets = prune_contents::<SecretId>(&mut self.scratch, &spec.name, &spec.secrets);
@@ -289,51 +321,60 @@ impl<'a> Deploy<'a> {
         );
     }
 
-    fn service(&mut self, id: ServiceId, spec: &ServiceSpec) -> Result<(), ControlError> {
+    /// The spec as the service is to have it: with ids, and with the settings that no deployment resets.
+    fn resolve(&self, spec: &ServiceSpec) -> Result<ServiceSpec, ControlError> {
         let view = self.scratch.view();
-        let known = view.service_named(&spec.name);
         check_externals(&view, spec)?;
-        let spec = resolve_names(&view, spec.clone())?;
-        known.map_or(Ok(()), |service| check_mode(service, &spec))?;
-        let name = spec.name.clone();
-        let changes = self.service_changes(id, known, spec);
-        let group = match (known, changes.is_empty()) {
-            (None, _) => &mut self.done.created,
-            (Some(_), true) => &mut self.done.unchanged,
-            (Some(_), false) => &mut self.done.updated,
-        };
-        group.push(name);
-        self.scratch.apply(changes);
-        Ok(())
+        let mut spec = resolve_names(&view, spec.clone())?;
+        let Some(service) = view.service_named(&spec.name) else { return Ok(spec) };
+        check_mode(service, &spec)?;
+        // Only a forced update changes this counter. A deployment keeps it, but tries a failed step again.
+        let is_unfinished =
+            release_state(self.view, service) == ReleaseState::Failed && spec.schedule.is_none();
+        let is_retried = (is_unfinished || self.is_started_again(&spec)) && has_failed(self.view, service);
+        let is_forced = is_retried || self.recreate.contains(&spec.name);
+        spec.task.force_update = service.spec.task.force_update.wrapping_add(is_forced.into());
+        if spec.schedule.is_some() && !spec.labels.contains_key(SUSPENDED_LABEL) {
+            spec.copy_label(SUSPENDED_LABEL, &service.spec);
+        }
+        keep_spelling(&mut spec, &service.spec);
+        Ok(spec)
     }
 
-    fn service_changes(&self, id: ServiceId, known: Option<&Arc<Service>>, spec: ServiceSpec) -> Vec<Change> {
-        let logins = self.registry_logins.get(&spec.name).cloned().unwrap_or_default();
-        match known {
-            Some(service) => {
-                // Only a forced update changes this counter. A deployment keeps it, but tries a failed
-                // step again.
-                let is_step = self.runs_once(&spec);
-                let mut spec = spec;
-                spec.task.force_update = service.spec.task.force_update;
-                spec.task.force_update += u64::from(
-                    self.recreate.contains(&spec.name) || (is_step && has_failed(self.view, service)),
-                );
-                if spec.schedule.is_some() && !spec.labels.contains_key(SUSPENDED_LABEL) {
-                    spec.copy_label(SUSPENDED_LABEL, &service.spec);
-                }
-                keep_spelling(&mut spec, &service.spec);
-                let kept = Service { pruned: None, ..Service::clone(service) };
-                let mut changes = Vec::from_iter(service.pruned.map(|_| Change::Update(kept.clone().into())));
-                changes.extend(updated_with_login(&self.scratch.view(), &kept, spec, &logins, self.now));
-                changes
-            }
-            None => created_with_login(id, spec, &logins, self.now),
+    fn kind(&self, specs: &[ServiceSpec]) -> DeployKind {
+        let view = self.scratch.view();
+        let is_deployed = |spec: &ServiceSpec| {
+            let known = view.service_named(&spec.name);
+            known.is_some_and(|it| is_same_release(&view, spec, &it.spec) && !is_unproven(&view, it))
+        };
+        if specs.iter().all(is_deployed) { DeployKind::Unchanged } else { DeployKind::Release }
+    }
+
+    fn service(&mut self, id: ServiceId, spec: ServiceSpec, kind: DeployKind) {
+        let view = self.scratch.view();
+        let name = spec.name.clone();
+        let logins = self.registry_logins.get(&name).cloned().unwrap_or_default();
+        let Some(known) = view.service_named(&name) else {
+            self.done.created.push(name);
+            let registry_login = logins.stored_for_new(&spec);
+            let (mut service, version) = Transition::create(&view, id, spec, self.now);
+            service.registry_login = registry_login;
+            defer_taken_routes(self.view, &mut service);
+            return self.scratch.apply([Change::Create(service.into()), Change::Create(version.into())]);
+        };
+        let registry_login = logins.stored_for_update(&view, known, &spec);
+        let kept = Service { pruned: None, registry_login, ..Service::clone(known) };
+        let mut changes = Transition::deploy(&view, &kept, spec, kind, self.now).changes();
+        if changes.is_empty() && kept != **known {
+            changes.push(Change::Update(kept.into()));
         }
+        let group = if changes.is_empty() { &mut self.done.unchanged } else { &mut self.done.updated };
+        group.push(name);
+        self.scratch.apply(changes);
     }
 
     /// Whether the service is a job, a step that another one waits for, or one that Compose would start again now.
-    fn runs_once(&self, spec: &ServiceSpec) -> bool {
+    fn is_started_again(&self, spec: &ServiceSpec) -> bool {
         let awaits = |it: &Dependency| {
             it.service == spec.name && it.condition == DependencyCondition::CompletedSuccessfully
         };
@@ -359,9 +400,17 @@ impl<'a> Deploy<'a> {
         self.done.revision = self.done.revision.max(self.view.removed_revision(name)) + 1;
         let (spec, revision) = (Arc::new(spec), self.done.revision);
         if keeps_history(&self.scratch.view(), name) {
-            self.scratch.apply(closed_history(self.view, name, self.now));
+            self.scratch.apply(service_changes(self.view, name, self.now));
             let (message, policy) = (self.revision.message.clone(), spec.release.unwrap_or_default());
-            let new = NewRevision { message, policy, at: self.now, ..NewRevision::default() };
+            let new = NewRevision {
+                message,
+                policy,
+                at: self.now,
+                accepts_unhealthy: self.accepts_unhealthy,
+                left_out: self.done.kept.clone(),
+                ..NewRevision::default()
+            };
+            self.done.is_recorded = stores_releases(self.view);
             self.scratch.apply(record(&self.scratch.view(), name, revision, new));
         }
         let began_at = Some(self.revision.ticket.map_or(self.now, |ticket| ticket.at))
@@ -385,6 +434,9 @@ impl<'a> Deploy<'a> {
 }
 
 fn has_failed(view: &View, service: &Service) -> bool {
+    if service.is_finished() {
+        return false;
+    }
     let last = service.runs.as_ref().and_then(|runs| runs.last_run()).filter(|_| service.is_between_runs());
     // A server that has ended is down, whatever its exit code.
     let is_server = service.spec.follows_compose()

@@ -53,7 +53,7 @@ async fn a_changed_file_is_another_content_of_the_same_secret() {
     let record = api.view().stack_named("app").unwrap().clone();
     assert!(record.spec.secrets[0].content.0.is_empty(), "a secret stands in one place");
 
-    api.rollback_service("app_web", None).await.unwrap();
+    api.rollback_service("app_web", None, Default::default()).await.unwrap();
     assert_eq!(version_of(&api, "app_web"), 1);
     let view = api.view();
     assert_eq!(view.secret_named("app_key").unwrap().content(1), Some(&Content("one".into())));

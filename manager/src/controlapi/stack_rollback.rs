@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use skep_model::{Invalid, RevisionCause, StackRevision, Timestamp, Transaction, limits};
 use skep_plan::{
-    NewRevision, RolledBack, current_revision, is_current_release, last_good, original, roll_back,
+    NewRevision, RollbackOptions, RolledBack, current_revision, default_target, roll_back, service_changes,
 };
 use skep_store::{Scratch, View};
 
@@ -19,6 +19,8 @@ pub struct RevisionRequest {
     pub if_revision: Option<u64>,
     /// Only for deployments.
     pub ticket: Option<super::Ticket>,
+    /// Only for rollbacks.
+    pub options: RollbackOptions,
 }
 
 /// The result of a rollback.
@@ -71,8 +73,15 @@ impl ControlApi {
         view: &View,
         name: &str,
         revision: Option<u64>,
+        options: RollbackOptions,
     ) -> Result<StackRolledBack, ControlError> {
-        let (transaction, done) = decide(view, name, revision, &RevisionRequest::default(), self.env.now())?;
+        let (transaction, done) = decide(
+            view,
+            name,
+            revision,
+            &RevisionRequest { options, ..RevisionRequest::default() },
+            self.env.now(),
+        )?;
         self.writer.check_plan(view, &transaction).map(|()| done)
     }
 }
@@ -109,20 +118,24 @@ fn decide(
     now: Timestamp,
 ) -> Result<(Transaction, StackRolledBack), ControlError> {
     request.check(view, name)?;
-    let target = revision
-        .map_or_else(|| default_target(view, name), |revision| find_revision(view, name, revision))?;
+    let revision = match revision {
+        Some(revision) => revision,
+        None => default_revision(view, name, request.options, now)?,
+    };
+    let target = find_revision(view, name, revision)?;
     let new = NewRevision {
         cause: RevisionCause::Rollback,
         message: request.message.clone(),
         at: now,
         ..NewRevision::default()
     };
-    let RolledBack { changes, revision, warnings } = roll_back(view, target, new).map_err(|obstacle| {
-        ControlError::Precondition(format!(
-            "stack {name} cannot be rolled back to revision {}: {obstacle}",
-            target.revision
-        ))
-    })?;
+    let RolledBack { changes, revision, warnings } =
+        roll_back(view, target, new, request.options).map_err(|obstacle| {
+            ControlError::Precondition(format!(
+                "stack {name} cannot be rolled back to revision {}: {obstacle}",
+                target.revision
+            ))
+        })?;
     let mut after = Scratch::new(view.clone());
     after.apply(changes.clone());
     let done = StackRolledBack {
@@ -134,20 +147,26 @@ fn decide(
     Ok((Transaction { changes }, done))
 }
 
-fn default_target<'v>(view: &'v View, name: &str) -> Result<&'v Arc<StackRevision>, ControlError> {
-    let current = current_revision(view, name);
-    // After an automatic rollback, the stack runs an earlier revision already.
-    let running = view.stack_revision(name, current).map_or(current, |it| original(view, it).revision);
-    let last = last_good(view, name, running);
-    let mut good = std::iter::successors(last, |it| last_good(view, name, it.revision));
-    // A rotation is undone only if it was the last change. Otherwise a second rollback would bring an old password back.
-    let may_undo = view.stack_revision(name, current).is_none_or(|it| !it.cause.is_whole());
-    match good.find(|it| !is_current_release(view, it)).or(last.filter(|_| may_undo)) {
-        Some(target) => Ok(target),
-        None => find_revision(view, name, current).and_then(|_| {
-            Err(ControlError::Precondition(format!(
-                "stack {name} has no earlier revision that worked: see skep stack history {name}"
-            )))
-        }),
+fn default_revision(
+    view: &View,
+    name: &str,
+    options: RollbackOptions,
+    now: Timestamp,
+) -> Result<u64, ControlError> {
+    // The last change of a service may not be in the history yet.
+    let mut recorded = Scratch::new(view.clone());
+    recorded.apply(service_changes(view, name, now));
+    let view = recorded.view();
+    let current = find_revision(&view, name, current_revision(&view, name))?;
+    let mut target = default_target(&view, name, options);
+    if target.is_none() && !current.cause.is_whole() {
+        // If only a rotation is left to undo, the refusal then names the flag for that.
+        target = default_target(&view, name, RollbackOptions { restore_secrets: true, ..options });
     }
+    target.map(|it| it.revision).ok_or_else(|| {
+        ControlError::Precondition(format!(
+            "stack {name} has no earlier revision that worked, apart from those that a rollback has left: choose one \
+             by its number from skep stack history {name}"
+        ))
+    })
 }

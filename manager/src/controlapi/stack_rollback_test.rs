@@ -104,7 +104,7 @@ async fn suspending_a_schedule_is_no_revision_and_no_rollback_undoes_it() {
 async fn a_purged_secret_is_in_no_revision() {
     let api = five_releases().await;
     assert_eq!(api.purge_content::<SecretId>("app_key").await.unwrap(), [1, 2, 3, 4]);
-    api.rollback_service("app_web", None).await.unwrap();
+    api.rollback_service("app_web", None, Default::default()).await.unwrap();
     let warnings = back_to(&api, 2).await.warnings;
     assert!(password(&api) == 5 && warnings[0].contains("app_key keeps its current content"), "{warnings:?}");
 }
@@ -146,7 +146,9 @@ async fn a_suspension_outlasts_deployments_and_rollbacks_but_a_stop_does_not() {
         suspended.labels.insert(label.into(), "1".into());
         api.update_service("app_web", None, suspended).await.unwrap();
         assert_eq!((back_to(&api, 1).await.revision, job().is_suspended()), (3, true));
-        assert_eq!((deploy(3).await, job().is_suspended()), (4, lasts));
+        assert_eq!((deploy(3).await, job().is_suspended()), (4, true), "it has not succeeded yet");
+        super::failed_deployment_test::settle(&api).await;
+        assert_eq!(job().is_suspended(), lasts);
         api.run_job("app_web").await.unwrap();
     }
 }
@@ -154,30 +156,56 @@ async fn a_suspension_outlasts_deployments_and_rollbacks_but_a_stop_does_not() {
 #[tokio::test]
 async fn an_automatic_rollback_keeps_a_rotated_secret() {
     let api = five_releases().await;
-    api.rotate_content::<SecretId>("app_key", None, Content(vec![9])).await.unwrap();
+    api.rotate_content::<SecretId>("app_key", None, Content(vec![9]), Default::default()).await.unwrap();
     let view = api.view();
     let cause = skep_model::RevisionCause::AutomaticRollback;
     let new = skep_plan::NewRevision { cause, ..Default::default() };
     let mut after = skep_store::Scratch::new(view.clone());
-    after.apply(skep_plan::roll_back(&view, view.stack_revision("app", 4).unwrap(), new).unwrap().changes);
+    after.apply(
+        skep_plan::roll_back(&view, view.stack_revision("app", 4).unwrap(), new, Default::default())
+            .unwrap()
+            .changes,
+    );
     let [now, then] =
         [view, after.view()].map(|it| it.service_named("app_web").unwrap().spec.task.container.clone());
     assert_eq!((then.image.as_str(), &then.secrets), ("web:4", &now.secrets));
 }
 
 #[tokio::test]
-async fn a_rollback_keeps_a_rotated_secret_unless_there_is_nothing_else_to_undo() {
-    for (command, wanted) in
-        [("service", ("web:4", 9)), ("stack", ("web:4", 9)), ("revision 5", ("web:5", 5))]
-    {
+async fn a_rollback_keeps_a_rotated_secret_unless_it_is_told_otherwise() {
+    for (command, restore_secrets, wanted) in [
+        ("service", false, ("web:4", 9)),
+        ("service", true, ("web:4", 4)),
+        ("stack", false, ("web:4", 9)),
+        ("stack", true, ("web:5", 5)),
+        ("revision 5", false, ("web:5", 9)),
+        ("revision 5", true, ("web:5", 5)),
+    ] {
         let api = five_releases().await;
-        api.rotate_content::<SecretId>("app_key", None, Content(vec![9])).await.unwrap();
-        match command {
-            "service" => api.rollback_service("app_web", None).await.unwrap(),
-            "stack" => drop(api.rollback_stack("app", None, &RevisionRequest::default()).await.unwrap()),
-            _ => drop(back_to(&api, 5).await),
-        }
+        api.rotate_content::<SecretId>("app_key", None, Content(vec![9]), Default::default()).await.unwrap();
+        let options = crate::RollbackOptions { restore_secrets, ..Default::default() };
+        let request = RevisionRequest { options, ..RevisionRequest::default() };
+        let refusal = match command {
+            "service" => api.rollback_service("app_web", None, options).await.err(),
+            "stack" => api.rollback_stack("app", None, &request).await.err(),
+            _ => api.rollback_stack("app", Some(5), &request).await.err(),
+        };
+        let names_flag = refusal.is_some_and(|error| error.to_string().contains("--restore-secrets"));
+        assert_eq!(names_flag, wanted == ("web:5", 9), "{command}");
         let image = api.view().service_named("app_web").unwrap().spec.task.container.image.clone();
         assert_eq!((image.as_str(), password(&api)), wanted, "{command}");
     }
+}
+
+#[tokio::test]
+async fn no_deployment_brings_a_purged_secret_back() {
+    let api = five_releases().await;
+    let rotate =
+        |content| api.rotate_content::<SecretId>("app_key", None, Content(vec![content]), Default::default());
+    assert!(rotate(9).await.unwrap().warnings[0].contains("comes from a file of stack app"));
+    api.purge_content::<SecretId>("app_key").await.unwrap();
+    let refusal = api.deploy_stack(release(5), true).await.unwrap_err().to_string();
+    assert!(refusal.contains("was purged") && password(&api) == 9, "{refusal}");
+    rotate(5).await.unwrap();
+    api.deploy_stack(release(5), true).await.unwrap();
 }

@@ -74,9 +74,8 @@ impl AffectedNodes {
             self.tell_everybody();
         }
         // Nodes run a proxy while the swarm has routes.
-        let [was, is] = both.map(
-            |object| matches!(object, Some(Object::Service(service)) if !service.spec.routes.is_empty()),
-        );
+        let [was, is] =
+            both.map(|object| matches!(object, Some(Object::Service(service)) if service.has_routes()));
         if was != is {
             self.tell_everybody();
         }

@@ -381,6 +381,7 @@ fn assignment(view: &View, task: &Task, node: NodeId) -> Option<TaskAssignment> 
         quota: quota.cloned().map(Box::new),
         data: skep_plan::task_data(view, task),
         waits_for_health: skep_plan::waits_for_health(view, task),
+        monitor: skep_plan::monitor_time(view, task),
         expected_ports: super::ports::expected(view, task),
         registry_login,
     })

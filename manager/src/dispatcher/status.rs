@@ -100,6 +100,20 @@ fn change(view: &View, task: TaskId, node: NodeId, status: &TaskStatus, now: Tim
         status.at = known.status.at;
     }
     super::ports::merge(view, &known.status, &mut status);
+    merge_running_time(view, &known.status, &mut status);
     let is_new = known.status.state.may_become(status.state) || (same_state && known.status != status);
     is_new.then(|| Change::Update(Object::Task(Arc::new(Task { status, ..Task::clone(known) }))))
+}
+
+/// Keeps what the node has reported before: a restarted agent counts from 0.
+fn merge_running_time(view: &View, known: &TaskStatus, reported: &mut TaskStatus) {
+    let Some(container) = &mut reported.container else { return };
+    let before = known.container.as_ref().and_then(|it| it.monitored_ms);
+    let has_stopped_monitoring =
+        before == Some(0) && container.monitored_ms.is_none() && !reported.state.is_ended();
+    container.monitored_ms = if has_stopped_monitoring || !skep_plan::stores_releases(view) {
+        None
+    } else {
+        container.monitored_ms.max(before)
+    };
 }

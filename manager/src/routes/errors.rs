@@ -32,15 +32,15 @@ pub fn error_problem(view: &View, service: &Service, route: &Route, traffic: &Tr
         return None;
     }
     let (name, port) = (&service.spec.name, backends(view, service, route).first()?.port);
-    let rollback = match service.spec.stack() {
-        Some(stack) => format!("skep stack rollback {stack}"),
-        None => format!("skep service rollback {name}"),
-    };
+    let mut fix = format!("read \"skep logs {name}\"");
+    if let Some(rollback) = skep_plan::rollback_advice(view, service) {
+        fix += &format!("; if it began with a deployment, run \"{rollback}\"");
+    }
     let finding = Finding::fault(
         Check::Services,
         format!("most requests to {} failed in the last minute", route.url()),
     )
     .cause(format!("{name} answers with 5xx errors, or does not speak {} on port {port}", route.protocol()))
-    .fix(format!("read \"skep logs {name}\"; if it began with a deployment, run \"{rollback}\""));
+    .fix(fix);
     Some(finding.at(name).about(format!("errors of {}", route.name())))
 }

@@ -21,6 +21,7 @@ mod forward_auth;
 mod proxies;
 #[cfg(test)]
 mod proxies_test;
+mod redirect;
 mod state;
 mod table;
 mod traffic;

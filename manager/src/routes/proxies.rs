@@ -100,6 +100,7 @@ impl Proxies {
     }
 
     pub(crate) fn status(&self, now: Duration) -> ProxyStatus {
+        self.traffic().forget_replaced_releases(&self.table.get());
         let (traffic, period) = self.traffic().recent(now);
         let reports = self.reports.lock();
         let problems = reports.iter().flat_map(|(node, (_, report))| {

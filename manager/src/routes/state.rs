@@ -75,6 +75,7 @@ pub fn route_state(
         }
     }
     state.findings.extend(super::basic_auth::unsupported_hash(view, route));
+    state.findings.extend(super::redirect::redirect_loop(view, route));
     for NodeProblem { node: id, problem } in
         problems.iter().filter(|it| ["", &name, &route.host].contains(&it.problem.route.as_str()))
     {

@@ -29,6 +29,8 @@ pub(super) struct Table {
     /// The nodes that are drained or shut down.
     draining: OrdSet<NodeId>,
     pub(super) leaving: OrdMap<ServiceId, Vec<LeavingTask>>,
+    /// The proven spec version of each service. Errors count against the release that has produced them.
+    pub(super) proven: OrdMap<ServiceId, u64>,
     /// The names of each service's routes.
     names: OrdMap<ServiceId, Vec<String>>,
 }
@@ -38,7 +40,7 @@ impl Table {
     pub(super) fn after(&self, view: &View, seen: u64) -> Option<Self> {
         let has_changed = |kind| view.changed_at(kind) > seen;
         let is_routed = |id: &ServiceId| {
-            self.names.contains_key(id) || view.service(*id).is_some_and(|it| !it.spec.routes.is_empty())
+            self.names.contains_key(id) || view.service(*id).is_some_and(|it| it.has_routes())
         };
         let mut changed: BTreeSet<ServiceId> = match view
             .services_changed_since(seen)
@@ -58,6 +60,7 @@ impl Table {
         // All go first, because a route may move from one service to another.
         for id in &changed {
             next.leaving.remove(id);
+            next.proven.remove(id);
             next.names.remove(id).into_iter().flatten().for_each(|name| drop(next.routes.remove(&name)));
         }
         changed.iter().filter_map(|id| view.service(*id)).for_each(|service| next.add(view, service));
@@ -79,6 +82,7 @@ impl Table {
             == (&self.routes, &self.certificates, &self.leaving, &self.draining)
             && (&next.trusted_proxies, &next.proxy_protocol_from)
                 == (&self.trusted_proxies, &self.proxy_protocol_from);
+        let is_same = is_same && next.proven == self.proven;
         (!is_same).then_some(Self { version: view.version(), ..next })
     }
 
@@ -121,7 +125,7 @@ impl Table {
     fn rivals(&self, view: &View, changed: &BTreeSet<ServiceId>) -> Vec<ServiceId> {
         let names = changed.iter().filter_map(|id| self.names.get(id)).flatten();
         let before = names.filter_map(|name| Some(&self.routes.get(name)?.route));
-        let now = changed.iter().filter_map(|id| view.service(*id)).flat_map(|service| &service.spec.routes);
+        let now = changed.iter().filter_map(|id| view.service(*id)).flat_map(|service| service.routes());
         let routes: BTreeSet<(&str, &str)> = before.chain(now).map(|it| (&*it.host, &*it.path)).collect();
         let hosts: BTreeSet<&str> = routes.iter().map(|(host, _)| *host).collect();
         let all = hosts.into_iter().flat_map(|host| view.routes_of(host));
@@ -129,7 +133,7 @@ impl Table {
     }
 
     fn add(&mut self, view: &View, service: &Service) {
-        if service.spec.routes.is_empty() {
+        if !service.has_routes() {
             return;
         }
         let unwanted = running(view, service).filter(|task| !task.is_wanted());
@@ -139,8 +143,9 @@ impl Table {
         if !leaving.is_empty() {
             self.leaving.insert(service.id, leaving);
         }
-        self.names.insert(service.id, service.spec.routes.iter().map(Route::name).collect());
-        for route in &service.spec.routes {
+        self.names.insert(service.id, service.served_routes().iter().map(Route::name).collect());
+        self.proven.insert(service.id, service.proven);
+        for route in service.served_routes() {
             let (name, backends) = (route.name(), backends(view, service, route));
             let served = ServedRoute {
                 route: route.clone(),
@@ -153,11 +158,7 @@ impl Table {
                 awaits_task: route.forwards() && backends.is_empty() && has_task_coming(view, service),
                 backends,
             };
-            // A service that waits to be pruned keeps its route until the new one has a task.
-            let rank = |it: &ServedRoute| {
-                (!it.backends.is_empty(), view.service(it.service).is_some_and(|it| it.pruned.is_none()))
-            };
-            if self.routes.get(&name).is_none_or(|other| rank(other) < rank(&served)) {
+            if self.routes.get(&name).is_none_or(|other| rank(view, other) < rank(view, &served)) {
                 self.routes.insert(name, Arc::new(served));
             }
         }
@@ -183,6 +184,20 @@ impl Table {
     }
 }
 
+/// Of two services with a route, the higher one serves it. The one that gives it up keeps it until the other is proven,
+/// unless it has no task.
+fn rank(view: &View, served: &ServedRoute) -> (bool, u8) {
+    let Some(service) = view.service(served.service) else { return (false, 0) };
+    let wants_it =
+        service.pruned.is_none() && service.spec.routes.iter().any(|it| it.has_same_name(&served.route));
+    let claim = match (wants_it, service.may_take_over()) {
+        (true, true) => 2,
+        (false, _) => 1,
+        (true, false) => 0,
+    };
+    (!served.backends.is_empty() || !served.route.forwards(), claim)
+}
+
 /// The tasks that take new requests of a route.
 pub(super) fn backends(view: &View, service: &Service, route: &Route) -> Vec<RouteBackend> {
     let staleness = Staleness::new(view, service);
@@ -192,7 +207,10 @@ pub(super) fn backends(view: &View, service: &Service, route: &Route) -> Vec<Rou
     let backend = |task: &Arc<Task>| {
         let is_stale = staleness.is_stale(task);
         // An update may change the port together with the program.
-        let routes = view.task_spec(task).filter(|_| is_stale).map_or(&[][..], |spec| &spec.routes);
+        let routes = match view.task_spec(task) {
+            Some(own) if is_stale => &own.routes,
+            _ => &service.spec.routes,
+        };
         let own =
             routes.iter().find(|own| own.forwards() && (&own.host, &own.path) == (&route.host, &route.path));
         let found = task.status.container.as_ref().map_or(0, |container| container.http_port);

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use imbl::OrdMap;
+use imbl::ordmap::DiffItem;
 use skep_model::{NodeId, RouteTraffic, ServiceId, Traffic};
 
 use super::table::Table;
@@ -16,6 +18,8 @@ const STEP: Duration = Duration::from_secs(5);
 pub(super) struct TrafficLog {
     /// The uptime at which each step began, and its requests by route.
     steps: VecDeque<(Duration, BTreeMap<String, Traffic>)>,
+    /// The proven spec version of each service, when its figures began.
+    proven: OrdMap<ServiceId, u64>,
     /// By service and the canary's version.
     pub(super) trials: BTreeMap<(ServiceId, u64), Trial>,
 }
@@ -32,8 +36,24 @@ pub(super) struct Trial {
 }
 
 impl TrafficLog {
+    /// Drops the figures with errors of a route when another release of its service is proven, as after a rollback.
+    pub(super) fn forget_replaced_releases(&mut self, table: &Table) {
+        for difference in self.proven.diff(&table.proven) {
+            if let DiffItem::Update { old: (service, 1..), .. } = difference {
+                for (_, step) in &mut self.steps {
+                    step.retain(|route, traffic| {
+                        traffic.errors == 0
+                            || table.routes.get(route).is_some_and(|served| served.service != *service)
+                    });
+                }
+            }
+        }
+        self.proven = table.proven.clone();
+    }
+
     pub(super) fn count(&mut self, table: &Table, node: NodeId, counted: Vec<RouteTraffic>, now: Duration) {
         self.steps.retain(|(began, _)| now.saturating_sub(*began) < KEPT);
+        self.forget_replaced_releases(table);
         let has_figures = !counted.is_empty();
         for RouteTraffic { route, version, traffic } in counted {
             let Some(served) = table.routes.get(&route) else { continue };

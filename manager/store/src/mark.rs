@@ -62,6 +62,7 @@ fn of_service(service: &Service) -> u64 {
         endpoint,
         previous_spec: _,
         proven: _,
+        releases: _,
         pruned: _,
         job: _,
         runs: _,

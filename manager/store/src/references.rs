@@ -1,6 +1,6 @@
 //! Says what is still referenced. Secrets, configs, networks, images and volumes are all kept, refused or pruned by it.
 
-use skep_model::{ServiceId, ServiceSpec};
+use skep_model::{ReleaseState, Service, ServiceId, ServiceSpec};
 
 use crate::reads::View;
 
@@ -56,19 +56,22 @@ impl View {
             let hold = if is_updated { Hold::Fallback } else { Hold::Previous };
             Some(Reference { hold, service: Some(own.id), spec: own.previous_spec.as_ref()? })
         });
+        let still_served = self.services().filter_map(|own| {
+            Some(Reference { hold: Hold::Fallback, service: Some(own.id), spec: own.spec_before()? })
+        });
         let of_tasks = self.releases().filter_map(|release| {
             let (id, version) = (release.service, release.spec_version);
             let hold = match self.owner(id) {
                 Some(service) if (service.id, service.spec_version) == (id, version) => return None,
                 Some(service)
                     if !service.is_between_runs()
+                        && !service.is_finished()
                         && self.wanted_versions(id).any(|wanted| wanted.0 == version) =>
                 {
                     Hold::Running
                 }
                 Some(service)
-                    if (service.id, service.proven) == (id, version)
-                        && (service.has_open_update() || service.awaited_steps().is_some()) =>
+                    if (service.id, service.proven) == (id, version) && may_run_proven_release(service) =>
                 {
                     Hold::Fallback
                 }
@@ -80,10 +83,15 @@ impl View {
         let deployments =
             self.stacks().flat_map(|own| own.previous.iter().map(|kept| &kept.spec).chain([&own.spec]));
         let of_stacks = deployments.flat_map(|stack| &stack.services);
-        current.chain(of_tasks).chain(previous).chain(of_stacks.map(|spec| Reference {
+        current.chain(of_tasks).chain(still_served).chain(previous).chain(of_stacks.map(|spec| Reference {
             hold: Hold::Kept,
             service: None,
             spec,
         }))
     }
+}
+
+fn may_run_proven_release(service: &Service) -> bool {
+    let is_waiting = service.releases.as_ref().is_some_and(|it| it.wanted.state == ReleaseState::Waiting);
+    is_waiting || service.has_open_update() || service.awaited_steps().is_some()
 }

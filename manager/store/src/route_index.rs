@@ -17,23 +17,23 @@ pub(crate) struct RouteIndexes {
 impl RouteIndexes {
     pub(crate) fn change(&mut self, both: [Option<&Object>; 2]) {
         let [old, new] = both.map(|object| match object {
-            Some(Object::Service(service)) if !service.spec.routes.is_empty() => Some(service),
+            Some(Object::Service(service)) if service.has_routes() => Some(service),
             _ => None,
         });
-        if old.map(|it| Arc::as_ptr(&it.spec)) == new.map(|it| Arc::as_ptr(&it.spec)) {
+        let specs =
+            |service: &Arc<Service>| (Arc::as_ptr(&service.spec), service.spec_before().map(Arc::as_ptr));
+        if old.map(specs) == new.map(specs) {
             return;
         }
         if let Some(service) = old {
             self.services.remove(&service.id);
-            service
-                .spec
-                .routes
-                .iter()
-                .for_each(|route| drop(self.hosts.remove(&(route.host.clone(), service.id))));
+            for route in service.routes() {
+                self.hosts.remove(&(route.host.clone(), service.id));
+            }
         }
         if let Some(service) = new {
             self.services.insert(service.id);
-            self.hosts.extend(service.spec.routes.iter().map(|route| (route.host.clone(), service.id)));
+            self.hosts.extend(service.routes().map(|route| (route.host.clone(), service.id)));
         }
     }
 }
@@ -51,8 +51,7 @@ impl View {
 
     /// All routes, with their services.
     pub fn routes(&self) -> impl Iterator<Item = (&Arc<Service>, &Route)> {
-        self.routed_services()
-            .flat_map(|service| service.spec.routes.iter().map(move |route| (service, route)))
+        self.routed_services().flat_map(|service| service.routes().map(move |route| (service, route)))
     }
 
     /// The routes whose host is written exactly like this.
@@ -61,8 +60,7 @@ impl View {
         let [first, last] = [0, u128::MAX].map(|id| (host.to_owned(), ServiceId::new(id)));
         let services =
             tables.indexes.routes.hosts.range(first..=last).filter_map(|entry| tables.services.get(&entry.1));
-        let routes =
-            services.flat_map(|service| service.spec.routes.iter().map(move |route| (service, route)));
+        let routes = services.flat_map(|service| service.routes().map(move |route| (service, route)));
         routes.filter(|(_, route)| route.host == host).collect()
     }
 

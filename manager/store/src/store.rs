@@ -85,6 +85,16 @@ impl Store {
         results
     }
 
+    /// Another store with the same state, for tests that try several futures of it.
+    #[cfg(feature = "testing")]
+    #[must_use]
+    pub fn fork(&self) -> Self {
+        let fork = Self::default();
+        fork.tables.store(self.tables.load_full());
+        fork.hub.restart(self.view().version());
+        fork
+    }
+
     /// Replaces the whole state with a snapshot: its objects, and the recently released addresses
     /// ([`View::resting`]).
     pub fn restore(

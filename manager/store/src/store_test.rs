@@ -25,6 +25,7 @@ fn service(id: u128, name: &str) -> Service {
         runs: None,
         pre_start: None,
         paused_routes: Vec::new(),
+        releases: None,
         proven: 0,
         pruned: None,
         rebalance: Vec::new(),

@@ -21,8 +21,13 @@ pub struct DirectProposer {
 impl DirectProposer {
     /// Creates an empty store and returns a writer to it.
     pub fn writer(env: Env) -> StoreWriter {
-        let store = Arc::new(Store::default());
-        let proposer = Arc::new(Self { store: Arc::clone(&store), index: Mutex::new(0) });
+        Self::writer_to(Arc::default(), env)
+    }
+
+    /// Returns a writer to a store that has a state already.
+    pub fn writer_to(store: Arc<Store>, env: Env) -> StoreWriter {
+        let proposer =
+            Arc::new(Self { store: Arc::clone(&store), index: Mutex::new(store.view().version()) });
         StoreWriter::new(store, proposer, env)
     }
 }

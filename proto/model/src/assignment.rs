@@ -2,6 +2,7 @@
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::{
     Content, GenericResource, Labels, NetworkId, NodeId, ServiceId, ServiceSpec, TaskData, TaskId, TaskState,
@@ -45,6 +46,8 @@ pub struct TaskAssignment {
     pub expected_ports: ExpectedPorts,
     /// Whether it keeps starting, instead of failing, until its health check passes for the first time.
     pub waits_for_health: bool,
+    /// Set while its release is not proven: the node reports when the task has been running for this long.
+    pub monitor: Option<Duration>,
     /// That of its stack.
     pub quota: Option<Box<crate::Quota>>,
 }

@@ -80,6 +80,14 @@ pub const REVISION_JOINED_WITHIN: Duration = Duration::from_secs(10);
 pub const REVISION_MESSAGE_BYTES_MAX: usize = 1024;
 /// Failures in a row in one slot after which a deployment has failed, if the service has no update that judges it.
 pub const RELEASE_FAILURES_MAX: u32 = 3;
+/// The same for tasks that their node rejects. That seldom passes by itself.
+pub const RELEASE_REJECTIONS_MAX: u32 = 2;
+/// How long a release is monitored at most if it replaces no task, as a first deployment does.
+pub const FIRST_MONITOR_MAX: Duration = Duration::from_secs(5);
+/// Number of slots whose nodes report the running time of a new release. Each report is a write.
+pub const MONITORED_SLOTS_MAX: u32 = 100;
+/// Number of purged contents of a secret that deployments are checked against.
+pub const PURGED_DIGESTS_MAX: usize = 100;
 /// How long a one-off command waits for a node, and then for its client.
 pub const ONE_OFF_WAIT: Duration = Duration::from_secs(60);
 /// Largest file or directory of a project that is sent with a release, as a tar archive.

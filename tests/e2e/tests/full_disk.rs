@@ -114,6 +114,8 @@ mod tests {
     fn a_write_that_waits_for_room_is_not_called_refused() {
         let host = manager();
         fill_with_task(&host);
+        // A user's write that waits behind the leader's own would be outdated by it.
+        until_said(|| on(&host, "service inspect filler --format {{.ReleaseStatus.State}}").out, "proven");
         let advice = on(&host, "volume create refused").failed();
         // Large changes use up the room that was reserved for the log.
         let big = |round| {

@@ -74,6 +74,7 @@ mod reach;
 mod recovery_advice;
 mod registry;
 mod registry_logins;
+mod release_rules;
 mod released;
 mod releases;
 mod rolling;

@@ -255,6 +255,7 @@ secrets: {users: {external: true}}";
         let file = "services: {web: {image: skep/whoami, environment: {WHOAMI_FAIL_PERCENT: 100}, \
                     volumes: ['data:/data'], x-skep: {http: shop.internal}}}\n\
                     volumes: {data: {x-skep: {backup: daily}}}";
+        deploy(host, "shop", &file.replace("100", "0")).ok();
         let deployed = deploy(host, "shop", file);
         assert!(deployed.code == 0 && deployed.err.contains("shop_data gets no backups"), "{deployed:?}");
         assert!(host.skep(&["why", "shop"]).ok().starts_with("stack shop is ok"));
@@ -265,6 +266,9 @@ secrets: {users: {external: true}}";
             let said = host.skep(command).out;
             assert!(said.contains(problem) && said.contains("skep stack rollback shop"), "{said}");
         }
+        host.skep(&["stack", "rollback", "shop"]).ok();
+        let said = host.skep(&["why", "shop"]).ok();
+        assert!(!said.contains(problem) && !said.contains("skep stack rollback"), "{said}");
     }
 
     #[test]

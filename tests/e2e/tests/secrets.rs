@@ -56,7 +56,7 @@ mod tests {
             ran if ran.out.contains("two\nweb 1 own two\n") => Ok(()),
             ran => Err(format!("{ran:?}")),
         });
-        host.skep(&["service", "rollback", "web"]).ok();
+        host.skep(&["service", "rollback", "--restore-secrets", "web"]).ok();
         eventually(|| match logs(&host) {
             ran if ran.out.matches("one\nweb 1 own one\n").count() == 2
                 || ran.out.ends_with("one\nweb 1 own one\n400 7 8\nin memory\n") =>

@@ -188,6 +188,7 @@ pub(crate) fn assignment(id: u128, desired: TaskState) -> TaskAssignment {
         data: Default::default(),
         expected_ports: Default::default(),
         waits_for_health: false,
+        monitor: None,
         generic: Vec::new(),
         registry_login: Content::default(),
         quota: None,
@@ -366,4 +367,29 @@ async fn what_managers_ask_is_answered_each_time_and_survives_that_they_do_not_l
     }
     bench.shutdown.cancel();
     running.join().await.unwrap().unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_task_that_is_still_running_is_reported_to_have_lasted() {
+    let bench = Bench::new();
+    let _agent = bench.start();
+    let monitor = Some(Duration::from_secs(5));
+    let [lasting, crashing, unasked] = [7, 8, 9].map(|id| assignment(id, TaskState::Running));
+    let ids = [lasting.id, crashing.id, unasked.id];
+    let tasks = vec![TaskAssignment { monitor, ..lasting }, TaskAssignment { monitor, ..crashing }, unasked];
+    bench.send(true, tasks, vec![]);
+    let reported = |id| {
+        let last = bench.script.reports.get().into_iter().rfind(|report| report.task == id)?;
+        last.status.container?.monitored_ms
+    };
+    tokio::time::sleep(Duration::from_secs(4)).await;
+    assert_eq!(ids.map(reported), [Some(0), Some(0), None]);
+    bench.executor.end(ids[1], 1);
+    tokio::time::sleep(Duration::from_secs(10)).await;
+    assert_eq!(ids.map(reported), [Some(5_000), Some(0), None]);
+
+    bench.script.reports.set(Vec::new());
+    bench.executor.change_key(TunnelKey([3; 32]));
+    tokio::time::sleep(Duration::from_secs(10)).await;
+    assert_eq!(reported(ids[0]), Some(5_000), "the next session hears it again");
 }

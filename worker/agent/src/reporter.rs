@@ -14,6 +14,9 @@ const PASSING: Duration = Duration::from_millis(20);
 #[derive(Clone, Debug)]
 pub(crate) struct Outbox {
     waiting: Latest<PendingReports>,
+    /// The statuses of running tasks that have proven their release. Each session gets them again: managers that were
+    /// restored from an older state would wait for them forever.
+    proofs: Latest<BTreeMap<TaskId, TaskStatus>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -39,12 +42,19 @@ fn is_passing(status: &TaskStatus) -> bool {
 
 impl Outbox {
     pub(crate) fn new() -> Self {
-        Self { waiting: Latest::new(PendingReports::default()) }
+        Self { waiting: Latest::new(PendingReports::default()), proofs: Latest::new(BTreeMap::new()) }
     }
 
     /// Adds a new status of a task, replacing an older one.
     pub(crate) fn put(&self, task: TaskId, status: TaskStatus) {
         self.waiting.update(|waiting| {
+            let has_lasted = status.container.as_ref().is_some_and(|it| it.monitored_ms > Some(0));
+            self.proofs.update(|proofs| {
+                proofs.remove(&task);
+                if has_lasted && status.state == TaskState::Running {
+                    proofs.insert(task, status.clone());
+                }
+            });
             waiting.statuses.insert(task, status);
         });
     }
@@ -52,6 +62,7 @@ impl Outbox {
     /// Drops the status of a deleted task.
     pub(crate) fn forget(&self, task: TaskId) {
         self.waiting.update(|waiting| {
+            self.proofs.update(|proofs| drop(proofs.remove(&task)));
             waiting.statuses.remove(&task);
         });
     }
@@ -70,9 +81,12 @@ impl Outbox {
         self.waiting.read(|waiting| waiting.endpoints_version)
     }
 
-    /// Reports the version of the endpoint table again, since a new session does not know it.
+    /// Reports the version of the endpoint table and the proofs again, since a new session may not know them.
     pub(crate) fn new_session(&self) {
-        self.waiting.update(|waiting| waiting.endpoints_awaited = waiting.endpoints_version > 0);
+        self.waiting.update(|waiting| {
+            waiting.endpoints_awaited = waiting.endpoints_version > 0;
+            waiting.statuses.extend(self.proofs.get());
+        });
     }
 
     /// Waits until there is something to report. While tasks are on their way to run, it waits a moment for

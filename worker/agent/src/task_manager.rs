@@ -25,6 +25,8 @@ pub(crate) struct TaskManager {
     status: TaskStatus,
     removed: bool,
     restarts: LocalRestarts,
+    /// Since which uptime, and for how long, the task has to run to prove its release. None once that is reported.
+    monitored: Option<(Duration, Duration)>,
 }
 
 impl TaskManager {
@@ -47,6 +49,7 @@ impl TaskManager {
             status,
             removed: false,
             restarts: LocalRestarts::default(),
+            monitored: None,
         })
     }
 
@@ -163,16 +166,34 @@ impl TaskManager {
         // Version 1 is the initial state, which has no message. Any other is left from an earlier call.
         let mut seen = controller.progress(1).now_or_never().map_or(1, |(version, _)| version);
         loop {
+            let env = self.shared.env.clone();
+            let (since, time) = self.monitored.unwrap_or_default();
+            let is_monitored = self.monitored.is_some() && self.status.state == TaskState::Running;
             let (version, message) = tokio::select! {
                 biased;
                 done = &mut call => return done,
                 changed = controller.progress(seen) => changed,
+                () = env.sleep(since.saturating_add(time).saturating_sub(env.uptime())), if is_monitored => {
+                    self.report_running_time(time).await;
+                    continue;
+                }
             };
             seen = version;
             self.status.message = message;
             if self.status.state == TaskState::Running {
-                self.status.container = controller.status().await.map(Box::new);
+                let monitored_ms = self.status.container.as_ref().and_then(|it| it.monitored_ms);
+                self.status.container =
+                    controller.status().await.map(|it| Box::new(ContainerStatus { monitored_ms, ..it }));
             }
+            self.shared.outbox.put(self.assignment.get().id, self.status.clone());
+        }
+    }
+
+    async fn report_running_time(&mut self, time: Duration) {
+        self.monitored = None;
+        let has_ended = self.controller.status().await.is_some_and(|container| container.exit_code.is_some());
+        if !has_ended && let Some(container) = &mut self.status.container {
+            container.monitored_ms = Some(u64::try_from(time.as_millis()).unwrap_or(u64::MAX).max(1));
             self.shared.outbox.put(self.assignment.get().id, self.status.clone());
         }
     }
@@ -186,7 +207,7 @@ impl TaskManager {
         let controller = Arc::clone(&self.controller);
         match self.with_progress(controller.start()).await {
             Ok(()) => {
-                let container = self.controller.status().await.map(Box::new);
+                let mut container = self.controller.status().await.map(Box::new);
                 // No client must be sent to a server that ended before it was ready.
                 let has_ended = container.as_ref().is_some_and(|container| container.exit_code.is_some());
                 if has_ended && self.assignment.read(|task| task.spec.uses_ingress()) {
@@ -194,6 +215,11 @@ impl TaskManager {
                 }
                 self.restarts.has_seen_process |=
                     container.as_ref().is_some_and(|container| container.pid.is_some());
+                let monitor = self.assignment.read(|task| task.monitor);
+                self.monitored = monitor.map(|time| (self.shared.env.uptime(), time));
+                if let Some(container) = &mut container {
+                    container.monitored_ms = monitor.map(|_| 0);
+                }
                 let message = match self.restarts.count {
                     0 => TaskMessage::Started,
                     times => TaskMessage::RestartedLocally { times },
@@ -294,7 +320,11 @@ impl TaskManager {
         self.shared.outbox.put(task, self.status.clone());
     }
 
-    async fn set(&mut self, status: TaskStatus) {
+    async fn set(&mut self, mut status: TaskStatus) {
+        // This report may replace one with the running time that managers have not received.
+        if let (Some(new), Some(old)) = (&mut status.container, &self.status.container) {
+            new.monitored_ms = new.monitored_ms.or(old.monitored_ms);
+        }
         let task = self.assignment.get().id;
         tracing::debug!(%task, state = %status.state, error = %status.error_text(), "task");
         if let Some(error) = status.error.as_deref().filter(|_| status.state == TaskState::Failed) {

@@ -79,6 +79,7 @@ mod tests {
             data: Default::default(),
             expected_ports: Default::default(),
             waits_for_health: false,
+            monitor: None,
             generic: Vec::new(),
             registry_login: Content::default(),
             quota: None,

@@ -16,9 +16,12 @@ use crate::progress::{Goal, converge};
 #[derive(Debug, Args)]
 pub(crate) struct Update {
     /// File with the new content, or - for standard input. Updates all services that use the secret or
-    /// config; they can be rolled back.
+    /// config.
     #[arg(long, value_name = "FILE")]
     update_from: Option<String>,
+    /// Do not run the pre_start steps of the services with the new secret.
+    #[arg(long, requires = "update_from")]
+    skip_pre_start: bool,
     /// Add or update a label.
     #[arg(long, value_name = "KEY[=VALUE]")]
     label_add: Vec<String>,
@@ -33,6 +36,9 @@ pub(crate) struct Update {
 
 impl Update {
     pub(crate) async fn run(self, noun: Noun, client: &Client) -> Result<(), Failure> {
+        if self.skip_pre_start && !matches!(noun, Noun::Secret) {
+            return Err(Failure::Usage("--skip-pre-start is for secrets: a new config makes a new release"));
+        }
         let mut held = noun.one(client, &self.name).await?;
         let new = self.update_from.as_deref().map(content).transpose()?;
         if !self.label_add.is_empty() || !self.label_rm.is_empty() {
@@ -69,8 +75,11 @@ impl Update {
         new: &[u8],
     ) -> Result<(), Failure> {
         let path = Query::new(format!("{}/rotate", noun.path(&held.id)));
-        let path = path.with("version", held.version.index.to_string());
+        let path = path
+            .with("version", held.version.index.to_string())
+            .with_flag("skipPreStart", self.skip_pre_start);
         let done: ContentRotated = client.post(path.as_str(), &ContentRotate::new(new)).await?;
+        done.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
         output::line(match done.content_version {
             same if same == held.content_version => format!("{} already has this content", self.name),
             new => format!("{} now has content version {new}", self.name),
@@ -85,9 +94,13 @@ impl Update {
             return Ok(());
         }
         for name in &done.services {
-            let id = service::one(client, name).await?.id;
+            let skep_rest::Service { id, release_status, .. } = service::one(client, name).await?;
+            // A migration or seed gets the secret when it runs next.
+            if matches!(noun, Noun::Secret) && release_status.is_some_and(|release| release.runs_once) {
+                continue;
+            }
             let goal = Goal::new_service(&id, self.waiting.timeout, self.waiting.quiet);
-            converge(client, &if matches!(noun, Noun::Secret) { goal.operating() } else { goal }).await?;
+            converge(client, &if matches!(noun, Noun::Secret) { goal.rotating() } else { goal }).await?;
         }
         Ok(())
     }

@@ -4,6 +4,7 @@ use skep_client::{Client, Failure};
 use skep_rest::{Service, Task};
 
 use super::exec::wanted_tasks;
+use super::state::Change;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ServiceExit {
@@ -27,22 +28,50 @@ impl ServiceExit {
     }
 }
 
-/// Leaves out the scripts that have completed, and the migrations that others wait for. Restarting their stack, or stopping and
-/// starting it, would run them again.
-pub(super) async fn without_scripts(client: &Client, stack: &[Service]) -> Result<Vec<Service>, Failure> {
+/// Leaves out the migrations and seeds. Restarting their stack, or stopping and starting it, would run them again.
+pub(super) async fn without_scripts(
+    client: &Client,
+    stack: &[Service],
+    change: Change,
+) -> Result<Vec<Service>, Failure> {
     let mut others = Vec::new();
     for service in stack {
-        let mut dependencies = stack.iter().flat_map(|it| it.spec.depends_on.iter().flatten());
-        let is_awaited = dependencies
-            .any(|it| it.service == service.spec.name && it.condition == "service_completed_successfully");
-        if ServiceExit::of(client, service)
-            .await?
-            .is_none_or(|ended| ended == ServiceExit::Failed && !is_awaited)
-        {
+        if !may_end(service) || !is_left_alone(client, stack, service, change).await? {
             others.push(service.clone());
         }
     }
     Ok(others)
+}
+
+async fn is_left_alone(
+    client: &Client,
+    stack: &[Service],
+    service: &Service,
+    change: Change,
+) -> Result<bool, Failure> {
+    let release = service.release_status.clone().unwrap_or_default();
+    if release.finished {
+        return Ok(true);
+    }
+    Ok(match ServiceExit::of(client, service).await? {
+        Some(ServiceExit::Completed) => true,
+        // An older daemon does not say whether it is a migration.
+        Some(ServiceExit::Failed) => {
+            release.runs_once || (service.release_status.is_none() && is_awaited(stack, service))
+        }
+        None if change != Change::Restart => false,
+        // A seed that waits for a migration has nothing to restart, and may have finished when its turn comes.
+        None => {
+            let is_waiting =
+                |task: &Task| matches!(task.status.known_state(), "new" | "pending" | "complete");
+            release.runs_once || wanted_tasks(client, &service.id).await?.iter().all(is_waiting)
+        }
+    })
+}
+
+fn is_awaited(stack: &[Service], service: &Service) -> bool {
+    let mut dependencies = stack.iter().flat_map(|it| it.spec.depends_on.iter().flatten());
+    dependencies.any(|it| it.service == service.spec.name && it.condition == "service_completed_successfully")
 }
 
 fn may_end(Service { spec, .. }: &Service) -> bool {

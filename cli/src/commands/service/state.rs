@@ -41,7 +41,7 @@ pub(crate) async fn change(
     let find = async || match Box::pin(names::find(client, name)).await {
         Ok(NamedObject::Service(service)) => Some(Ok(vec![*service])),
         Ok(NamedObject::Stack(all)) => {
-            let all = Box::pin(without_scripts(client, &all)).await;
+            let all = Box::pin(without_scripts(client, &all, change)).await;
             Some(all.map(|all| all.into_iter().filter(|service| takes_part(service, change)).collect()))
         }
         Ok(NamedObject::Container(_) | NamedObject::Task(_)) | Err(_) => None,
@@ -89,7 +89,9 @@ async fn begin(
     change: Change,
     waiting: &WaitFlags,
 ) -> Result<Option<Goal>, Failure> {
-    let has_ended = change == Change::Start && ServiceExit::of(client, &service).await?.is_some();
+    let is_finished = service.release_status.as_ref().is_some_and(|release| release.finished);
+    let has_ended =
+        change == Change::Start && (is_finished || ServiceExit::of(client, &service).await?.is_some());
     let change = if has_ended { Change::Restart } else { change };
     let mut spec = service.spec;
     let is_changed = apply(&mut spec, change)?;

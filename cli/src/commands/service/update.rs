@@ -95,7 +95,7 @@ impl Update {
                 let text = "other flags may not be combined with --rollback: leave them out, or change the service afterwards";
                 return Err(Failure::Invalid(text.to_owned()));
             }
-            return rollback::roll_back(client, &self.service, &self.waiting).await;
+            return rollback::roll_back(client, &self.service, &self.waiting, Default::default()).await;
         }
         if self.image.is_some() {
             spec = spec.with_familiar_image();

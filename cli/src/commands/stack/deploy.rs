@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 use skep_client::{Client, Failure};
+use skep_model::StackSpec;
 use skep_model::units::parse_duration;
 use skep_rest::{StackDeploy, StackDeployed, StackTicket};
 
@@ -89,6 +90,7 @@ impl Deploy {
             quiet,
             timeout,
             announce,
+            prints_addresses: false,
             resolve_image,
             with_registry_auth,
             release,
@@ -132,9 +134,9 @@ async fn attempt(
     ticket: Option<StackTicket>,
     is_repeat: bool,
 ) -> Result<(), Failure> {
-    let Deployment { ref builds, ref release, prune, detach, quiet, timeout, announce, .. } = *deployment;
+    let Deployment { ref builds, ref release, resolve_image, detach, quiet, timeout, announce, .. } =
+        *deployment;
     let (mut spec, moves) = (deployment.spec.clone(), client.moves());
-    let (resolve_image, with_registry_auth) = (deployment.resolve_image, deployment.with_registry_auth);
     if !client.is_swarm() && spec.services.iter().any(|service| !service.volume_policies.is_empty()) {
         check_daemon_protects_volumes(client).await?;
     }
@@ -144,15 +146,7 @@ async fn attempt(
     let pins = images::build(client, deployment).await?;
     images::pin(client, pins, &mut spec, resolve_image).await?;
     deployed::keep_order(client, &mut spec).await?;
-    let request = StackDeploy {
-        registry_logins: if with_registry_auth { images::logins(&spec)? } else { BTreeMap::new() },
-        step_logins: if with_registry_auth { images::step_logins(&spec)? } else { BTreeMap::new() },
-        message: release.message.clone().unwrap_or_default(),
-        if_revision: release.if_revision,
-        ticket,
-        recreate: deployment.selection.recreate.clone(),
-        ..StackDeploy::new(&spec, prune)
-    };
+    let request = request_for(deployment, &spec, ticket)?;
     let path = stack_path(&spec.name);
     if release.dry_run {
         return plan::show(client, &path, &request, &release.plan, &deployment.selection.left_out).await;
@@ -176,8 +170,12 @@ async fn attempt(
     if !done.networks.is_empty() && !client.is_confined().await {
         crate::commands::swarm_warnings::warn_of_overlaps(client).await?;
     }
-    if spec.release.is_some() && [&done.created, &done.updated].iter().any(|names| !names.is_empty()) {
-        goal.follow_revision(&spec.name, done.revision);
+    let has_policy = spec.release.is_some();
+    if done.recorded || (has_policy && !(done.created.is_empty() && done.updated.is_empty())) {
+        goal.follow_revision(&spec.name, done.revision, has_policy);
+    }
+    if deployment.prints_addresses {
+        goal.print_addresses_of(&spec.name);
     }
     goal.leave_out(done.kept);
     let goal = if deployment.allows_unhealthy { goal.allowing_unhealthy() } else { goal };
@@ -194,10 +192,30 @@ async fn attempt(
     let changed: Vec<&String> = done.created.iter().chain(&done.updated).chain(earlier).collect();
     super::failover::unless_image_lost(client, &spec, &built, moves, converge(client, &goal)).await?;
     images::prefetch(client, &spec, &request.registry_logins, timeout).await;
-    check_not_replaced(client, &spec.name, done.revision, &changed).await?;
+    if !done.recorded {
+        check_not_replaced(client, &spec.name, done.revision, &changed).await?;
+    }
     let routed: Vec<&String> =
         spec.services.iter().filter(|it| announce && !it.routes.is_empty()).map(|it| &it.name).collect();
     super::addresses::warn_of_routes(client, &routed).await
+}
+
+fn request_for(
+    deployment: &Deployment,
+    spec: &StackSpec,
+    ticket: Option<StackTicket>,
+) -> Result<StackDeploy, Failure> {
+    let Deployment { ref release, prune, with_registry_auth, .. } = *deployment;
+    Ok(StackDeploy {
+        registry_logins: if with_registry_auth { images::logins(spec)? } else { BTreeMap::new() },
+        step_logins: if with_registry_auth { images::step_logins(spec)? } else { BTreeMap::new() },
+        message: release.message.clone().unwrap_or_default(),
+        if_revision: release.if_revision,
+        ticket,
+        accepts_unhealthy: deployment.allows_unhealthy && spec.release.is_none(),
+        recreate: deployment.selection.recreate.clone(),
+        ..StackDeploy::new(spec, prune)
+    })
 }
 
 fn report(done: &StackDeployed, left_out: &[String]) -> Result<(), Failure> {

@@ -26,7 +26,7 @@ pub(crate) async fn keep_order(client: &Client, stack: &mut StackSpec) -> Result
                 spec.copy_label(COMPOSE_LABEL, known);
             }
             if !spec.labels.contains_key(KEEP_DATA_LABEL) {
-                spec.keep_data_like(known);
+                spec.inherit_data_labels(known);
             }
         }
     }

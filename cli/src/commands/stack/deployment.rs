@@ -39,6 +39,8 @@ pub(crate) struct Deployment {
     pub(crate) timeout: Duration,
     /// Whether to print newly published ports.
     pub(crate) announce: bool,
+    /// Whether to print the URLs of the stack as soon as they answer.
+    pub(crate) prints_addresses: bool,
     /// When to ask registries for the images' digests.
     pub(crate) resolve_image: ResolveImage,
     /// Whether to send the user's registry logins to the nodes.

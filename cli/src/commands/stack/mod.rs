@@ -34,7 +34,7 @@ mod selection;
 mod services;
 mod variables;
 
-pub(super) use addresses::print_addresses;
+pub(crate) use addresses::print_addresses;
 pub(super) use clean_exits::CleanExits;
 pub(crate) use command::Command;
 pub(super) use compose_rules::follow_compose;

@@ -5,6 +5,7 @@ use skep_client::{Client, Failure};
 use skep_rest::{StackRollback, StackRolledBack};
 
 use super::ReleaseFlags;
+use crate::commands::rollback_flags::RollbackFlags;
 use crate::commands::service::flags::WaitFlags;
 use crate::commands::stack_services::stack_path;
 use crate::exit_code::WAITING_CODES;
@@ -21,20 +22,29 @@ pub(crate) struct Rollback {
     release: ReleaseFlags,
     #[command(flatten)]
     waiting: WaitFlags,
+    #[command(flatten)]
+    undoing: RollbackFlags,
     /// Name of the stack.
     stack: String,
-    /// A number from skep stack history [default: the last revision before the current that succeeded].
+    /// A number from skep stack history [default: the last earlier one that succeeded, and that no rollback has left].
     revision: Option<u64>,
 }
 
 impl Rollback {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let Self { release, waiting, stack, revision } = self;
+        let Self { release, waiting, undoing, stack, revision } = self;
+        let RollbackFlags { lift_restrictions, restore_secrets } = undoing;
         release.check()?;
-        let goal = Goal::stack(client, &stack, waiting.timeout, waiting.quiet).await?;
+        let mut goal = Goal::stack(client, &stack, waiting.timeout, waiting.quiet).await?;
         let ReleaseFlags { dry_run, plan, if_revision, message } = release;
-        let mut request =
-            StackRollback { revision, message: message.unwrap_or_default(), if_revision, dry_run };
+        let mut request = StackRollback {
+            revision,
+            message: message.unwrap_or_default(),
+            if_revision,
+            dry_run,
+            lift_restrictions,
+            restore_secrets,
+        };
         let path = format!("{}/rollback", stack_path(&stack));
         // With its target named, a rollback can be sent again when a manager is lost, and does not go back twice.
         if client.is_swarm() && !dry_run && revision.is_none() {
@@ -72,8 +82,17 @@ impl Rollback {
                 ))?;
             }
         }
+        for step in done.steps.iter().filter(|step| step.action == "update") {
+            for danger in step.all_dangers() {
+                output::warning(&format!("WARNING: {} {}: {danger}", step.kind, step.name));
+            }
+        }
         if waiting.detach {
             return Ok(());
+        }
+        if done.recorded {
+            goal.follow_revision(&stack, done.revision, false);
+            return converge(client, &goal.rolling_back()).await;
         }
         converge(client, &goal.rolling_back()).await?;
         let changed = done.steps.iter().filter(|step| was_resent || step.action != "keep");

@@ -129,6 +129,7 @@ impl World {
             runs: None,
             pre_start: None,
             paused_routes: Vec::new(),
+            releases: None,
             proven: 0,
             pruned: None,
             rebalance: Vec::new(),

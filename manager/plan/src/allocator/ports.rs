@@ -48,10 +48,14 @@ impl Ports {
     /// that it had stay the same if they are free.
     ///
     /// The error names the service that already has a requested port.
-    pub(super) fn assign(&mut self, service: &Service) -> Result<Vec<PortConfig>, String> {
+    pub(super) fn assign(
+        &mut self,
+        service: &Service,
+        wanted: &[PortConfig],
+    ) -> Result<Vec<PortConfig>, String> {
         let name = &service.spec.name;
-        let mut ports = Vec::with_capacity(service.spec.endpoint.ports.len());
-        for port in &service.spec.endpoint.ports {
+        let mut ports = Vec::with_capacity(wanted.len());
+        for port in wanted {
             // In host mode the node chooses a port that was left open.
             if port.mode == PortMode::Host {
                 ports.push(*port);

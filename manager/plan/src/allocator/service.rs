@@ -2,23 +2,29 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, EndpointMode, NetworkId, Object, Service, ServiceEndpoint};
+use skep_model::{Change, EndpointMode, NetworkId, Object, PortConfig, Service, ServiceEndpoint};
 use skep_store::View;
 
 use super::addresses::Addresses;
 use super::ports::Ports;
 use crate::reconciler::Plan;
+use crate::release::PortsInForce;
 
 pub(super) fn plan(view: &View, addresses: &mut Addresses<'_>, plan: &mut Plan) {
     let ingress = view.ingress().map(|network| network.id);
-    let services: Vec<_> = view.services().filter(|service| lacks_something(service, ingress)).collect();
+    let in_force = PortsInForce::new(view);
+    let is_due = |service: &&Arc<Service>| {
+        lacks_something(service, ingress) || !publishes(service, &in_force.of(service))
+    };
+    let services: Vec<_> = view.services().filter(is_due).collect();
     if services.is_empty() {
         return;
     }
     let mut ports = Ports::new(view);
     services.iter().for_each(|service| ports.release(service));
     for service in services {
-        let endpoint = allocate(view, service, ingress, addresses, &mut ports, plan);
+        let endpoint =
+            allocate(view, service, ingress, addresses, ports.assign(service, &in_force.of(service)), plan);
         if endpoint != service.endpoint {
             let allocated = Service { endpoint, ..Service::clone(service) };
             plan.group([Change::Update(Object::Service(Arc::new(allocated)))]);
@@ -26,10 +32,18 @@ pub(super) fn plan(view: &View, addresses: &mut Addresses<'_>, plan: &mut Plan) 
     }
 }
 
-/// Whether its endpoint was allocated for another spec, lacks a port or address, or has one too many.
+/// Whether exactly these ports are allocated to it.
+fn publishes(service: &Service, wanted: &[PortConfig]) -> bool {
+    let is_allocated = |(own, wanted): (&PortConfig, &PortConfig)| {
+        own == wanted || PortConfig { published: 0, ..*own } == *wanted
+    };
+    service.endpoint.ports.len() == wanted.len()
+        && service.endpoint.ports.iter().zip(wanted).all(is_allocated)
+}
+
+/// Whether its endpoint was allocated for another spec, lacks an address, or has one too many.
 fn lacks_something(service: &Service, ingress: Option<NetworkId>) -> bool {
     service.endpoint.spec_version != service.spec_version
-        || service.endpoint.ports.len() < service.spec.endpoint.ports.len()
         || networks(service, ingress).any(|network| service.endpoint.vip(network).is_none())
         || (service.endpoint.vips.len() > networks(service, ingress).count() && !service.has_open_update())
 }
@@ -41,7 +55,8 @@ fn networks(service: &Service, ingress: Option<NetworkId>) -> impl Iterator<Item
         EndpointMode::Vip => service.spec.task.networks.as_slice(),
         EndpointMode::Dnsrr => &[],
     };
-    let is_published = service.spec.endpoint.ingress_ports().next().is_some() || service.spec.is_proxied();
+    let mut specs = [&service.spec].into_iter().chain(service.spec_before());
+    let is_published = specs.any(|spec| spec.endpoint.ingress_ports().next().is_some() || spec.is_proxied());
     let own = attachments.iter().filter_map(|attachment| attachment.target.id());
     own.chain(ingress.filter(|_| is_published))
 }
@@ -51,11 +66,11 @@ fn allocate(
     service: &Service,
     ingress: Option<NetworkId>,
     addresses: &mut Addresses<'_>,
-    ports: &mut Ports,
+    ports: Result<Vec<PortConfig>, String>,
     plan: &mut Plan,
 ) -> ServiceEndpoint {
     let mut endpoint = ServiceEndpoint { spec_version: service.spec_version, ..ServiceEndpoint::default() };
-    match ports.assign(service) {
+    match ports {
         Ok(ports) => endpoint.ports = ports,
         Err(reason) => endpoint.error = reason,
     }

@@ -15,7 +15,7 @@ use super::node::must_move;
 use super::rules::{config_of, has_taken_over, order_of_moves, proof_time, successor};
 use crate::new_task::{dismiss, goal};
 use crate::reconciler::Plan;
-use crate::release::{has_failed, stand_in, version_after};
+use crate::release::{is_halted, only_serving_release, version_after};
 use crate::restart::gave_up;
 use crate::runs::has_begun;
 use crate::scheduler::{SuitableNodes, has_run};
@@ -73,7 +73,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
             now,
             leading_since,
             service,
-            stand_in: stand_in(view, service),
+            stand_in: only_serving_release(view, service),
             parallelism: most_at_once(&config_of(service)),
             down: down.len(),
             starting: down.iter().filter(|task| is_next_up(view, task)).count(),
@@ -87,7 +87,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         for tasks in slots.values() {
             // While an update is on its way, the old release and the new one each move by themselves.
             let (old, new): (Vec<_>, Vec<_>) =
-                tasks.iter().copied().partition(|task| has_failed(service) || staleness.is_stale(task));
+                tasks.iter().copied().partition(|task| is_halted(service) || staleness.is_stale(task));
             // No drain waits for a new task that may never get ready.
             let takes_over =
                 |task: &&Arc<Task>| runs(task) || (task.desired == TaskState::Ready && may_run(view, task));

@@ -11,6 +11,7 @@ use skep_store::View;
 
 use super::Problem;
 use super::tasks::task_counts;
+use crate::release::is_unproven;
 use crate::restart::failed_for_good;
 use crate::runs::{current_run, ending};
 use crate::update::Staleness;
@@ -24,6 +25,10 @@ const DATA_COUNTS: Duration = Duration::from_secs(24 * 3600);
 
 /// The gravest first.
 pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> {
+    // What has failed was rolled back.
+    if service.is_finished() {
+        return Vec::from_iter(failed_update(service));
+    }
     let endpoint = Some(&service.endpoint.error).filter(|error| !error.is_empty());
     let gave_up = failed_for_good(view, service).filter(|_| !service.spec.mode.is_job());
     let left = abandoned_volumes(view, service).pop().filter(|(at, _)| now.since(*at) < DATA_COUNTS);
@@ -109,8 +114,12 @@ fn stuck_task(view: &View, service: &Service) -> Option<Problem> {
     let mut waiting = view.wanted_tasks(service.id).filter(|task| task.status.state < TaskState::Running);
     waiting.find_map(|task| match task.status.error.as_deref().filter(|error| is_lasting(error.kind())) {
         Some(error) => Some(Problem::Blocked { error: error.clone() }),
-        None => (task.status.message.kind() == TaskMessageKind::NeverHealthy)
-            .then(|| Problem::NeverHealthy { task: task.status.clone() }),
+        None => {
+            (task.status.message.kind() == TaskMessageKind::NeverHealthy).then(|| Problem::NeverHealthy {
+                task: task.status.clone(),
+                is_outage: is_unproven(view, service) && view.task_counts(service.id).running == 0,
+            })
+        }
     })
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use skep_model::{Check, Finding, RunRecord, Service, TaskError, TaskStatus};
+use skep_model::{Check, Finding, ReleaseCause, RunRecord, Service, TaskError, TaskStatus};
 
 /// Something about a service that needs an operator's attention. It is shown as its cause.
 #[derive(Clone, Debug, PartialEq)]
@@ -43,6 +43,8 @@ pub enum Problem {
     },
     NeverHealthy {
         task: TaskStatus,
+        /// Whether it has replaced the last task of a release that worked.
+        is_outage: bool,
     },
     /// A task cannot start, and that will not pass by itself.
     Blocked {
@@ -85,7 +87,7 @@ impl Problem {
         let is_fault = matches!(self, Self::RunFailed { .. }) && service.spec.schedule.is_some();
         let finding = if is_fault { Finding::fault } else { Finding::warning };
         let finding = finding(Check::Services, self.headline(name)).about(self.code());
-        finding.cause(self.to_string()).fix(self.fix(name)).at(name)
+        finding.cause(self.to_string()).fix(self.fix(service)).at(name)
     }
 
     fn headline(&self, name: &str) -> String {
@@ -100,6 +102,9 @@ impl Problem {
             Self::RolledBack { .. } => format!("the last update of service {name} was rolled back"),
             Self::Crashing { .. } => format!("tasks of service {name} keep failing"),
             Self::NotRestarted { .. } => format!("service {name} has failed, and is not restarted"),
+            Self::NeverHealthy { is_outage: true, .. } => {
+                format!("service {name} is down: its new release has never been healthy")
+            }
             Self::NeverHealthy { .. } => format!("a task of service {name} has never been healthy"),
             Self::Blocked { .. } | Self::Rejected { .. } => format!("a task of service {name} cannot start"),
             Self::RestartLoop => format!("service {name} is restarted again and again"),
@@ -108,8 +113,17 @@ impl Problem {
         }
     }
 
-    fn fix(&self, name: &str) -> String {
+    fn fix(&self, service: &Service) -> String {
+        let name = &service.spec.name;
+        let cause = service.releases.as_ref().map(|releases| releases.wanted.cause).unwrap_or_default();
         match self {
+            Self::StepFailed { .. } | Self::UpdatePaused { .. } if cause == ReleaseCause::Rotation => {
+                format!("read \"skep why {name}\", and run \"skep secret update\" again")
+            }
+            // Another rollback would return to what this one has left.
+            Self::UpdatePaused { .. } | Self::NeverHealthy { .. } if cause == ReleaseCause::Rollback => {
+                format!("read \"skep why {name}\", and deploy a corrected version")
+            }
             Self::StepFailed { .. } | Self::RolledBack { .. } => {
                 format!("read \"skep why {name}\", and deploy a corrected version")
             }
@@ -128,6 +142,9 @@ impl Problem {
             Self::NotRestarted { .. } => {
                 format!("run \"skep start {name}\"; if it is a server, give it restart: always")
             }
+            Self::NeverHealthy { is_outage: true, .. } => format!(
+                "read \"skep service logs {name}\"; unless it is converting data, run \"skep service rollback {name}\""
+            ),
             Self::NeverHealthy { .. } => {
                 format!(
                     "read the check's output with \"skep why {name}\", and correct the program or its healthcheck"
@@ -154,7 +171,7 @@ impl fmt::Display for Problem {
             Self::StepFailed { error } | Self::Blocked { error } => error.fmt(out),
             Self::RunFailed { run: record } | Self::RunsMissed { runs: record } => record.message.fmt(out),
             Self::Crashing { last } | Self::Rejected { last } | Self::NotRestarted { last } => out.write_str(&failure_summary(last)),
-            Self::NeverHealthy { task } => write!(out, "it is {}", task.message),
+            Self::NeverHealthy { task, .. } => write!(out, "it is {}", task.message),
             Self::Outdated { host } => write!(out, "{host} still runs the old version, with the old secrets, because its disk is full"),
             Self::RestartLoop => out.write_str(
                 "its program exits with code 0 and is started again: to run it once, set restart: \"no\" (--restart-condition none)",

@@ -1,6 +1,8 @@
 //! Sums up how a service is doing.
 
-use skep_model::{CanaryState, RestartCondition, Service, Ticks, Timestamp, UpdateState, UpdateStatus};
+use skep_model::{
+    CanaryState, RestartCondition, STOPPED_LABEL, Service, Ticks, Timestamp, UpdateState, UpdateStatus,
+};
 use skep_store::View;
 
 use super::Problem;
@@ -49,6 +51,15 @@ impl ServiceHealth {
         let (state, count, cause) = match problems.first() {
             Some(it @ Problem::NoEndpoint { .. }) => (ServiceState::Waiting, String::new(), it.to_string()),
             Some(it @ Problem::StepFailed { .. }) => (ServiceState::Failing, String::new(), it.to_string()),
+            None if service.is_finished() => {
+                (ServiceState::Ok, String::new(), "it has run to its end".into())
+            }
+            None if service.spec.mode.replicas() == Some(0)
+                && service.spec.labels.contains_key(STOPPED_LABEL) =>
+            {
+                let cause = format!("it is stopped until \"skep start {}\"", service.spec.name);
+                (ServiceState::Ok, String::new(), cause)
+            }
             first => between_runs(service, first).unwrap_or_else(|| of_tasks(view, service)),
         };
         let health = Self { state, count, cause, problems };
@@ -91,7 +102,7 @@ impl ServiceHealth {
 /// None if the service has a run, or is no job with a history.
 fn between_runs(service: &Service, problem: Option<&Problem>) -> Option<(ServiceState, String, String)> {
     let runs = service.runs.as_ref().filter(|_| service.is_between_runs())?;
-    let ticks = service.spec.schedule.as_deref().and_then(|schedule| Ticks::of(schedule).ok());
+    let ticks = service.schedule().and_then(|schedule| Ticks::of(schedule).ok());
     let next =
         ticks.map(|ticks| format!("; the next run is at {}", ticks.shown(runs.next_at))).unwrap_or_default();
     let (state, what) = match (problem, runs.last_run()) {

@@ -6,7 +6,7 @@
 //! ```text
 //! record.rs     writes a record, and drops old ones
 //! outcome.rs    whether a revision has succeeded or failed
-//! rollback.rs   returns a stack to a revision
+//! rollback.rs   returns a stack to a revision; target.rs: to which one
 //! planner.rs    does all three for the leader
 //! pruning.rs    removes what a successful release no longer has
 //! state.rs      whether a stack is mixed
@@ -18,10 +18,13 @@ mod pruning;
 mod record;
 mod rollback;
 mod state;
+mod target;
 
+pub(crate) use outcome::deployment_outcome;
 pub use planner::StackHistory;
 pub use pruning::{Pruning, is_pruned_at_once};
 pub use record::kept_revision;
-pub use record::{NewRevision, closed_history, current_revision, keeps_history, record, recorded_spec};
-pub use rollback::{RolledBack, is_current_release, last_good, original, roll_back};
+pub use record::{NewRevision, current_revision, keeps_history, record, recorded_spec, service_changes};
+pub use rollback::{RolledBack, roll_back};
 pub use state::{StackState, stack_state};
+pub use target::{default_target, last_good, original};

@@ -1,67 +1,121 @@
-//! Decides whether a revision of a stack has succeeded, from the services that it has changed.
+//! Reads the outcome of a stack's revision from the states of its releases.
+
+use std::sync::Arc;
 
 use skep_model::{
-    Change, RecordedService, Redactable, RevisionCause, RevisionOutcome, RunResult, Service, StackRevision,
-    Task, TaskState, Timestamp, limits,
+    Change, RecordedService, Redactable, ReleaseCause, ReleaseState, RevisionCause, RevisionOutcome, Service,
+    ServiceMode, StackRevision, Task, TaskState, Timestamp,
 };
 use skep_store::View;
 
-use crate::release::{is_same_release, is_unproven};
-use crate::restart::gave_up;
-use crate::runs::ending;
-use crate::update::{is_interchangeable, is_possible};
+use crate::release::{follows_rollback, is_same_release, release_state, releases_of};
 
-/// How far a revision, or one of its services, has come. The worst is the largest.
+/// How far a revision, or one of its services, has come. The largest one decides.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Progress {
     Done,
-    /// All tasks run, and are watched until this time.
-    Watched(Timestamp),
     /// With the name of a service that is not ready.
     Waiting(String),
+    Superseded,
     Failed(Redactable),
 }
 
-pub(super) fn progress(view: &View, record: &StackRevision, now: Timestamp) -> Progress {
-    let watched = record.services.iter().filter(|it| it.watched).filter_map(|it| view.service(it.id));
-    let each = watched.map(|service| match of_service(view, record, service, now) {
-        Progress::Failed(error) => Progress::Failed(error.after(&format!("service {}: ", service.spec.name))),
-        progress => progress,
-    });
-    each.max().unwrap_or(Progress::Done)
+pub(super) fn progress(view: &View, record: &StackRevision) -> Progress {
+    let watched = record.services.iter().filter(|it| it.watched);
+    let mut each: Vec<Progress> = watched.map(|recorded| of_service(view, record, recorded)).collect();
+    // If somebody changes one service meanwhile, the others are still rolled back when they fail.
+    let is_latest =
+        !view.stack_revisions(&record.name).any(|it| it.cause.is_whole() && it.revision > record.revision);
+    // But after its rollback, those that depend on it would wait forever.
+    let is_rolled_back = || {
+        let mut changed = record.services.iter().filter(|it| it.watched).filter_map(|it| view.service(it.id));
+        changed.any(|service| follows_rollback(view, service))
+    };
+    if record.policy.rolls_back
+        && is_latest
+        && !is_rolled_back()
+        && each.iter().any(|it| matches!(it, Progress::Waiting(_)))
+    {
+        each.retain(|it| *it != Progress::Superseded);
+    }
+    each.into_iter().max().unwrap_or(Progress::Done)
 }
 
-/// The outcome of a revision whose services all run. One of them may have left it before that was proven.
-pub(super) fn success(view: &View, record: &StackRevision) -> RevisionOutcome {
-    let was_left = |recorded: &RecordedService| {
-        let service = view
-            .service(recorded.id)
-            .filter(|it| it.spec_version != recorded.spec_version && !it.spec.mode.is_job());
-        service.zip(view.release(recorded.id, recorded.spec_version)).is_some_and(|(service, own)| {
-            ![&service.spec]
-                .into_iter()
-                .chain(&service.previous_spec)
-                .any(|it| is_interchangeable(it, &own.spec) || is_same_release(view, it, &own.spec))
-        })
-    };
-    match record.services.iter().any(|it| it.watched && was_left(it)) {
-        true => RevisionOutcome::Superseded,
-        false => RevisionOutcome::Succeeded,
+fn of_service(view: &View, record: &StackRevision, recorded: &RecordedService) -> Progress {
+    let Some(service) = view.service(recorded.id) else { return Progress::Superseded };
+    let releases = releases_of(view, service);
+    let Some(release) = releases.at(recorded.spec_version) else { return Progress::Superseded };
+    let is_wanted = release.number == releases.wanted.number;
+    match release.state {
+        ReleaseState::Failed => {
+            Progress::Failed(release.error.after(&format!("service {}: ", recorded.name)))
+        }
+        ReleaseState::Superseded => Progress::Superseded,
+        _ if service.pruned.is_some() || (!is_wanted && releases.wanted.cause == ReleaseCause::Rollback) => {
+            Progress::Superseded
+        }
+        ReleaseState::Proven if is_wanted && awaits_replicas(view, service) => {
+            Progress::Waiting(recorded.name.clone())
+        }
+        state if is_success(state, record, recorded) => Progress::Done,
+        _ => Progress::Waiting(recorded.name.clone()),
     }
 }
 
-/// Whether a service of the stack waits to be pruned. Its successor then gets no benefit of the doubt.
-pub(super) fn prunes(view: &View, record: &StackRevision) -> bool {
-    view.stack_services(&record.name).iter().any(|service| service.pruned.is_some())
+/// Whether the first task of a slot has yet to run. An update does not wait for the slots that were added beside it.
+fn awaits_replicas(view: &View, service: &Service) -> bool {
+    let ServiceMode::Replicated { replicas } = service.spec.mode else { return false };
+    let is_coming = |task: &Arc<Task>| task.status.state < TaskState::Running && task.restarts.is_none();
+    u64::from(view.task_counts(service.id).running) < replicas && view.wanted_tasks(service.id).any(is_coming)
 }
 
-/// Whether one of its services has had another release that worked, and the new one has yet to.
-pub(super) fn has_unproven_release(view: &View, record: &StackRevision) -> bool {
-    record
-        .services
-        .iter()
-        .filter_map(|it| view.service(it.id).filter(|_| it.watched))
-        .any(|it| is_unproven(view, it))
+/// Whether it has succeeded, or all its releases were proven after it had failed, as by `skep stack resume`.
+pub(super) fn is_in_effect(view: &View, record: &StackRevision) -> bool {
+    let has_passed = |recorded: &RecordedService| {
+        view.service(recorded.id)
+            .is_some_and(|service| is_success(release_state(view, service), record, recorded))
+    };
+    let is_deployed = |recorded: &RecordedService| {
+        let specs = view.release(recorded.id, recorded.spec_version).zip(view.service(recorded.id));
+        // A rotation that was taken back is the same release, but has not worked.
+        specs.is_some_and(|(deployed, service)| {
+            let has_its_secrets = deployed
+                .spec
+                .secrets()
+                .zip(service.spec.secrets())
+                .all(|(then, now)| now.version >= then.version);
+            has_its_secrets
+                && service.pruned.is_none()
+                && is_same_release(view, &deployed.spec, &service.spec)
+        })
+    };
+    let watched = || record.services.iter().filter(|it| it.watched);
+    match record.outcome {
+        RevisionOutcome::Succeeded => true,
+        RevisionOutcome::InProgress => false,
+        _ => watched().all(has_passed) && watched().all(is_deployed),
+    }
+}
+
+/// Whether a release in this state is all that the revision has asked for.
+fn is_success(state: ReleaseState, record: &StackRevision, recorded: &RecordedService) -> bool {
+    match state {
+        ReleaseState::Proven => true,
+        // A stop proves nothing.
+        ReleaseState::Idle => {
+            record.cause != RevisionCause::Deployment || recorded.replicas.unwrap_or(0) == 0
+        }
+        ReleaseState::Unhealthy => record.accepts_unhealthy,
+        _ => false,
+    }
+}
+
+/// The outcome of the last deployment or rollback that has changed the service; none if its stack has no history.
+pub(crate) fn deployment_outcome(view: &View, service: &Service) -> Option<RevisionOutcome> {
+    let record = view.stack_revisions(service.spec.stack()?).rfind(|record| {
+        record.cause.is_whole() && record.service(&service.spec.name).is_some_and(|it| it.watched)
+    })?;
+    Some(record.outcome)
 }
 
 /// The change that gives a record its outcome.
@@ -72,71 +126,4 @@ pub(super) fn ended(
     now: Timestamp,
 ) -> Change {
     Change::Update(StackRevision { outcome, error, ended_at: now, ..record.clone() }.into())
-}
-
-pub(super) fn of_service(view: &View, record: &StackRevision, service: &Service, now: Timestamp) -> Progress {
-    let waiting = || Progress::Waiting(service.spec.name.clone());
-    if let Some(steps) = service.pre_start.as_deref().filter(|steps| !steps.has_succeeded()) {
-        return if steps.is_running() { waiting() } else { Progress::Failed(steps.summary()) };
-    }
-    let goes_forward = matches!(record.cause, RevisionCause::Deployment | RevisionCause::ServiceChange);
-    match service.update.as_deref() {
-        Some(update) if update.state.is_paused() => Progress::Failed(update.message.clone()),
-        Some(update)
-            if goes_forward
-                && update.state.is_rollback()
-                && let Some(failure) = &update.first_failure =>
-        {
-            Progress::Failed(Redactable::of(&failure.error).after("its update was rolled back: "))
-        }
-        Some(update) if update.state.is_running() => waiting(),
-        Some(_) => Progress::Done,
-        None if service.spec.schedule.is_some() => Progress::Done,
-        None if service.spec.mode.is_job() => match ending(view, service) {
-            Some((RunResult::Succeeded, _)) => Progress::Done,
-            Some((_, error)) => Progress::Failed(error),
-            None => crashing(view, record, service).unwrap_or_else(waiting),
-        },
-        None if is_possible(view, service) || was_stopped_early(view, record, service) => waiting(),
-        None => {
-            crashing(view, record, service).or_else(|| running(view, service, now)).unwrap_or_else(waiting)
-        }
-    }
-}
-
-/// A stop proves nothing.
-fn was_stopped_early(view: &View, record: &StackRevision, service: &Service) -> bool {
-    service.spec.mode.replicas() == Some(0)
-        && record.cause == RevisionCause::Deployment
-        && record.service(&service.spec.name).is_some_and(|it| it.replicas != Some(0))
-        && (service.proven != service.spec_version || prunes(view, record))
-}
-
-/// The failure of a service that has no update to judge it, because it is new or a job.
-fn crashing(view: &View, record: &StackRevision, service: &Service) -> Option<Progress> {
-    let is_hopeless = |task: &Task| {
-        let attempts = task.restarts.as_ref().map_or(0, |history| history.attempts);
-        // A job with a limit of attempts gets them all.
-        let has_limit = service.spec.mode.is_job() && service.spec.task.restart.attempts_max > 0;
-        (attempts + 1 >= limits::RELEASE_FAILURES_MAX && !has_limit) || gave_up(view, task)
-    };
-    let mut failed = view.failed_after(service.id, record.at).filter(|task| !task.was_killed_with_host());
-    let task = failed.find(|task| task.spec_version == service.spec_version && is_hopeless(task))?;
-    Some(Progress::Failed(task.status.error_text().after(&format!("task {} failed: ", task.id))))
-}
-
-/// None if tasks are missing.
-pub(super) fn running(view: &View, service: &Service, now: Timestamp) -> Option<Progress> {
-    let counts = view.task_counts(service.id);
-    let wanted = service.spec.mode.replicas().unwrap_or(counts.slots.into());
-    if u64::from(counts.running + counts.complete) < wanted {
-        return None;
-    }
-    let monitor = service.spec.update.unwrap_or_default().monitor;
-    let runs = view.wanted_tasks(service.id).filter(|task| task.status.state == TaskState::Running);
-    Some(
-        runs.filter_map(|task| task.status.at.wait_end(monitor, now))
-            .max()
-            .map_or(Progress::Done, Progress::Watched),
-    )
 }

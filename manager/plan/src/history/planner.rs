@@ -7,10 +7,12 @@ use skep_model::{
 };
 use skep_store::{Scratch, View};
 
-use super::outcome::{Progress, ended, progress, success};
-use super::record::{NewRevision, is_unrecorded, removal, service_changes};
-use super::rollback::{last_good, original, roll_back};
+use super::outcome::{Progress, ended, progress};
+use super::record::{NewRevision, is_unrecorded, recovered, removal, service_changes, successful_retry};
+use super::rollback::roll_back;
+use super::target::{last_good, original};
 use crate::reconciler::{Plan, Reconciler};
+use crate::release::RollbackOptions;
 
 /// Gives revisions their outcome, records changes of single services, and deletes the history of stacks that are gone.
 #[derive(Clone, Copy, Debug, Default)]
@@ -44,7 +46,7 @@ impl Reconciler for StackHistory {
                 continue;
             }
             let changes = if view.has_stack(&record.name) {
-                judge(view, record, now, &mut plan)
+                conclude(view, record, now, &mut plan)
             } else {
                 forgotten(view, &record.name)
             };
@@ -52,13 +54,14 @@ impl Reconciler for StackHistory {
             plan.group(changes);
         }
         for name in stacks_to_check(view, settled).difference(&changed) {
-            plan.group(service_changes(view, name, now));
+            let changes = service_changes(view, name, now);
+            plan.group(if changes.is_empty() { successful_retry(view, name, now) } else { changes });
         }
         plan
     }
 }
 
-/// The stacks in which a service may have changed.
+/// The stacks in which a service may have changed, or has recovered.
 fn stacks_to_check(view: &View, settled: u64) -> BTreeSet<String> {
     // The format may just have been raised.
     let changed = view.services_changed_since(settled).filter(|_| view.changed_at(Kind::Cluster) <= settled);
@@ -70,7 +73,10 @@ fn stacks_to_check(view: &View, settled: u64) -> BTreeSet<String> {
     for id in changed {
         let service = view.service(id);
         let current = service.and_then(|it| {
-            it.spec.stack().filter(|stack| !names.contains(*stack) && is_unrecorded(view, stack, it))
+            it.spec.stack().filter(|stack| {
+                !names.contains(*stack)
+                    && (is_unrecorded(view, stack, it) || recovered(view, stack).is_some())
+            })
         });
         // A service that was removed, or has lost its label, has left the stack of an earlier spec.
         let earlier = view.service_releases(id).filter_map(|revision| revision.spec.stack());
@@ -80,17 +86,16 @@ fn stacks_to_check(view: &View, settled: u64) -> BTreeSet<String> {
     names
 }
 
-fn judge(view: &View, record: &StackRevision, now: Timestamp, plan: &mut Plan) -> Vec<Change> {
+fn conclude(view: &View, record: &StackRevision, now: Timestamp, plan: &mut Plan) -> Vec<Change> {
     if record.outcome != RevisionOutcome::InProgress {
         return Vec::new();
     }
-    let error = match progress(view, record, now) {
-        Progress::Done => return vec![ended(record, success(view, record), Redactable::default(), now)],
-        Progress::Failed(error) => error,
-        Progress::Watched(until) => {
-            plan.wake(until);
-            return Vec::new();
+    let error = match progress(view, record) {
+        Progress::Done => return vec![ended(record, RevisionOutcome::Succeeded, Redactable::default(), now)],
+        Progress::Superseded => {
+            return vec![ended(record, RevisionOutcome::Superseded, Redactable::default(), now)];
         }
+        Progress::Failed(error) => error,
         Progress::Waiting(service) => match record.policy.timeout.filter(|_| !is_held(view, record)) {
             Some(limit) if record.at.plus(limit) <= now => {
                 format!("service {service} was not ready after {limit:?}").into()
@@ -104,7 +109,7 @@ fn judge(view: &View, record: &StackRevision, now: Timestamp, plan: &mut Plan) -
     if !record.policy.rolls_back {
         return vec![ended(record, RevisionOutcome::Failed, error, now)];
     }
-    taken_back(view, record, &error, now).unwrap_or_else(|obstacle| {
+    roll_back_failed(view, record, &error, now).unwrap_or_else(|obstacle| {
         vec![ended(
             record,
             RevisionOutcome::Failed,
@@ -119,7 +124,7 @@ fn is_held(view: &View, record: &StackRevision) -> bool {
     updates.any(|update| update.held)
 }
 
-fn taken_back(
+fn roll_back_failed(
     view: &View,
     failed: &StackRevision,
     error: &Redactable,
@@ -132,7 +137,8 @@ fn taken_back(
     let message = format!("revision {} failed", failed.revision);
     let new =
         NewRevision { cause: RevisionCause::AutomaticRollback, message, at: now, ..NewRevision::default() };
-    scratch.apply(roll_back(&scratch.view(), original(view, target), new)?.changes);
+    scratch
+        .apply(roll_back(&scratch.view(), original(view, target), new, RollbackOptions::default())?.changes);
     Ok(scratch.into_transaction().changes)
 }
 

@@ -3,14 +3,15 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Kind, MountKind, ObjectKey, RevisionOutcome, Service, ServiceSpec, TaskState, Timestamp,
+    Change, Kind, MountKind, ObjectKey, ReleaseState, Service, ServiceSpec, TaskState, Timestamp,
 };
 use skep_store::View;
 
-use super::outcome::{Progress, of_service, running, success};
+use super::outcome::is_in_effect;
 use super::record::released_services;
 use crate::obstacles::taken_port;
 use crate::reconciler::{Plan, Reconciler};
+use crate::release::release_state;
 use crate::runs::has_begun;
 use crate::scheduler::{SuitableNodes, unmet, written_at};
 
@@ -30,15 +31,11 @@ impl Reconciler for Pruning {
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
         let mut plan = Plan::default();
         for service in view.services().filter(|service| service.pruned.is_some()) {
-            let progress =
-                if must_go(view, service, now) { Some(Progress::Done) } else { release(view, service, now) };
-            match progress {
-                Some(Progress::Done) => plan.group([Change::Remove {
+            if must_go(view, service, now) || is_replaced(view, service) {
+                plan.group([Change::Remove {
                     key: ObjectKey::Service(service.id),
                     version: service.meta.version,
-                }]),
-                Some(Progress::Watched(until)) => plan.wake(until),
-                _ => {}
+                }]);
             }
         }
         plan
@@ -58,20 +55,22 @@ fn changed<'v>(view: &'v View, pruned: &Service) -> impl Iterator<Item = &'v Arc
     all.into_iter().filter(move |service| Some(written_at(view, service)) > since)
 }
 
-/// How far these have come; none if that does not decide it.
-fn release(view: &View, pruned: &Service, now: Timestamp) -> Option<Progress> {
-    let record = view.stack_revisions(pruned.spec.stack()?).rfind(|record| record.cause.is_whole())?;
-    // To remove a service that fails, or to roll it back, is no success.
-    let is_whole = record.services.iter().all(|it| !it.watched || view.service(it.id).is_some())
-        && success(view, record) == RevisionOutcome::Succeeded;
-    let each = changed(view, pruned).map(|service| match of_service(view, record, service, now) {
-        // Its update may have completed long ago. The pruned service goes only while the others serve.
-        Progress::Done if !service.spec.mode.is_job() => {
-            running(view, service, now).unwrap_or_else(|| Progress::Waiting(service.spec.name.clone()))
+/// Whether the stack's deployment has succeeded, and these services still run. That may have been long ago.
+fn is_replaced(view: &View, pruned: &Service) -> bool {
+    let stack = pruned.spec.stack().unwrap_or_default();
+    let deployment = view.stack_revisions(stack).rfind(|record| record.cause.is_whole());
+    let can_take_over = |service: &Arc<Service>| match release_state(view, service) {
+        ReleaseState::Proven if service.spec.mode.is_job() || service.is_finished() => true,
+        ReleaseState::Proven => {
+            let counts = view.task_counts(service.id);
+            counts.running + counts.complete > 0 || counts.slots == 0
         }
-        progress => progress,
-    });
-    (is_whole && !pruned.spec.mode.is_job()).then(|| each.max().unwrap_or(Progress::Done))
+        ReleaseState::Idle | ReleaseState::Unhealthy => true,
+        _ => false,
+    };
+    !pruned.spec.mode.is_job()
+        && deployment.is_some_and(|record| is_in_effect(view, record))
+        && changed(view, pruned).all(can_take_over)
 }
 
 /// A job goes when its tasks have ended. Another service goes early if one that is about to start needs its data, ports or resources.

@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use skep_model::{
-    AuditClass, Change, Cluster, Meta, ObjectKey, RecordedNetwork, RecordedService, Redactable,
+    AuditClass, Change, Cluster, Meta, ObjectKey, RecordedNetwork, RecordedService, Redactable, ReleaseCause,
     ReleasePolicy, RevisionCause, RevisionOutcome, Service, ServiceMode, ServiceSpec, StackRevision,
     Timestamp, limits,
 };
 use skep_store::{Scratch, View};
 
-use super::outcome::{Progress, ended, has_unproven_release, progress, prunes, success};
+use super::outcome::{Progress, ended, is_in_effect, progress};
+use crate::release::{releases_of, stores_releases};
 
 /// How far back in the audit log the user of a change is looked for. It is recorded at once.
 const ENTRIES_SEARCHED: usize = 256;
@@ -24,6 +25,10 @@ pub struct NewRevision {
     pub message: String,
     pub policy: ReleasePolicy,
     pub at: Timestamp,
+    /// See [`StackRevision::accepts_unhealthy`].
+    pub accepts_unhealthy: bool,
+    /// The stack's services that the deployment does not name. Its outcome does not depend on them.
+    pub left_out: Vec<String>,
 }
 
 /// Whether all managers can store the history, and the stack is not too large for it.
@@ -65,33 +70,10 @@ pub fn recorded_spec(view: &View, service: &RecordedService) -> Option<ServiceSp
     Some(spec)
 }
 
-/// The changes that complete the history before a deployment or rollback. `view` is the state before it.
-pub fn closed_history(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
-    let mut scratch = Scratch::new(view.clone());
-    scratch.apply(service_changes(view, name, now));
-    let view = scratch.view();
-    for open in view.stack_revisions(name).filter(|record| record.outcome == RevisionOutcome::InProgress) {
-        let (outcome, error) = match progress(&view, open, now) {
-            Progress::Watched(_) if prunes(&view, open) || has_unproven_release(&view, open) => {
-                (RevisionOutcome::Superseded, Redactable::default())
-            }
-            Progress::Done | Progress::Watched(_) => (success(&view, open), Redactable::default()),
-            Progress::Failed(error) => (RevisionOutcome::Failed, error),
-            Progress::Waiting(_) => (RevisionOutcome::Superseded, Redactable::default()),
-        };
-        scratch.apply([ended(open, outcome, error, now)]);
-    }
-    scratch.into_transaction().changes
-}
-
 /// The changes that record a deployment or rollback as this revision. `view` is the state after it.
 pub fn record(view: &View, name: &str, revision: u64, new: NewRevision) -> Vec<Change> {
     let last = view.stack_revisions(name).next_back();
-    let cut_short = view
-        .stack_revisions(name)
-        .filter(|it| it.outcome == RevisionOutcome::Superseded && it.ended_at == new.at);
-    let unjudged: BTreeSet<&str> =
-        cut_short.flat_map(|it| &it.services).filter(|it| it.watched).map(|it| it.name.as_str()).collect();
+    let left_out = new.left_out.clone();
     let restored = view.stack_revision(name, new.restores);
     let mut record = snapshot(view, name, revision, new);
     for own in &mut record.services {
@@ -101,16 +83,36 @@ pub fn record(view: &View, name: &str, revision: u64, new: NewRevision) -> Vec<C
         let is_same = last
             .and_then(|last| last.service(&own.name))
             .is_some_and(|before| numbers(before) == numbers(own));
-        own.watched = !is_same || unjudged.contains(own.name.as_str());
+        let is_open = view.service(own.id).is_some_and(|service| {
+            let releases = releases_of(view, service);
+            releases.wanted.state.is_open() || releases.deferred.is_some()
+        });
+        own.watched = (!is_same || is_open) && !left_out.contains(&own.name);
         if record.cause == RevisionCause::Deployment {
             own.registry_login = view.service(own.id).map(|it| it.registry_login.clone()).unwrap_or_default();
         }
     }
-    with_oldest_dropped(view, record, None)
+    // An earlier revision that is still waiting for the same releases goes on, unless this one takes it back.
+    let mut changes = Vec::new();
+    for open in view.stack_revisions(name).filter(|it| it.outcome == RevisionOutcome::InProgress) {
+        let (outcome, error) = match progress(view, open) {
+            Progress::Failed(error) => (RevisionOutcome::Failed, error),
+            Progress::Superseded => (RevisionOutcome::Superseded, Redactable::default()),
+            _ if record.cause != RevisionCause::Deployment => {
+                (RevisionOutcome::Superseded, Redactable::default())
+            }
+            Progress::Done | Progress::Waiting(_) => continue,
+        };
+        changes.push(ended(open, outcome, error, record.at));
+    }
+    let mut closed = Scratch::new(view.clone());
+    closed.apply(changes);
+    closed.apply(with_oldest_dropped(&closed.view(), record, None));
+    closed.into_transaction().changes
 }
 
 /// The changes that record what was done to single services since the last revision.
-pub(super) fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
+pub fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
     let Some(last) = view.stack_revisions(name).next_back() else { return first_record(view, name, now) };
     let names = changed(view, last);
     if names.is_empty() || !keeps_history(view, name) {
@@ -137,12 +139,44 @@ pub(super) fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Ch
     for own in &mut record.services {
         own.replicas =
             own.replicas.and(last.service(&own.name).and_then(|before| before.replicas)).or(own.replicas);
-        own.watched = names.contains(own.name.as_str()) || (joined.is_some() && was_changed(&own.name));
+        let releases = view.service(own.id).and_then(|service| service.releases.as_ref());
+        // A rotation beside an older release does not succeed or fail with that.
+        let has_same_release = releases.zip(last.service(&own.name)).is_some_and(|(releases, before)| {
+            before.id == own.id && releases.wanted.number <= before.spec_version
+        });
+        let is_released = names.contains(own.name.as_str()) && !has_same_release;
+        own.watched = is_released || (joined.is_some() && was_changed(&own.name));
+        own.rolled_back = own.watched && releases.is_some_and(|it| it.wanted.cause == ReleaseCause::Rollback);
     }
     if cause == RevisionCause::ServiceChange {
         record.user = changed_by(view, name, &names, last.at);
     }
     with_oldest_dropped(view, record, joined)
+}
+
+/// The changes that record the success of a revision on a later attempt, as after `skep stack resume`. Without that,
+/// rollbacks would skip the version that serves.
+pub(super) fn successful_retry(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
+    let Some(failed) = recovered(view, name) else { return Vec::new() };
+    if !stores_releases(view) || !keeps_history(view, name) {
+        return Vec::new();
+    }
+    let StackRevision { cause, restores, accepts_unhealthy, .. } = **failed;
+    let message = format!("revision {} has worked on a later attempt", failed.revision);
+    let new = NewRevision { cause, restores, message, at: now, accepts_unhealthy, ..NewRevision::default() };
+    let mut record = snapshot(view, name, current_revision(view, name) + 1, new);
+    for own in &mut record.services {
+        own.watched = failed.service(&own.name).is_some_and(|it| it.watched);
+    }
+    with_oldest_dropped(view, record, None)
+}
+
+/// The stack's last deployment or last change, if it did not succeed but all its releases are proven by now.
+pub(super) fn recovered<'v>(view: &'v View, name: &str) -> Option<&'v Arc<StackRevision>> {
+    let whole = view.stack_revisions(name).rfind(|it| it.cause.is_whole());
+    whole.into_iter().chain(view.stack_revisions(name).next_back()).find(|it| {
+        matches!(it.outcome, RevisionOutcome::Failed | RevisionOutcome::Superseded) && is_in_effect(view, it)
+    })
 }
 
 /// Who has changed these services. A spec has the version of the audit entry that was written with it; for a service
@@ -202,21 +236,10 @@ fn changed<'a>(view: &'a View, last: &'a StackRevision) -> BTreeSet<&'a str> {
     gone.chain(other.map(|(name, _)| *name)).collect()
 }
 
-/// The spec with its schedule suspended, or not, like the other's. That is a job's way of being scaled.
-pub(super) fn suspended_like(mut spec: ServiceSpec, other: &ServiceSpec) -> ServiceSpec {
-    let is_scheduled =
-        spec.schedule.is_some() && other.schedule.is_some() && spec.mode.word() == other.mode.word();
-    if is_scheduled && spec.mode.is_suspended_job() != other.mode.is_suspended_job() {
-        spec.mode = other.mode;
-    }
-    spec
-}
-
 /// Scaling and restarts are no part of the history.
 fn differs(view: &View, recorded: &RecordedService, service: &Service) -> bool {
     (recorded.id, recorded.spec_version) != (service.id, service.spec_version)
-        && recorded_spec(view, recorded)
-            .is_none_or(|spec| !suspended_like(spec, &service.spec).is_same_release(&service.spec))
+        && recorded_spec(view, recorded).is_none_or(|spec| !spec.equals_apart_from_settings(&service.spec))
 }
 
 fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRevision {
@@ -230,11 +253,16 @@ fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRe
         name: service.spec.name.clone(),
         id: service.id,
         spec_version: service.spec_version,
-        replicas: service.spec.mode.replicas().filter(|_| !service.spec.mode.is_job()),
+        replicas: match &service.releases {
+            _ if service.spec.mode.is_job() => None,
+            Some(releases) => releases.replicas,
+            None => service.spec.mode.replicas(),
+        },
         registry_login: Default::default(),
         watched: false,
+        rolled_back: false,
     };
-    let NewRevision { cause, restores, message, policy, at } = new;
+    let NewRevision { cause, restores, message, policy, at, accepts_unhealthy, .. } = new;
     StackRevision {
         stack: StackRevision::id_of(name),
         revision,
@@ -246,6 +274,7 @@ fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRe
         message,
         user: String::new(),
         policy,
+        accepts_unhealthy: accepts_unhealthy && stores_releases(view),
         services: services.iter().map(recorded).collect(),
         networks: networks.map(|it| RecordedNetwork { id: it.id, spec: it.spec.clone() }).collect(),
         outcome: RevisionOutcome::InProgress,

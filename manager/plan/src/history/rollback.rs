@@ -1,19 +1,23 @@
 //! Returns a whole stack to one of its revisions, in one transaction.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use skep_model::{
-    Change, ContentObject, ContentReference, Network, NetworkId, NetworkTarget, ObjectKey, RecordedNetwork,
-    RecordedService, RevisionCause, RevisionOutcome, STACK_LABEL, STOPPED_LABEL, SUSPENDED_LABEL, Service,
-    ServiceId, ServiceSpec, StackRevision, limits, validate_no_overlap,
+    Change, ContentObject, ContentReference, Network, NetworkId, NetworkTarget, ObjectKey, OneTimeRun,
+    OperatorSettings, RecordedNetwork, RecordedService, RevisionCause, RevisionOutcome, STACK_LABEL,
+    ScaleReset, Service, ServiceId, ServiceSpec, StackRevision, limits, validate_no_overlap,
 };
 use skep_store::{Scratch, View};
 
-use super::record::{NewRevision, closed_history, current_revision, record, recorded_spec, suspended_like};
+use super::record::{NewRevision, current_revision, record, recorded_spec, service_changes};
+use super::target::is_proven;
 use crate::new_task::derived;
 use crate::obstacles::taken_port;
-use crate::release::{Transition, with_rotated_configs, with_rotated_secrets};
+use crate::release::{
+    NoRollback, RollbackOptions, Transition, has_finished, inherited_pauses, is_migration_among,
+    keep_restrictions, keep_rotations, proven_restrictions, with_rotated_configs, with_rotated_secrets,
+};
 
 /// What a rollback does.
 #[derive(Clone, Debug, Default)]
@@ -25,81 +29,46 @@ pub struct RolledBack {
     pub warnings: Vec<String>,
 }
 
-/// The revision before this one to which a rollback returns: the last proven one, or else the last that has not failed.
-pub fn last_good<'v>(view: &'v View, name: &str, before: u64) -> Option<&'v Arc<StackRevision>> {
-    let earlier = || {
-        let all =
-            view.stack_revisions(name).rev().filter(|it| it.revision < before && !it.services.is_empty());
-        all.filter(|it| it.cause != RevisionCause::ServiceRollback)
-    };
-    let has_failed =
-        |it: &StackRevision| matches!(it.outcome, RevisionOutcome::Failed | RevisionOutcome::RolledBack);
-    // A change of one service during a release may mix two of them.
-    let is_open = |it: &&Arc<StackRevision>| {
-        !has_failed(it)
-            && (it.cause.is_whole()
-                || basis(view, it).is_none_or(|it| it.outcome == RevisionOutcome::Succeeded))
-    };
-    earlier().find(|it| is_proven(view, it)).or_else(|| earlier().find(is_open))
-}
-
-/// The revision that an automatic rollback has restored; any other is its own.
-pub fn original<'v>(view: &'v View, record: &'v Arc<StackRevision>) -> &'v Arc<StackRevision> {
-    let is_repeat = record.cause == RevisionCause::AutomaticRollback && record.restores < record.revision;
-    let restored = view.stack_revision(&record.name, record.restores).filter(|_| is_repeat);
-    restored.map_or(record, |it| original(view, it))
-}
-
-/// Whether the stack differs from this revision at most by what an operator has set.
-pub fn is_current_release(view: &View, record: &StackRevision) -> bool {
-    let last = view.stack_revisions(&record.name).next_back();
-    let is_same = |recorded: &RecordedService| {
-        let specs = recorded_spec(view, recorded).zip(view.service_named(&recorded.name));
-        last.and_then(|last| last.service(&recorded.name)).is_some_and(|it| it.replicas == recorded.replicas)
-            && specs.is_some_and(|(spec, service)| {
-                with_rotated_secrets(view, spec).is_same_release(&service.spec)
-            })
-    };
-    view.stack_services(&record.name).len() == record.services.len() && record.services.iter().all(is_same)
-}
-
-/// Whether all its services have worked. A change of one service says nothing about the others.
-fn is_proven(view: &View, record: &StackRevision) -> bool {
-    let has_succeeded = |it: &StackRevision| it.outcome == RevisionOutcome::Succeeded;
-    has_succeeded(record) && basis(view, record).is_none_or(|it| has_succeeded(it))
-}
-
-/// The deployment or rollback that a revision is, or builds on.
-fn basis<'v>(view: &'v View, record: &StackRevision) -> Option<&'v Arc<StackRevision>> {
-    view.stack_revisions(&record.name).rfind(|it| it.cause.is_whole() && it.revision <= record.revision)
-}
-
 /// The changes that make `target` the stack's new revision.
 ///
 /// # Errors
 /// Why that is not possible, for users.
-pub fn roll_back(view: &View, target: &StackRevision, new: NewRevision) -> Result<RolledBack, String> {
+pub fn roll_back(
+    view: &View,
+    target: &StackRevision,
+    new: NewRevision,
+    options: RollbackOptions,
+) -> Result<RolledBack, String> {
     let (name, now) = (&target.name, new.at);
     let mut way = Rollback {
         view,
         target,
         new: &new,
-        keeps_rotations: !is_current_release(view, target),
+        options,
+        has_kept_rotation: false,
         scratch: Scratch::new(view.clone()),
         warnings: Vec::new(),
     };
-    let networks = way.networks()?;
-    let is_undone =
-        |service: &str| new.cause != RevisionCause::AutomaticRollback || was_released(view, target, service);
-    let added = view.stack_services(name).into_iter().filter(|it| target.service(&it.spec.name).is_none());
-    for service in added.filter(|it| is_undone(&it.spec.name)) {
-        way.scratch
-            .apply([Change::Remove { key: ObjectKey::Service(service.id), version: service.meta.version }]);
+    let still_restricted = way.services()?;
+    let Rollback { mut scratch, mut warnings, has_kept_rotation, .. } = way;
+    // A client repeats a rollback if it loses its manager.
+    let is_repeat = view
+        .stack_revision(name, current_revision(view, name))
+        .is_some_and(|it| it.restores == target.revision);
+    if scratch.is_empty() && new.cause == RevisionCause::Rollback && !is_repeat {
+        if !still_restricted.is_empty() {
+            return Err(NoRollback::OnlyRestrictions(still_restricted).to_string());
+        } else if has_kept_rotation {
+            return Err(NoRollback::OnlyRotations.to_string());
+        }
     }
-    for recorded in target.services.iter().filter(|it| is_undone(&it.name)) {
-        way.service(recorded, &networks).map_err(|error| format!("service {}: {error}", recorded.name))?;
-    }
-    let Rollback { mut scratch, mut warnings, .. } = way;
+    warnings.extend(still_restricted.iter().map(|place| {
+        format!(
+            "{place} keeps its restriction. To lift it: skep stack rollback --lift-restrictions {name} {}",
+            target.revision
+        )
+    }));
+    scratch.apply(inherited_pauses(view, &scratch.view(), name));
     if matches!(target.outcome, RevisionOutcome::Failed | RevisionOutcome::RolledBack) {
         warnings.insert(0, format!("revision {} has failed: {}", target.revision, target.error));
     }
@@ -113,7 +82,7 @@ pub fn roll_back(view: &View, target: &StackRevision, new: NewRevision) -> Resul
     if scratch.is_empty() {
         return Ok(RolledBack { changes: Vec::new(), revision, warnings });
     }
-    scratch.apply(closed_history(view, name, now));
+    scratch.apply(service_changes(view, name, now));
     scratch.apply(record(
         &scratch.view(),
         name,
@@ -124,6 +93,15 @@ pub fn roll_back(view: &View, target: &StackRevision, new: NewRevision) -> Resul
         return Err("it changes too many services for one transaction".into());
     }
     Ok(RolledBack { changes: scratch.into_transaction().changes, revision: revision + 1, warnings })
+}
+
+/// The specs whose restrictions stay. A service that no successful revision has yet is left out.
+fn proven_specs<'v>(view: &'v View, stack: &str) -> Vec<&'v ServiceSpec> {
+    let last_success = view.stack_revisions(stack).rfind(|it| it.outcome == RevisionOutcome::Succeeded);
+    let all = view.stack_services(stack).into_iter().map(|service| &**service);
+    all.filter(|service| last_success.is_none_or(|it| it.service(&service.spec.name).is_some()))
+        .map(proven_restrictions)
+        .collect()
 }
 
 /// Whether a deployment or rollback since the target has added, changed or removed this service.
@@ -137,13 +115,50 @@ struct Rollback<'a> {
     view: &'a View,
     target: &'a StackRevision,
     new: &'a NewRevision,
-    /// Rotations are undone only if there is nothing else to undo.
-    keeps_rotations: bool,
+    options: RollbackOptions,
+    has_kept_rotation: bool,
     scratch: Scratch,
     warnings: Vec<String>,
 }
 
 impl Rollback<'_> {
+    /// Removes, creates and updates the services. Returns the URLs and ports that keep a restriction.
+    fn services(&mut self) -> Result<BTreeSet<String>, String> {
+        let Self { view, target, new, options, .. } = *self;
+        let name = &target.name;
+        let networks = self.networks()?;
+        let is_undone = |service: &str| {
+            new.cause != RevisionCause::AutomaticRollback || was_released(view, target, service)
+        };
+        let added =
+            view.stack_services(name).into_iter().filter(|it| target.service(&it.spec.name).is_none());
+        for service in added.filter(|it| is_undone(&it.spec.name)) {
+            self.scratch.apply([Change::Remove {
+                key: ObjectKey::Service(service.id),
+                version: service.meta.version,
+            }]);
+        }
+        let undone: Vec<&RecordedService> = target.services.iter().filter(|it| is_undone(&it.name)).collect();
+        let mut specs = Vec::new();
+        for recorded in &undone {
+            specs.push(
+                self.spec(recorded, &networks)
+                    .map_err(|error| format!("service {}: {error}", recorded.name))?,
+            );
+        }
+        let mut still_restricted = BTreeSet::new();
+        if !options.lift_restrictions {
+            still_restricted = keep_restrictions(&proven_specs(view, name), &mut specs);
+        }
+        for (recorded, spec) in undone.into_iter().zip(specs) {
+            match view.service_named(&recorded.name) {
+                Some(service) => self.update(recorded, service, spec),
+                None => self.create(recorded, spec),
+            }
+        }
+        Ok(still_restricted)
+    }
+
     /// Returns the id that each network of the revision has now.
     fn networks(&mut self) -> Result<BTreeMap<NetworkId, NetworkId>, String> {
         let all = self.target.networks.iter().map(|recorded| Ok((recorded.id, self.network(recorded)?)));
@@ -176,22 +191,34 @@ impl Rollback<'_> {
         }
     }
 
-    fn service(
+    /// The service's spec in the revision, with what a rollback keeps, and the ids that its networks and secrets have now.
+    fn spec(
         &mut self,
         recorded: &RecordedService,
         networks: &BTreeMap<NetworkId, NetworkId>,
-    ) -> Result<(), String> {
-        let (view, now) = (self.view, self.new.at);
+    ) -> Result<ServiceSpec, String> {
+        let view = self.view;
+        let service = view.service_named(&recorded.name);
         let spec = recorded_spec(view, recorded).ok_or("its spec is no longer stored")?;
         let mut spec = view
             .stack_services(&self.target.name)
             .iter()
-            .fold(spec, |spec, it| spec.protected_like(&it.spec));
-        spec.labels.retain(|key, _| key != STOPPED_LABEL && key != SUSPENDED_LABEL);
+            .fold(spec, |spec, it| spec.with_data_protection_of(&it.spec));
+        if service
+            .is_some_and(|it| it.spec.mode.word() != spec.mode.word() || it.spec.stack() != spec.stack())
+        {
+            return Err("another service has that name now: remove it first".into());
+        }
         if self.new.cause == RevisionCause::AutomaticRollback {
-            spec = with_rotated_configs(view, with_rotated_secrets(view, spec));
-        } else if self.keeps_rotations {
-            spec = with_rotated_secrets(view, spec);
+            spec = with_rotated_configs(view, spec);
+        }
+        if !self.options.restore_secrets {
+            let rotated = match service {
+                Some(service) => keep_rotations(view, service, spec.clone()),
+                None => with_rotated_secrets(view, spec.clone()),
+            };
+            self.has_kept_rotation |= rotated != spec;
+            spec = rotated;
         }
         for joined in &mut spec.task.networks {
             joined.target = joined
@@ -209,32 +236,56 @@ impl Rollback<'_> {
             .configs
             .iter_mut()
             .try_for_each(|it| self.content("config", view.config_named(&it.name), it))?;
-        let Some(service) = view.service_named(&recorded.name) else {
-            let runs_steps = self.runs_steps(&spec);
-            let (new, revision) =
-                Service::new(ServiceId::new(derived(view, now, &[recorded.id.value()])), Arc::new(spec), now);
-            let logins = view
-                .stack_revisions(&self.target.name)
-                .filter_map(|it| it.service(&recorded.name))
-                .map(|it| &it.registry_login);
-            let registry_login = logins.rev().find(|login| !login.0.is_empty()).cloned().unwrap_or_default();
-            let pre_start = new.pre_start.clone().filter(|_| runs_steps);
-            self.scratch.apply([
-                Change::Create(Service { registry_login, pre_start, ..new }.into()),
-                Change::Create(revision.into()),
-            ]);
-            return Ok(());
+        Ok(spec)
+    }
+
+    /// Brings back a service that was removed since.
+    fn create(&mut self, recorded: &RecordedService, spec: ServiceSpec) {
+        let Self { view, target, .. } = *self;
+        let runs_steps = self.runs_steps(&spec);
+        let has_run = self.has_run_once(recorded, &spec);
+        let id = ServiceId::new(derived(view, self.new.at, &[recorded.id.value()]));
+        let (mut service, version) =
+            Transition::create(view, id, OperatorSettings::default().apply(spec), self.new.at);
+        let logins = view
+            .stack_revisions(&target.name)
+            .filter_map(|it| Some(&it.service(&recorded.name)?.registry_login));
+        service.registry_login = logins.rev().find(|login| !login.0.is_empty()).cloned().unwrap_or_default();
+        if !runs_steps {
+            service.pre_start = None;
+        }
+        if has_run {
+            let mut change = Transition::new(view, &service, self.new.at);
+            change.mark_finished();
+            service = change.service();
+        }
+        self.scratch.apply([Change::Create(service.into()), Change::Create(version.into())]);
+    }
+
+    /// Whether it is a migration, seed or job that has run to its end with the revision's spec.
+    fn has_run_once(&self, recorded: &RecordedService, spec: &ServiceSpec) -> bool {
+        let view = self.view;
+        let is_awaited = || {
+            let others = self.target.services.iter().filter_map(|it| view.release(it.id, it.spec_version));
+            is_migration_among(spec, others.map(|it| &*it.spec))
         };
-        if service.spec.mode.word() != spec.mode.word() || service.spec.stack() != spec.stack() {
-            return Err("another service has that name now: remove it first".into());
+        // Their revision has waited for their end.
+        if ((spec.mode.is_job() && spec.schedule.is_none()) || is_awaited()) && is_proven(view, self.target) {
+            return true;
         }
-        let kept = Service { pruned: None, ..Service::clone(service) };
-        if service.pruned.is_some() {
-            spec = spec.scaled_like(&service.spec);
-            self.scratch.apply([Change::Update(kept.clone().into())]);
+        let Some(service) = view.service(recorded.id) else { return false };
+        // A worker may exit with 0 too. That a later release keeps running shows that it is no seed.
+        if service.proven != 0 && view.task_counts(service.id).running > 0 {
+            return false;
         }
-        self.update(&kept, spec);
-        Ok(())
+        match service.releases.as_ref().and_then(|releases| releases.at(recorded.spec_version)) {
+            Some(release) => release.run == OneTimeRun::Finished,
+            // An older version has recorded nothing. It may have been a server that now exits by mistake.
+            None => {
+                has_finished(view, service)
+                    && spec.task.container.command == service.spec.task.container.command
+            }
+        }
     }
 
     /// Whether the spec has `pre_start` steps that are not known to have succeeded.
@@ -258,52 +309,45 @@ impl Rollback<'_> {
             && !proven.any(|it| is_same(&it))
     }
 
-    fn update(&mut self, service: &Service, mut spec: ServiceSpec) {
-        let last = self
-            .view
-            .stack_revisions(&self.target.name)
-            .next_back()
-            .and_then(|last| last.service(&spec.name));
-        let replicas = service.spec.mode.replicas();
-        if spec.schedule.is_some()
-            || spec.mode.replicas() == replicas
-            || last.is_some_and(|last| last.replicas != replicas)
-        {
-            spec = spec.scaled_like(&service.spec);
+    fn update(&mut self, recorded: &RecordedService, service: &Service, spec: ServiceSpec) {
+        let Self { view, target, .. } = *self;
+        let kept = Service { pruned: None, ..service.clone() };
+        if service.pruned.is_some() {
+            self.scratch.apply([Change::Update(kept.clone().into())]);
         }
-        // A schedule stays suspended or resumed, unless the deployment that is undone made it so.
-        let deployed = self
-            .view
-            .stack_revisions(&self.target.name)
-            .next_back()
-            .filter(|it| it.cause == RevisionCause::Deployment);
-        if deployed
-            .and(last)
-            .and_then(|last| recorded_spec(self.view, last))
-            .is_none_or(|it| it.mode != service.spec.mode)
-        {
-            spec = suspended_like(spec, &service.spec);
-        }
-        spec.task.force_update = service.spec.task.force_update;
-        if spec == *service.spec {
-            return;
-        }
-        let name = &service.spec.name;
+        let replicas = OperatorSettings::of(&spec).replicas;
+        let spec = OperatorSettings::of(&service.spec).apply(spec);
+        let name = &recorded.name;
+        let is_other = spec != *service.spec;
         if !service.spec.pre_start.is_empty() && spec.task.container != service.spec.task.container {
             self.warnings.push(format!(
                 "changes made by the pre_start steps of {name}, such as migrations, are not undone"
             ));
         }
-        let message = format!("the stack is rolled back to revision {}", self.target.revision);
-        let only_scales = spec.is_same_release(&service.spec);
-        let mut next = match only_scales || self.runs_steps(&spec) {
-            true => Transition::to(self.view, service, spec, self.new.at),
-            false => Transition::back(self.view, service, spec, message.into(), self.new.at),
-        };
-        if self.new.cause == RevisionCause::AutomaticRollback && !only_scales {
-            next.service.previous_spec = None;
+        let mut change = Transition::new(view, &kept, self.new.at);
+        if is_other && self.runs_steps(&spec) {
+            change = Transition::to(view, &kept, spec, self.new.at);
+        } else if is_other {
+            let has_run = self.has_run_once(recorded, &spec);
+            change.set_deployed_replicas(replicas);
+            change
+                .roll_back(spec, format!("the stack is rolled back to revision {}", target.revision).into());
+            if has_run {
+                change.mark_finished();
+            } else if !is_proven(view, target) {
+                change.judge_as_new();
+            }
+            if change.service().is_finished() {
+                self.warnings
+                    .push(format!("{name} does not run again, and what it has changed is not undone"));
+            }
         }
-        self.scratch.apply(next.changes());
+        change.set_deployed_replicas(replicas);
+        change.set_scale_reset(ScaleReset::None);
+        if is_other && self.new.cause == RevisionCause::AutomaticRollback {
+            change.forget_previous_spec();
+        }
+        self.scratch.apply(change.changes());
     }
 
     /// Points a reference to the current content if its own was purged.

@@ -1,16 +1,19 @@
 //! Says whether a stack runs one revision.
 
 use std::fmt;
+use std::sync::Arc;
 
-use skep_model::{RevisionCause, RevisionOutcome, Service};
+use skep_model::{ReleaseState, RevisionCause, RevisionOutcome, STOPPED_LABEL, Service};
 use skep_store::View;
 
-use crate::release::stand_in;
+use crate::release::{release_state, runs_once, stand_in};
 
 /// How a stack stands with its last deployment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StackState {
     Deployed,
+    /// An operator has stopped all its services.
+    Stopped,
     Deploying,
     RollingBack,
     /// A user has paused an update.
@@ -67,22 +70,24 @@ pub fn stack_state(view: &View, name: &str) -> StackState {
         (RevisionOutcome::Failed, _) if !names(&went_back).is_empty() => {
             StackState::RolledBack(failure(last.revision, &last.error))
         }
-        (RevisionOutcome::Failed, _) if !services.iter().all(|it| is_up(view, it)) => {
+        (RevisionOutcome::Failed, _)
+            if services.iter().any(|it| release_state(view, it) == ReleaseState::Failed) =>
+        {
             StackState::Failed(failure(last.revision, &last.error))
         }
         (_, RevisionCause::AutomaticRollback) => {
             StackState::RolledBack(before.map(|it| failure(it.revision, &it.error)).unwrap_or_default())
         }
+        _ if is_stopped(view, &services) => StackState::Stopped,
         _ => StackState::Deployed,
     }
 }
 
-/// A new service may have failed only until something else was there.
-fn is_up(view: &View, service: &Service) -> bool {
-    let counts = view.task_counts(service.id);
-    let is_full = u64::from(counts.running + counts.complete)
-        >= service.spec.mode.replicas().unwrap_or(counts.slots.into());
-    service.failed_steps().is_none() && (is_full || service.spec.schedule.is_some())
+fn is_stopped(view: &View, services: &[&Arc<Service>]) -> bool {
+    services.iter().any(|it| it.spec.labels.contains_key(STOPPED_LABEL))
+        && services
+            .iter()
+            .all(|it| it.spec.mode.replicas() == Some(0) || runs_once(view, it) || it.spec.mode.is_job())
 }
 
 impl StackState {
@@ -91,7 +96,7 @@ impl StackState {
         match self {
             Self::Mixed(reason) | Self::RolledBack(reason) | Self::Failed(reason) => reason,
             Self::Paused => "an update is paused until you resume it",
-            Self::Deployed | Self::Deploying | Self::RollingBack => "",
+            Self::Deployed | Self::Stopped | Self::Deploying | Self::RollingBack => "",
         }
     }
 }
@@ -100,6 +105,7 @@ impl fmt::Display for StackState {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         out.pad(match self {
             Self::Deployed => "deployed",
+            Self::Stopped => "stopped",
             Self::Deploying => "deploying",
             Self::RollingBack => "rolling back",
             Self::Paused => "paused",

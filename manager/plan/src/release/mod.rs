@@ -1,25 +1,53 @@
-//! Keeps three things apart: the release that is wanted (`Service::spec`), the one that is proven (`Service::proven`), and
-//! what an operator has set: replicas, stops, suspensions, restarts and rotated secrets. docs/releases.md draws the states.
+//! The releases of a service. docs/releases.md draws their states and gives the rules.
+//!
+//! A command makes a release, the judge says what has happened to it, and `ReleaseState::after` gives its next state.
+//! Everybody else reads the stored state.
 //!
 //! ```text
-//! stage.rs       how far the wanted release has come, and which release a new task gets
-//! proof.rs       which release has served
-//! transition.rs  every change of a service's spec
-//! settings.rs    carries what an operator has set into another release
-//! recovery.rs    gives slots without a running task the proven release
+//! transition.rs    the only way to change a service's releases, and to compose its spec from them
+//! commands.rs      deployments, updates, rollbacks, restarts and rotations as transitions
+//! judge.rs         what has happened to the wanted release; proof.rs: whether a task has run long enough
+//! planner.rs       stores that, and applies what was deferred until a success
+//! fallback.rs      which release a new task gets; recovery.rs: replaces waiting tasks of a failed one
+//! exposure.rs      the routes and ports that are in force until a release has succeeded
+//! rollback.rs      where a rollback leads; restrictions.rs and rotations.rs: what it keeps
+//! one_time.rs      migrations and seeds
+//! legacy.rs        services that older formats have stored
 //! ```
 
+mod commands;
+mod exposure;
+mod fallback;
+mod judge;
+mod legacy;
+mod one_time;
+mod planner;
 mod proof;
 mod recovery;
-mod settings;
-mod stage;
+mod restrictions;
+mod rollback;
+mod rotations;
 mod transition;
 
-pub use proof::records_proof;
-pub(crate) use proof::{is_unproven, proven_now};
+pub use commands::{DeployKind, PreStartSteps};
+pub(crate) use exposure::{PortsInForce, awaited_successor, kept_after_failure};
+pub use exposure::{defer_taken_routes, depends_on, inherited_pauses};
+pub(crate) use fallback::{
+    is_halted, is_untried, only_serving_release, stand_in, version_after, version_for_new_slot,
+};
+pub use fallback::{is_unproven, reached_spec, serving_release, waits_for_health};
+pub use legacy::{records_proof, release_state, releases_of, stores_releases};
+pub use one_time::runs_once;
+pub(crate) use one_time::{has_finished, is_migration, is_migration_among};
+pub use planner::ReleaseStates;
+pub use proof::monitor_time;
+pub(crate) use proof::{ended_early, has_lasted};
 pub use recovery::Recovery;
-pub(crate) use settings::{is_same_release, with_rotated_configs, with_rotated_secrets};
-pub(crate) use stage::{has_failed, is_untried, stand_in, version_after, version_for_new_slot};
-pub use stage::{reached_spec, serving_release, waits_for_health};
-pub(crate) use transition::before_update;
-pub use transition::{Transition, rollback_target};
+pub(crate) use restrictions::{keep_restrictions, proven_restrictions};
+pub(crate) use rollback::before_update;
+pub use rollback::{
+    NoRollback, RollbackOptions, RollbackTarget, follows_rollback, rollback_advice, rollback_target,
+};
+pub use rotations::is_same_release;
+pub(crate) use rotations::{keep_rotations, with_rotated_configs, with_rotated_secrets};
+pub use transition::Transition;

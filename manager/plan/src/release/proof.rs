@@ -1,92 +1,73 @@
-//! Finds the release that has served.
+//! Says whether a task has run long enough to prove its release.
+//!
+//! Its node says so, by its monotonic clock. The silence of a node proves nothing: it may be unable to report a crash.
+//! The leader's clock counts only for a task that its node does not monitor, such as one on an older node.
 
-use std::sync::Arc;
+use std::time::Duration;
 
-use skep_model::{Cluster, Service, ServiceRelease, Task, TaskState, Timestamp};
+use skep_model::{ReleaseState, Service, Task, TaskState, Timestamp, limits};
 use skep_store::View;
 
-use crate::obstacles::missing;
-use crate::runs::is_migration;
-use crate::update::{Staleness, is_interchangeable, is_possible, running_at, watch_time};
+use crate::handover::config_of;
+use crate::reconciler::Plan;
+use crate::update::{running_at, watch_time};
 
-/// Whether all managers can store which release is proven.
-pub fn records_proof(view: &View) -> bool {
-    view.cluster().is_none_or(|cluster| cluster.format >= Cluster::FORMAT_PROVEN)
-}
+/// A program that exits at once is also running for a moment.
+const FIRST_MONITOR_MIN: Duration = Duration::from_millis(600);
 
-/// The last release that is known to have served, if it can still run.
-pub(super) fn proven<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
-    let version =
-        Some(service.proven).filter(|version| *version != 0).or_else(|| oldest_running(view, service))?;
-    view.release(service.id, version).filter(|release| missing(view, &release.spec).is_none())
-}
-
-/// Whether the proven release has other tasks than the wanted one.
-pub(crate) fn is_unproven(view: &View, service: &Service) -> bool {
-    let older =
-        (service.proven != service.spec_version).then(|| view.release(service.id, service.proven)).flatten();
-    older.is_some_and(|older| !is_interchangeable(&older.spec, &service.spec))
-}
-
-/// The value for `Service::proven`. The updater sets it. A first release, or one that replaces no task, is judged only when the
-/// service changes, so that proving it costs no write.
-pub(crate) fn proven_now(view: &View, service: &Service, now: Timestamp) -> u64 {
-    // A program that is meant to end serves nobody, and going back to it would run it again.
-    if service.spec.mode.is_job() || is_migration(view, &service.spec) || has_completed(view, service) {
-        0
-    } else if service.proven == service.spec_version || has_served(view, service, now) {
-        service.spec_version
-    } else {
-        proven(view, service).map_or(0, |release| release.spec_version)
-    }
-}
-
-fn has_completed(view: &View, service: &Service) -> bool {
-    view.task_counts(service.id).running == 0
-        && view
-            .service_unsettled(service.id)
-            .any(|task| task.status.state == TaskState::Complete && crate::restart::gave_up(view, task))
-}
-
-/// Without a record, as in the data of earlier versions, the tasks that an update has not replaced are the evidence.
-fn oldest_running(view: &View, service: &Service) -> Option<u64> {
-    if service.spec.mode.is_job()
-        || view.task_counts(service.id).running == 0
-        || is_migration(view, &service.spec)
-    {
+/// For how long the node is to monitor this task. None once its release is proven, so that scaling costs no reports.
+pub fn monitor_time(view: &View, task: &Task) -> Option<Duration> {
+    let service = view.service(task.service)?;
+    let wanted = &service.releases.as_ref()?.wanted;
+    let is_judged = wanted.state != ReleaseState::Proven && !service.spec.mode.is_job();
+    if !is_judged || task.spec_version == service.proven || task.slot > limits::MONITORED_SLOTS_MAX {
         return None;
     }
-    let staleness = Staleness::new(view, service);
-    let serves = |task: &Task| task.status.state == TaskState::Running && staleness.is_stale(task);
-    let mut older = view.wanted_versions(service.id).map(|it| it.0).filter(|it| *it < service.spec_version);
-    older.find(|version| {
-        view.wanted_tasks(service.id).any(|task| task.spec_version == *version && serves(task))
+    Some(if service.has_open_update() {
+        watch_time(&config_of(service))
+    } else {
+        first_monitor_time(service)
     })
 }
 
-/// Whether the wanted release has replaced all older tasks, and has run for the monitor time.
-fn has_served(view: &View, service: &Service, now: Timestamp) -> bool {
-    let is_blocked = match service.update.as_deref() {
-        Some(update) if update.state.is_running() => update.failures > 0 || is_possible(view, service),
-        Some(update) => update.state.is_paused(),
-        None => is_possible(view, service),
-    };
-    if is_blocked || service.awaited_steps().is_some() {
+/// For how long tasks are monitored that replace none. Nothing is at stake but the time of whoever waits.
+pub(super) fn first_monitor_time(service: &Service) -> Duration {
+    config_of(service).monitor.clamp(FIRST_MONITOR_MIN, limits::FIRST_MONITOR_MAX)
+}
+
+/// Whether the task runs, or ran, for this long.
+pub(crate) fn has_lasted(
+    view: &View,
+    task: &Task,
+    monitor: Duration,
+    now: Timestamp,
+    plan: &mut Plan,
+) -> bool {
+    if task.status.state.is_ended() {
+        return !ended_early(view, task, monitor);
+    }
+    if task.status.state != TaskState::Running {
         return false;
     }
-    let before = view.release(service.id, service.proven);
-    if before.is_some_and(|before| is_interchangeable(&before.spec, &service.spec)) {
-        return true;
+    reported(view, task, monitor)
+        .unwrap_or_else(|| task.status.at.wait_end(monitor, now).inspect(|end| plan.wake(*end)).is_none())
+}
+
+/// Whether a task that has ended did so before it had run for this long.
+pub(crate) fn ended_early(view: &View, task: &Task, monitor: Duration) -> bool {
+    match reported(view, task, monitor) {
+        Some(has_lasted) => !has_lasted,
+        None => running_at(&task.timeline).is_none_or(|at| task.status.at.since(at) <= monitor),
     }
-    let monitor = watch_time(&service.spec.update.unwrap_or_default());
-    let has_lasted = |task: &Arc<Task>| match task.status.state {
-        // A first release has no better one to compete with.
-        TaskState::Running if before.is_none() && task.restarts.is_none() => true,
-        TaskState::Running => task.is_wanted() && now.since(task.status.at) >= monitor,
-        _ => running_at(&task.timeline).is_some_and(|at| task.status.at.since(at) > monitor),
-    };
-    let staleness = Staleness::new(view, service);
-    let is_watched = service.has_open_update()
-        && !view.wanted_tasks(service.id).filter(|task| task.is_given()).all(has_lasted);
-    !is_watched && view.service_tasks(service.id).any(|task| has_lasted(task) && !staleness.is_stale(task))
+}
+
+/// The node's answer. None if it was not asked, or for another time than is wanted now.
+fn reported(view: &View, task: &Task, monitor: Duration) -> Option<bool> {
+    let monitored_ms = task.status.container.as_ref()?.monitored_ms?;
+    if monitored_ms > 0 {
+        return (u128::from(monitored_ms) >= monitor.as_millis()).then_some(true);
+    }
+    let own = view.task_spec(task)?;
+    let wanted = &view.service(task.service)?.spec;
+    (own.update == wanted.update && own.rollback == wanted.rollback).then_some(false)
 }

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use skep_model::{Change, Kind, Service, StopReason, Task, TaskState, Timestamp};
 use skep_store::View;
 
-use super::stage::{has_failed, stand_in};
+use super::fallback::{is_halted, stand_in};
 use crate::new_task::{dismiss, replacement};
 use crate::reconciler::{Plan, Reconciler};
-use crate::slots::wanted_tasks_by_slot;
+use crate::runs::has_begun;
+use crate::slots::{is_stopped, wanted_tasks_by_slot};
 use crate::update::Staleness;
 
 /// Acts at once and whatever the restart policy says: the release has failed, and not the slot.
@@ -31,7 +32,12 @@ impl Reconciler for Recovery {
     fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
         for service in view.services_since(settled) {
-            if let Some(proven) = stand_in(view, service) {
+            if service.is_finished() {
+                dismiss_further_runs(view, now, service, &mut plan);
+            } else if !service.spec.mode.is_job()
+                && !is_stopped(service)
+                && let Some(proven) = stand_in(view, service)
+            {
                 recover(view, now, service, proven.spec_version, &mut plan);
             }
         }
@@ -46,7 +52,7 @@ fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &m
             TaskState::Failed | TaskState::Rejected => task.spec_version > proven,
             state => !state.is_ended() && (!task.is_given() || task.desired == TaskState::Ready),
         };
-        is_idle && task.spec_version != proven && (has_failed(service) || staleness.is_stale(task))
+        is_idle && task.spec_version != proven && (is_halted(service) || staleness.is_stale(task))
     };
     for tasks in wanted_tasks_by_slot(view, service.id).into_values() {
         let (obsolete, others): (Vec<_>, Vec<_>) = tasks.into_iter().partition(is_obsolete);
@@ -58,5 +64,14 @@ fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &m
         plan.group(
             obsolete.iter().filter_map(|task| dismiss(task, TaskState::Shutdown, now, why)).chain(next),
         );
+    }
+}
+
+/// After the rollback of a migration or seed, the tasks of the release that was left are neither started nor restarted.
+fn dismiss_further_runs(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
+    for task in view.wanted_tasks(service.id) {
+        if task.status.state != TaskState::Complete && !has_begun(view, task) {
+            plan.group(dismiss(task, TaskState::Shutdown, now, &StopReason::BackToProvenRelease));
+        }
     }
 }

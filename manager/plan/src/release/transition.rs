@@ -1,159 +1,232 @@
-//! The changes of a service's spec: a new release, a rollback, and an operator's commands.
+//! The steps from which all changes of a service's releases are made.
 
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Meta, Redactable, Service, ServiceRelease, ServiceSpec, Timestamp, UpdateState, UpdateStatus,
+    Change, Deferred, Meta, OneTimeRun, OperatorSettings, Redactable, Release, ReleaseCause, ReleaseEvent,
+    ReleaseState, Releases, ScaleReset, Service, ServiceRelease, ServiceSpec, Task, TaskState, Timestamp,
 };
 use skep_store::View;
 
-use super::proof::{proven, proven_now, records_proof};
-use super::settings::{as_now, is_same_release, with_rotated_secrets};
-use super::stage::has_failed;
+use super::exposure::{has_same_exposure, routes_in_force, same_port};
+use super::fallback::{is_halted, is_updating};
+use super::legacy::{proven_version, records_proof, releases_of, stores_releases};
+use super::one_time::{has_finished, is_migration, runs_once};
+use super::proof::{first_monitor_time, has_lasted};
+use super::rollback::follows_rollback;
+use super::rotations::is_same_release;
+use crate::reconciler::Plan;
+use crate::update::is_interchangeable;
 
-/// A service after such a change, with the specs that its tasks will refer to.
+/// A service while it is being changed.
 #[derive(Clone, Debug)]
-pub struct Transition {
-    pub service: Service,
-    releases: Vec<ServiceRelease>,
+pub struct Transition<'v> {
+    pub(super) view: &'v View,
+    pub(super) now: Timestamp,
+    /// The service as it was.
+    pub(super) before: &'v Service,
+    /// Its spec lacks the operator's settings until [`Self::service`] composes it.
+    pub(super) next: Service,
+    pub(super) releases: Releases,
+    /// The new spec versions, to which tasks will refer.
+    pub(super) versions: Vec<ServiceRelease>,
 }
 
-impl Transition {
-    /// Makes this spec the wanted one. Unless it only scales the service, an update ends, and one that has failed is tried again.
-    pub fn to(view: &View, service: &Service, spec: ServiceSpec, now: Timestamp) -> Self {
-        let Some(scaled) = service.scaled_to(&spec) else { return Self::release(view, service, spec, now) };
-        let mut next = Self::new(view, service, scaled, now);
-        if service.spec.mode.replicas() == Some(0) {
-            // No rollback is to stop it again.
-            next.service.previous_spec.clone_from(&service.previous_spec);
+impl<'v> Transition<'v> {
+    pub(crate) fn new(view: &'v View, service: &'v Service, now: Timestamp) -> Self {
+        let next = Service { proven: proven_version(view, service), ..service.clone() };
+        let releases = releases_of(view, service).into_owned();
+        Self { view, now, before: service, next, releases, versions: Vec::new() }
+    }
+
+    /// The service afterwards, as it is stored.
+    pub fn service(&self) -> Service {
+        let mut service = self.next.clone();
+        let mut releases = self.releases.clone();
+        let spec = releases.settings_in_force().apply(ServiceSpec::clone(&service.spec));
+        if spec != *service.spec {
+            service.spec = Arc::new(spec);
         }
-        next
+        releases.deferred.take_if(|it| it.before.is_none() && it.scale_reset == ScaleReset::None);
+        if let Some(Deferred { before: Some(before), routes, .. }) = &mut releases.deferred {
+            *routes = routes_in_force(self.view, &service, before, releases.wanted.state);
+        }
+        service.releases = stores_releases(self.view).then(|| Box::new(releases));
+        if !records_proof(self.view) {
+            service.proven = 0;
+        }
+        if service.schedule() != self.before.schedule() {
+            service.runs.get_or_insert_default().next_at = Timestamp::NEVER;
+        }
+        let mut paused_routes = std::mem::take(&mut service.paused_routes);
+        paused_routes.retain(|name| service.routes().any(|route| route.name() == *name));
+        Service { paused_routes, ..service }
     }
 
-    /// Returns to an earlier release. Its `pre_start` steps do not run again: they would not undo those of the newer one.
-    pub fn back(
-        view: &View,
-        service: &Service,
-        spec: ServiceSpec,
-        message: Redactable,
-        now: Timestamp,
-    ) -> Self {
-        let mut next = Self::release(view, service, spec, now);
-        let state = UpdateState::RollbackStarted;
-        let rollback = UpdateStatus { state, started_at: now, message, ..UpdateStatus::default() };
-        // Jobs are neither updated nor rolled back in steps.
-        next.service.update = Some(Box::new(rollback)).filter(|_| !service.spec.mode.is_job());
-        // Undoing a scaling is no way round the steps.
-        next.service.pre_start =
-            service.pre_start.clone().filter(|_| next.service.spec.is_same_release(&service.spec));
-        next
-    }
-
-    /// Applies a restart or a rotation to the wanted release and to the proven one. A release that waits or has failed stays so.
-    pub fn operate(view: &View, service: &Service, edit: &dyn Fn(&mut ServiceSpec), now: Timestamp) -> Self {
-        let edited = |spec: &ServiceSpec| {
-            let mut spec = spec.clone();
-            edit(&mut spec);
-            spec
-        };
-        let is_other = |it: &&Arc<ServiceRelease>| {
-            service.awaited_steps().is_some()
-                || service.is_on_trial()
-                || !is_same_release(view, &it.spec, &service.spec)
-        };
-        let proven = view.release(service.id, proven_now(view, service, now)).filter(is_other);
-        let Some(proven) = proven.filter(|_| records_proof(view)) else {
-            let mut next = Self::release(view, service, edited(&service.spec), now);
-            if next.service.spec.is_same_release(&service.spec) {
-                next.service.pre_start.clone_from(&service.pre_start);
-            }
-            return next;
-        };
-        let [proven, wanted] = [(1, &proven.spec), (2, &service.spec)].map(|(step, spec)| ServiceRelease {
-            service: service.id,
-            spec_version: service.spec_version + step,
-            meta: Meta::default(),
-            spec: Arc::new(edited(spec)),
-        });
-        let next = Service {
-            proven: proven.spec_version,
-            spec_version: wanted.spec_version,
-            spec: Arc::clone(&wanted.spec),
-            update: service.update.clone().filter(|_| service.has_open_update()),
-            ..service.clone()
-        };
-        Self { service: next, releases: vec![proven, wanted] }
-    }
-
+    /// What to write; nothing if the service stays as it is.
     pub fn changes(self) -> Vec<Change> {
-        let releases = self.releases.into_iter().map(|release| Change::Create(release.into()));
-        [Change::Update(self.service.into())].into_iter().chain(releases).collect()
-    }
-
-    fn release(view: &View, service: &Service, spec: ServiceSpec, now: Timestamp) -> Self {
-        let (next, release) = service.with_spec(Arc::new(spec), now);
-        Self { releases: vec![release], ..Self::new(view, service, next, now) }
-    }
-
-    fn new(view: &View, service: &Service, mut next: Service, now: Timestamp) -> Self {
-        let mut proven = proven_now(view, service, now);
-        // A restart or rotation that a new release interrupts still holds if that fails. So does a restart that a rotation interrupts.
-        let is_interrupted = |it: &Arc<ServiceRelease>| match it.spec.is_same_release(&service.spec) {
-            true => !next.spec.is_same_release(&service.spec),
-            false => {
-                !has_failed(service)
-                    && is_same_release(view, &it.spec, &service.spec)
-                    && !is_same_release(view, &next.spec, &service.spec)
-            }
-        };
-        if view.release(service.id, proven).is_some_and(is_interrupted) {
-            proven = service.spec_version;
+        let service = self.service();
+        if service == *self.before {
+            return Vec::new();
         }
-        next.previous_spec = previous_after(view, service, proven, &next.spec);
-        next.proven = if records_proof(view) { proven } else { 0 };
-        Self { service: next, releases: Vec::new() }
+        let versions = self.versions.into_iter().map(|version| Change::Create(version.into()));
+        [Change::Update(service.into())].into_iter().chain(versions).collect()
     }
-}
 
-/// What a rollback returns to once `spec` is the wanted one.
-fn previous_after(
-    view: &View,
-    service: &Service,
-    proven: u64,
-    spec: &ServiceSpec,
-) -> Option<Arc<ServiceSpec>> {
-    let is_other = |it: &Arc<ServiceSpec>| !is_same_release(view, it, spec);
-    let is_doubtful = has_failed(service) || service.awaited_steps().is_some() || service.is_on_trial();
-    if !is_other(&service.spec) {
-        // Without an earlier release, a rollback undoes this change, as scripts for Docker expect.
-        let stays =
-            is_doubtful || *spec == *service.spec || service.previous_spec.as_ref().is_some_and(is_other);
-        return if stays { service.previous_spec.clone() } else { Some(Arc::clone(&service.spec)) };
+    /// Gives the wanted release its next state.
+    pub(super) fn advance(&mut self, event: ReleaseEvent, error: Redactable) {
+        let wanted = &mut self.releases.wanted;
+        let state = wanted.state.after(event);
+        if state != wanted.state {
+            wanted.state = state;
+            wanted.error = error;
+        }
+        if event == ReleaseEvent::Passed {
+            // A program that is meant to end serves nobody, and standing in would run it again.
+            self.next.proven = if runs_once(self.view, self.before) { 0 } else { self.next.spec_version };
+        }
     }
-    let good = match view.release(service.id, proven) {
-        Some(proven) => Some(Arc::new(ServiceSpec::clone(&proven.spec).scaled_like(&service.spec))),
-        None if is_doubtful => service.previous_spec.clone(),
-        None => Some(Arc::clone(&service.spec)),
-    };
-    good.filter(is_other)
-}
 
-/// The spec to which a user's rollback returns. It keeps what an operator has set, unless there is nothing else to undo.
-pub fn rollback_target(view: &View, service: &Service) -> Option<ServiceSpec> {
-    let is_other = |spec: &ServiceSpec| !spec.is_same_release(&service.spec);
-    let before_failure = has_failed(service).then(|| before_update(view, service)).flatten();
-    before_failure.filter(is_other).or_else(|| {
-        let previous = service.previous_spec.as_deref()?;
-        let earlier = Some(with_rotated_secrets(view, as_now(service, previous))).filter(is_other);
-        Some(earlier.unwrap_or_else(|| previous.clone().protected_like(&service.spec)))
-    })
-}
+    /// Makes a new release the wanted one. A rolling update of the one before ends.
+    pub(super) fn begin(&mut self, spec: ServiceSpec, cause: ReleaseCause) {
+        let old_spec = &self.before.spec;
+        let stays_finished = self.releases.wanted.run != OneTimeRun::None
+            && has_finished(self.view, self.before)
+            && spec.mode == old_spec.mode
+            && is_interchangeable(&spec, old_spec);
+        let run = if stays_finished { OneTimeRun::Finished } else { OneTimeRun::None };
+        let has_unproven_replicas = self.releases.wanted.state != ReleaseState::Proven
+            && (self.releases.wanted.adds_replicas || self.next.proven == 0);
+        let adds_replicas = has_unproven_replicas || spec.mode.replicas() > old_spec.mode.replicas();
+        self.replace_spec(spec);
+        self.advance(ReleaseEvent::Replaced, Redactable::default());
+        if has_finished(self.view, self.before) {
+            self.releases.wanted.run = OneTimeRun::Finished;
+        }
+        let new = Release { number: self.next.spec_version, cause, adds_replicas, run, ..Release::default() };
+        let old = std::mem::replace(&mut self.releases.wanted, new);
+        self.forget_unrecorded(old.number);
+        self.releases.earlier.push(old);
+    }
 
-/// What a failed update returns to. If it was a restart or a rotation, that is undone.
-pub(crate) fn before_update(view: &View, service: &Service) -> Option<ServiceSpec> {
-    let before = proven(view, service).map(|release| &release.spec).or(service.previous_spec.as_ref())?;
-    let mut spec = as_now(service, before);
-    // So the tasks that the update has not reached can stay.
-    spec.task.force_update = before.task.force_update;
-    Some(if is_same_release(view, &spec, &service.spec) { spec } else { with_rotated_secrets(view, spec) })
+    /// Gives the wanted release a new spec version, whose tasks and steps start from the beginning.
+    pub(super) fn replace_spec(&mut self, spec: ServiceSpec) {
+        self.releases.settings.restarts = spec.task.force_update;
+        self.next.proven = self.fallback_for(&spec);
+        let previous_spec = self.previous_spec_for(&spec);
+        let (next, _) = self.next.with_spec(Arc::new(spec), self.now);
+        self.next = Service { previous_spec, ..next };
+        self.store_version(Arc::clone(&self.next.spec));
+    }
+
+    /// Stores a spec under the next version, and returns that.
+    pub(super) fn add_version(&mut self, spec: Arc<ServiceSpec>) -> u64 {
+        self.next.spec_version += 1;
+        self.store_version(spec);
+        self.next.spec_version
+    }
+
+    pub(super) fn store_version(&mut self, mut spec: Arc<ServiceSpec>) {
+        // The history reads a scheduled job's deployed number of tasks from here.
+        if spec.schedule.is_some() && self.releases.settings.replicas.is_some() {
+            let deployed =
+                OperatorSettings { replicas: self.releases.replicas, ..OperatorSettings::of(&spec) };
+            spec = Arc::new(deployed.apply(ServiceSpec::clone(&spec)));
+        }
+        let Service { id, spec_version, .. } = self.next;
+        self.versions.push(ServiceRelease { service: id, spec_version, meta: Meta::default(), spec });
+    }
+
+    /// Keeps the routes, ports and schedule that are in force, if the new release has others.
+    pub(super) fn defer_exposure(&mut self) {
+        let old = self.before;
+        let is_old_proven = self.next.proven == old.spec_version;
+        let in_force = match old.spec_before() {
+            // It has been proven, but its deployment has not succeeded. So what both have is in force.
+            Some(before) if is_old_proven => {
+                let mut both =
+                    ServiceSpec { routes: old.served_routes().to_vec(), ..ServiceSpec::clone(before) };
+                let added = old.spec.endpoint.ports.iter().filter(|port| same_port(before, port).is_none());
+                both.endpoint.ports.extend(added);
+                Arc::new(both)
+            }
+            Some(before) => Arc::clone(before),
+            None => Arc::clone(&old.spec),
+        };
+        let deferred = self.releases.deferred.get_or_insert_default();
+        let has_served = self.next.proven != 0 || old.spec_before().is_some();
+        let is_needed = has_served && !has_same_exposure(&in_force, &self.next.spec);
+        deferred.before = is_needed.then_some(in_force);
+        deferred.routes.clear();
+    }
+
+    pub(crate) fn set_scale_reset(&mut self, reset: ScaleReset) {
+        self.releases.deferred.get_or_insert_default().scale_reset = reset;
+    }
+
+    /// The spec version that stands in if a release with this spec fails; 0 if there is none.
+    fn fallback_for(&self, spec: &ServiceSpec) -> u64 {
+        let Self { view, before: old, .. } = *self;
+        if runs_once(view, old) || is_migration(view, spec) || (spec.mode.is_job() && spec.schedule.is_none())
+        {
+            return 0;
+        }
+        let is_kept = match self.releases.wanted.cause {
+            // A first release has no better one to compete with.
+            _ if self.next.proven == 0 => self.has_served_so_far(),
+            // These are proven releases too. They still hold if what interrupts them fails.
+            ReleaseCause::Restart => !spec.equals_apart_from_settings(&old.spec),
+            ReleaseCause::Rotation | ReleaseCause::Rollback => {
+                !is_halted(old) && !is_same_release(view, spec, &old.spec)
+            }
+            ReleaseCause::Update => false,
+        };
+        if is_kept { old.spec_version } else { self.next.proven }
+    }
+
+    fn has_served_so_far(&self) -> bool {
+        let Self { view, now, before: old, .. } = *self;
+        let serves = |task: &Arc<Task>| {
+            let is_first_attempt = task.status.state == TaskState::Running && task.restarts.is_none();
+            is_first_attempt || has_lasted(view, task, first_monitor_time(old), now, &mut Plan::default())
+        };
+        !old.spec.mode.is_job()
+            && old.awaited_steps().is_none()
+            && !is_updating(view, old)
+            && view.wanted_tasks(old.id).any(serves)
+    }
+
+    /// Docker's `PreviousSpec` once this spec is the wanted one: the last other release that has worked.
+    pub(super) fn previous_spec_for(&self, spec: &ServiceSpec) -> Option<Arc<ServiceSpec>> {
+        let Self { view, before: old, .. } = *self;
+        let is_other = |it: &Arc<ServiceSpec>| !is_same_release(view, it, spec);
+        let is_doubtful = is_halted(old) || old.awaited_steps().is_some() || old.is_on_trial();
+        if !is_other(&old.spec) {
+            // Without an earlier release, it is the spec before this change, as scripts for Docker expect.
+            let has_had_other =
+                old.previous_spec.as_ref().map_or_else(|| follows_rollback(view, old), is_other);
+            let stays = is_doubtful || has_had_other || *spec == *old.spec;
+            return if stays { old.previous_spec.clone() } else { Some(Arc::clone(&old.spec)) };
+        }
+        let good = match view.release(old.id, self.next.proven) {
+            Some(proven) => {
+                let restarts = proven.spec.task.force_update;
+                let settings = OperatorSettings { restarts, ..OperatorSettings::of(&old.spec) };
+                Some(Arc::new(settings.apply(ServiceSpec::clone(&proven.spec))))
+            }
+            None if is_doubtful => old.previous_spec.clone(),
+            None => Some(Arc::clone(&old.spec)),
+        };
+        good.filter(is_other)
+    }
+
+    /// Drops the earlier releases that no revision names. The last of them ends before the spec version `end`.
+    fn forget_unrecorded(&mut self, end: u64) {
+        let id = self.next.id;
+        let versions = self.view.service_releases(id).map(|it| it.spec_version);
+        let recorded = versions.filter(|version| *version < end && self.view.is_recorded(id, *version));
+        let named: Vec<u64> =
+            recorded.filter_map(|version| Some(self.releases.at(version)?.number)).collect();
+        self.releases.earlier.retain(|release| named.contains(&release.number));
+    }
 }

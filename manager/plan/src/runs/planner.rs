@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use skep_model::{
-    Change, JobHistory, Kind, RunOverlap, RunRecord, RunResult, Schedule, Service, ServiceId, Ticks,
+    Change, JobHistory, JobRun, Kind, RunOverlap, RunRecord, RunResult, Schedule, Service, ServiceId, Ticks,
     Timestamp, limits,
 };
 use skep_store::View;
@@ -12,6 +12,7 @@ use skep_store::View;
 use super::clock::{CLOCK_SLACK, Clock, without_run};
 use super::result::ending;
 use crate::reconciler::{Plan, Reconciler};
+use crate::release::{Transition, stand_in};
 use crate::slots::may_run;
 
 /// The longest wait. Timers do not follow a clock that is set.
@@ -52,21 +53,29 @@ impl Reconciler for Schedules {
 }
 
 /// The changes that start another run of a job. `due_at` is its tick, if it has one.
-pub fn started(service: &Service, mut runs: JobHistory, due_at: Timestamp, now: Timestamp) -> Vec<Change> {
-    let (next, revision) = service.run_again(now);
-    let (run, since_spec_version) = (next.job.map_or(1, |job| job.iteration + 1), next.spec_version);
-    runs.add(RunRecord { run, since_spec_version, due_at, started_at: now, ..RunRecord::default() });
-    vec![
-        Change::Update(Service { runs: Some(Box::new(runs)), ..next }.into()),
-        Change::Create(revision.into()),
-    ]
+pub fn started(
+    view: &View,
+    service: &Service,
+    mut runs: JobHistory,
+    due_at: Timestamp,
+    now: Timestamp,
+) -> Vec<Change> {
+    let JobRun { iteration, since_spec_version, started_at } = service.next_run(now);
+    runs.add(RunRecord {
+        run: iteration + 1,
+        since_spec_version,
+        due_at,
+        started_at,
+        ..RunRecord::default()
+    });
+    Transition::run_job(view, service, runs, now).changes()
 }
 
 fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
     let Some(before) = service.runs.as_deref() else { return };
     let mut runs = before.clone();
     if let Some(run) = before.running() {
-        let limit = service.spec.schedule.as_ref().and_then(|schedule| schedule.timeout);
+        let limit = service.schedule().and_then(|schedule| schedule.timeout);
         // A run that began in the future is timed from when the clock was found to be wrong.
         let began = run.started_at.min(now);
         runs.records
@@ -83,6 +92,13 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
                     now,
                 );
             }
+            (None, _) if awaits_blocked_release(view, service, run) => {
+                runs.end_run(
+                    RunResult::Replaced,
+                    "its release cannot start, so the next run is of the proven one".into(),
+                    now,
+                );
+            }
             (Some((result, message)), _) => runs.end_run(result, message, now),
             (None, Some((limit, end))) if end <= now => {
                 runs.end_run(
@@ -95,8 +111,7 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
         }
     }
     let is_stopping = || view.service_tasks(service.id).any(|task| may_run(view, task));
-    let tick =
-        service.spec.schedule.as_ref().and_then(|schedule| next_run(schedule, &mut runs, now, is_stopping));
+    let tick = service.schedule().and_then(|schedule| next_run(schedule, &mut runs, now, is_stopping));
     let is_suspended = service.spec.is_suspended();
     if let Some(tick) = tick.filter(|_| is_suspended) {
         let why = if service.spec.mode.is_suspended_job() {
@@ -110,12 +125,18 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
         plan.wake(runs.next_at);
     }
     match tick.filter(|_| !is_suspended) {
-        Some(tick) => plan.group(started(service, runs, tick, now)),
+        Some(tick) => plan.group(started(view, service, runs, tick, now)),
         None if runs == *before => {}
         None => {
             plan.group([Change::Update(Service { runs: Some(Box::new(runs)), ..service.clone() }.into())])
         }
     }
+}
+
+/// Whether the run was begun with a release that is waiting, as leaders of older versions did.
+fn awaits_blocked_release(view: &View, service: &Service, run: &RunRecord) -> bool {
+    stand_in(view, service).is_some_and(|proven| proven.spec_version < run.since_spec_version)
+        && !view.wanted_tasks(service.id).any(|task| task.is_given())
 }
 
 /// Takes account of the ticks until now, and returns the one that is to run. Runs never overlap, so a tick waits while

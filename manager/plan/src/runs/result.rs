@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, DependencyCondition, Redactable, RestartCondition, RunRecord, RunResult, Service, ServiceMode,
-    ServiceSpec, StopReason, Task, TaskState, Timestamp,
+    Change, Redactable, RestartCondition, RunRecord, RunResult, Service, StopReason, Task, TaskState,
+    Timestamp,
 };
 use skep_store::View;
 
 use crate::new_task::dismiss;
+use crate::release::is_migration;
 use crate::restart::gave_up;
 use crate::slots::{emptied_because, may_run, node_lost};
 
@@ -78,17 +79,6 @@ pub(crate) fn has_begun(view: &View, task: &Task) -> bool {
         && (task.desired == TaskState::Complete
             || (task.desired == TaskState::Running
                 && view.task_spec(task).is_some_and(|spec| is_migration(view, spec))))
-}
-
-/// Whether it is no job, but is meant to end, and another service of its stack waits for that.
-pub(crate) fn is_migration(view: &View, spec: &ServiceSpec) -> bool {
-    let once = Some(spec).filter(|it| {
-        matches!(it.mode, ServiceMode::Replicated { .. })
-            && it.task.restart.condition != RestartCondition::Any
-    });
-    let Some((stack, name)) = once.and_then(|it| Some((it.stack()?, &it.name))) else { return false };
-    let mut dependencies = view.stack_services(stack).into_iter().flat_map(|it| &it.spec.depends_on);
-    dependencies.any(|it| it.service == *name && it.condition == DependencyCondition::CompletedSuccessfully)
 }
 
 /// The tasks of earlier runs for which the current run of a job or migration waits.

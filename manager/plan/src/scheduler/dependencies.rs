@@ -4,12 +4,14 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Dependency, DependencyCondition, PreStart, Service, ServiceId, ServiceMode, ServiceSpec, Task, TaskError,
-    TaskState,
+    Dependency, DependencyCondition, PreStart, ReleaseState, Service, ServiceId, ServiceMode, ServiceSpec,
+    Task, TaskError, TaskState,
 };
 use skep_store::View;
 
-use crate::release::{has_failed, is_same_release, is_unproven, records_proof};
+use crate::release::{
+    awaited_successor, is_halted, is_same_release, is_unproven, records_proof, release_state,
+};
 use crate::update::{Staleness, is_interchangeable, is_possible};
 
 /// The reason why tasks of this spec must not start yet; none if they may.
@@ -33,6 +35,16 @@ pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &Servic
         if was_held && spec.task.container != own.spec.task.container {
             return Some(TaskError::WaitingForNewerRelease);
         }
+        if version == own.spec_version
+            && let Some(successor) = awaited_successor(view, own)
+        {
+            let service = successor.spec.name.clone();
+            return Some(TaskError::WaitingForDependency {
+                service,
+                new_release: false,
+                goal: "take over".into(),
+            });
+        }
     }
     if spec.depends_on.is_empty() {
         return None;
@@ -44,7 +56,8 @@ pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &Servic
     if view.service_tasks(service).any(|task| alike.contains(&task.spec_version) && has_run(task)) {
         return None;
     }
-    let restarted = view.service_releases(service).filter(|other| other.spec.is_same_release(spec));
+    let restarted =
+        view.service_releases(service).filter(|other| other.spec.equals_apart_from_settings(spec));
     let restarted: Vec<u64> = restarted.map(|other| other.spec_version).collect();
     // A deployment retries a service that has failed in the same way as a restart.
     let has_served = |task: &Task| has_run(task) && task.status.state != TaskState::Failed;
@@ -53,6 +66,58 @@ pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &Servic
     }
     let updated_at = updated_at(view, service, spec);
     spec.depends_on.iter().find_map(|dependency| missing(view, service, dependency, updated_at))
+}
+
+/// Whether a service that this one depends on has a release that is not proven yet, has failed, or was rolled back.
+pub(crate) fn awaits_other_release(view: &View, service: &Service) -> bool {
+    let mut dependencies = service.spec.depends_on.iter().filter_map(|it| view.service_named(&it.service));
+    dependencies.any(|other| {
+        let is_new = other.proven == 0 || is_unproven(view, other);
+        let is_in_doubt = matches!(
+            release_state(view, other),
+            ReleaseState::Waiting | ReleaseState::RollingOut | ReleaseState::Failed
+        );
+        (is_new && is_in_doubt)
+            || was_rolled_back(view, service.id, other, updated_at(view, service.id, &service.spec))
+    })
+}
+
+/// Whether the dependency has left the release that the service was deployed with.
+fn was_rolled_back(view: &View, own: ServiceId, dependency: &Service, updated_at: Option<u64>) -> bool {
+    let Some(updated_at) = updated_at else { return false };
+    // A service that goes back too is not held against it.
+    if view.owner(own).is_some_and(|own| is_rollback(own)) {
+        return false;
+    }
+    let is_back = dependency.update.as_ref().is_some_and(|it| it.state.is_rollback());
+    (is_back && written_at(view, dependency) > updated_at)
+        || went_back_alone(view, own, dependency)
+        || is_left_behind(view, own, dependency).unwrap_or(false)
+}
+
+/// Whether the service still has the image of a deployment that it has never run, and from which the dependency was rolled
+/// back. Updating other settings of either does not change that.
+fn is_left_behind(view: &View, own: ServiceId, dependency: &Service) -> Option<bool> {
+    let own = view.owner(own)?;
+    let stack = own.spec.stack()?;
+    let deployment = view.stack_revisions(stack).rfind(|it| it.cause.is_whole())?;
+    let went_back = |service: &Service| {
+        let mut since = view.stack_revisions(stack).filter(|it| it.revision > deployment.revision);
+        since.any(|revision| revision.service(&service.spec.name).is_some_and(|it| it.rolled_back))
+    };
+    let deployed =
+        |service: &Service| view.release(service.id, deployment.service(&service.spec.name)?.spec_version);
+    Some(
+        went_back(dependency)
+            && !went_back(own)
+            && own.releases.as_ref()?.at(deployed(own)?.spec_version)?.state != ReleaseState::Proven
+            && own.spec.has_same_image(&deployed(own)?.spec)
+            && !is_same_release(view, &dependency.spec, &deployed(dependency)?.spec),
+    )
+}
+
+fn is_rollback(service: &Service) -> bool {
+    service.releases.as_ref().is_some_and(|it| it.wanted.cause == skep_model::ReleaseCause::Rollback)
 }
 
 /// Whether a task with this container has had a node.
@@ -103,11 +168,11 @@ fn missing(
     let Some(service) = view.service_named(name) else {
         return dependency.required.then(|| TaskError::DependencyMissing { service: name.clone() });
     };
-    let is_back = service.update.as_ref().is_some_and(|it| it.state.is_rollback());
-    if updated_at
-        .is_some_and(|at| (is_back && written_at(view, service) > at) || went_back_alone(view, own, service))
-    {
+    if was_rolled_back(view, own, service, updated_at) {
         return Some(TaskError::DependencyRolledBack { service: name.clone() });
+    }
+    if service.is_finished() {
+        return None;
     }
     let (counts, staleness) = (view.task_counts(service.id), Staleness::new(view, service));
     let is_current = |task: &&Arc<Task>| !service.is_on_trial() && !staleness.is_stale(task);
@@ -116,12 +181,14 @@ fn missing(
         && is_unproven(view, service)
         && view.owner(own).is_some_and(|it| it.proven != 0);
     let (ready, what) = match dependency.condition {
-        // No proven release is given up for one that has only started, or has failed.
-        DependencyCondition::Started | DependencyCondition::Healthy if is_at_stake => (
-            !has_failed(service)
-                && current.any(|task| task.is_wanted() && task.status.state == TaskState::Running),
-            "run",
-        ),
+        // No proven release is given up before the dependency's is proven. But a rollback is in a hurry, and the update
+        // of a service waits for those that share its network.
+        DependencyCondition::Started | DependencyCondition::Healthy if is_at_stake => {
+            let follows_at_once =
+                view.owner(own).is_some_and(|it| is_rollback(it) || it.spec.task.network_of == *name);
+            let runs = current.any(|task| task.is_wanted() && task.status.state == TaskState::Running);
+            (follows_at_once && runs && !is_halted(service), "run")
+        }
         DependencyCondition::Started => (current.any(|task| has_started(task)), "start"),
         // A task with a health check counts as running only after its first success.
         DependencyCondition::Healthy => {

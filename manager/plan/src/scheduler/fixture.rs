@@ -148,6 +148,7 @@ pub(crate) fn service(id: ServiceId, spec_version: u64, spec: Arc<ServiceSpec>) 
         runs: None,
         pre_start: None,
         paused_routes: Vec::new(),
+        releases: None,
         proven: 0,
         pruned: None,
         rebalance: Vec::new(),

@@ -21,7 +21,6 @@ mod slot;
 mod slot_result;
 mod staleness;
 mod step;
-mod unjudged;
 mod verdict;
 
 pub use canary::judge_canary;
@@ -31,3 +30,4 @@ pub(crate) use slot_result::running_at;
 pub use staleness::Staleness;
 pub(crate) use staleness::{is_interchangeable, is_possible};
 pub(crate) use step::{most_at_once, watch_time};
+pub(crate) use verdict::{failure_of, halt};

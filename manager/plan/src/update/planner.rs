@@ -4,9 +4,7 @@ use skep_model::{Kind, Timestamp, UpdateState};
 use skep_store::View;
 
 use super::step::{catch_up, plan_service};
-use super::{is_possible, unjudged};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
-use crate::release::is_unproven;
 
 /// Replaces tasks that differ from their service's spec. The progress is stored in the service and its tasks,
 /// so a new leader can continue. A slot is done when its new task runs. If too many tasks fail, the update
@@ -41,12 +39,6 @@ impl Reconciler for Updater {
             match state {
                 _ if is_settled || service.spec.mode.is_job() => {}
                 Some(UpdateState::Paused | UpdateState::RollbackPaused) => {}
-                _ if !service.has_open_update()
-                    && is_unproven(view, service)
-                    && !is_possible(view, service) =>
-                {
-                    unjudged::judge(view, now, service, &mut plan)
-                }
                 Some(state) if !state.is_running() => {
                     catch_up(view, now, self.leading_since, service, &mut plan)
                 }

@@ -7,12 +7,13 @@ use skep_model::{RestartCondition, Service, Task, TaskState, TaskStatus, Timesta
 use skep_store::View;
 
 use super::staleness::Staleness;
-use crate::runs::is_migration;
+use crate::release::{ended_early, is_migration};
 
 /// What happened in a slot since an update gave it the new spec. It is derived from the current task and
 /// those that it replaced, so nothing extra has to be stored.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SlotResult<'a> {
+    pub(super) newest: &'a Arc<Task>,
     /// The first task with the new spec that ended too early.
     pub(super) failure: Option<&'a Arc<Task>>,
     /// When its first task started to run, or ended; none until then.
@@ -25,6 +26,13 @@ pub(super) struct SlotResult<'a> {
 }
 
 impl<'a> SlotResult<'a> {
+    /// The slot's tasks with the new spec, newest first.
+    pub(super) fn tasks(&self, view: &'a View) -> impl Iterator<Item = &'a Arc<Task>> {
+        let all =
+            std::iter::successors(Some(self.newest), |task| view.task(task.restarts.as_ref()?.replaces?));
+        all.take_while(|task| self.before.is_none_or(|before| before.id != task.id))
+    }
+
     /// Examines the slot of this task, which has the new spec. None if the task did not come from an update, unless
     /// the slot was added since `added_since`.
     ///
@@ -39,7 +47,7 @@ impl<'a> SlotResult<'a> {
         monitor: Duration,
         added_since: Option<Timestamp>,
     ) -> Option<Self> {
-        let mut result = Self { failure: None, settled_at: None, holds_up: true, before: None };
+        let mut result = Self { newest, failure: None, settled_at: None, holds_up: true, before: None };
         let mut task = newest;
         // Only its exit code says whether a migration works.
         let must_end = is_migration(view, &service.spec);
@@ -48,7 +56,8 @@ impl<'a> SlotResult<'a> {
             let ended_at = task.status.state.is_ended().then_some(task.status.at);
             result.settled_at =
                 running_at(&task.timeline).filter(|_| !must_end).or(ended_at).or(result.settled_at);
-            if task.spec_version == service.spec_version && ends_too_early(service, task, monitor) {
+            let is_own = task.spec_version == service.spec_version || (must_end && task.is_wanted());
+            if is_own && ends_too_early(view, service, task, monitor) {
                 result.failure = Some(task);
             }
             let Some(replaced) = task.restarts.as_ref().and_then(|history| history.replaces) else {
@@ -94,13 +103,11 @@ fn ran_until(status: &TaskStatus, timeline: &[(TaskState, Timestamp)], moment: T
 
 /// Whether the task failed within the monitor time. If tasks are meant to run forever, a successful exit is a
 /// failure too.
-fn ends_too_early(service: &Service, task: &Task, monitor: Duration) -> bool {
+fn ends_too_early(view: &View, service: &Service, task: &Task, monitor: Duration) -> bool {
     let failed = match task.status.state {
         TaskState::Failed | TaskState::Rejected => true,
         TaskState::Complete => service.spec.task.restart.condition == RestartCondition::Any,
         _ => false,
     };
-    failed
-        && !task.was_killed_with_host()
-        && running_at(&task.timeline).is_none_or(|at| task.status.at.since(at) <= monitor)
+    failed && !task.was_killed_with_host() && ended_early(view, task, monitor)
 }

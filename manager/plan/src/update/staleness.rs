@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use skep_model::{Protocol, Service, ServiceSpec, Task, TaskSpec, TaskState};
+use skep_model::{OneTimeRun, Protocol, Service, ServiceSpec, Task, TaskSpec, TaskState};
 use skep_store::View;
 
 use crate::node_matcher::NodeMatcher;
@@ -16,6 +16,8 @@ enum Difference {
     Ports,
     /// Only the placement differs. Tasks can stay on nodes that still fit.
     Placement,
+    /// A secret of a migration or seed was rotated. That is no reason to run it again.
+    Rotation,
     /// The task itself differs.
     Task,
 }
@@ -46,6 +48,7 @@ impl<'a> Staleness<'a> {
             Difference::Nothing => false,
             Difference::Ports => !crate::scheduler::has_run(task) && task.status.state != TaskState::Complete,
             Difference::Placement => !task.is_given() || task.node.is_none_or(|node| !self.suits(node)),
+            Difference::Rotation => !task.is_given(),
             Difference::Task => true,
         }
     }
@@ -61,7 +64,12 @@ pub(crate) fn is_possible(view: &View, service: &Service) -> bool {
     for (version, _) in view.wanted_versions(service.id) {
         match difference(view, service, version) {
             Difference::Ports if has_unready(view, service, version) => return true,
-            Difference::Nothing | Difference::Ports => {}
+            Difference::Rotation
+                if view.wanted_tasks(service.id).any(|it| it.spec_version == version && !it.is_given()) =>
+            {
+                return true;
+            }
+            Difference::Nothing | Difference::Ports | Difference::Rotation => {}
             Difference::Placement => moved = true,
             Difference::Task => return true,
         }
@@ -82,8 +90,12 @@ fn has_unready(view: &View, service: &Service, version: u64) -> bool {
 }
 
 fn difference(view: &View, service: &Service, version: u64) -> Difference {
-    if version == service.spec_version {
+    if version == service.spec_version || service.is_finished() {
         return Difference::Nothing;
+    }
+    let wanted = service.releases.as_ref().map(|releases| &releases.wanted);
+    if wanted.is_some_and(|wanted| wanted.run == OneTimeRun::Begun && version >= wanted.number) {
+        return Difference::Rotation;
     }
     view.release(service.id, version).map_or(Difference::Task, |old| compare(&old.spec, &service.spec))
 }

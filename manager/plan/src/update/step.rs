@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    CanaryState, Change, Service, ServiceMode, StopReason, Task, Timestamp, UpdateConfig, UpdateState,
-    UpdateStatus,
+    CanaryState, Change, Service, ServiceMode, StopReason, Task, TaskState, Timestamp, UpdateConfig,
+    UpdateState, UpdateStatus,
 };
 use skep_store::View;
 
@@ -16,7 +16,8 @@ use super::staleness::{Staleness, is_possible};
 use super::{canary, verdict};
 use crate::handover::config_of;
 use crate::reconciler::Plan;
-use crate::release::records_proof;
+use crate::release::has_lasted;
+use crate::restart::gave_up;
 use crate::shared_network::awaited_owners;
 
 /// How long a task is watched after the next slot has started, if the delay between slots is longer than the
@@ -64,16 +65,10 @@ pub(super) fn plan_service(
     }
     // A stop proves nothing, so the update goes on at the start.
     if stale == 0 && (service.spec.mode.replicas() != Some(0) || status.state.is_rollback()) {
-        conclude(&mut status, &results, watch_time(&config), now, plan);
+        conclude(view, &mut status, &results, watch_time(&config), now, plan);
     }
     if service.update.as_deref() != Some(&status) {
-        let has_served = !status.state.is_running()
-            && status.failures < status.slots.max(1)
-            && results.iter().any(|result| result.failure.is_none());
-        let proven = if has_served && records_proof(view) { service.spec_version } else { service.proven };
-        plan.group([Change::Update(
-            Service { update: Some(Box::new(status)), proven, ..service.clone() }.into(),
-        )]);
+        plan.group([Change::Update(Service { update: Some(Box::new(status)), ..service.clone() }.into())]);
     }
     go_on(view, now, service, &Rollout { config, overlap, slots: &slots, results: &results }, plan);
 }
@@ -219,16 +214,23 @@ fn free_workers(config: &UpdateConfig, results: &[SlotResult<'_>], now: Timestam
 
 /// Completes the update if all slots have the new spec and the last one has been watched long enough.
 fn conclude(
+    view: &View,
     status: &mut UpdateStatus,
     results: &[SlotResult<'_>],
     monitor: Duration,
     now: Timestamp,
     plan: &mut Plan,
 ) {
-    let settled: Option<Vec<Timestamp>> = results.iter().map(|result| result.settled_at).collect();
-    let Some(settled) = settled else { return };
-    if let Some(until) = settled.into_iter().filter_map(|at| at.wait_end(monitor, now)).max() {
-        plan.wake(until);
+    let mut is_over = |result: &SlotResult<'_>| {
+        let Some(settled_at) = result.settled_at else { return false };
+        if result.failure.is_some() {
+            return settled_at.wait_end(monitor, now).inspect(|end| plan.wake(*end)).is_none();
+        }
+        result.tasks(view).any(|task| {
+            task.status.state == TaskState::Complete || has_lasted(view, task, monitor, now, plan)
+        }) || gave_up(view, result.newest)
+    };
+    if !results.iter().all(&mut is_over) {
         return;
     }
     let (state, message) = match status.state.is_rollback() {

@@ -8,6 +8,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::slot_result::SlotResult;
+use crate::handover::config_of;
 use crate::obstacles::{missing, taken_port};
 use crate::release::{Transition, before_update};
 
@@ -31,7 +32,7 @@ pub(super) fn tally(
     let first = failed.clone().min_by_key(|task| (task.status.at, task.id))?;
     let count = u32::try_from(failed.count()).unwrap_or(u32::MAX);
     if status.failures == 0 {
-        status.first_failure = Some(Box::new(failure(first)));
+        status.first_failure = Some(Box::new(failure_of(first)));
     }
     // Tasks that failed earlier may have been deleted by now.
     status.failures = status.failures.max(count);
@@ -63,13 +64,9 @@ pub(super) fn act(
     } else if let Some(spec) = previous {
         let paused = Some(Box::new(UpdateStatus { state: UpdateState::Paused, ..status.clone() }));
         let failed = Service { update: paused, ..service.clone() };
-        let mut next = Transition::back(view, &failed, spec, because.after("update rolled back "), now);
-        // This is the reason for the rollback. A failure during the rollback replaces it.
-        next.service
-            .update
-            .iter_mut()
-            .for_each(|update| update.first_failure.clone_from(&status.first_failure));
-        return next.changes();
+        let failure = status.first_failure.map_or_else(|| TaskError::EndedEarly.into(), |it| *it);
+        let reason = (because.after("update rolled back "), failure);
+        return Transition::back_after(view, &failed, spec, reason, now).changes();
     }
     let (state, what) = match status.state.is_rollback() {
         true => (UpdateState::RollbackPaused, "rollback"),
@@ -81,7 +78,17 @@ pub(super) fn act(
     vec![Change::Update(Service { update: Some(Box::new(status)), ..service.clone() }.into())]
 }
 
-pub(super) fn failure(task: &Task) -> UpdateFailure {
+/// The same for a release that replaces no task, and whose last attempt has failed with this one.
+pub(crate) fn halt(view: &View, service: &Service, task: &Task, now: Timestamp) -> Vec<Change> {
+    let failure = Box::new(failure_of(task));
+    let because = Redactable::of(&failure.error).after(&format!("because task {} keeps failing: ", task.id));
+    let state = service.update.as_ref().map(|update| update.state).unwrap_or_default();
+    let status =
+        UpdateStatus { state, started_at: now, first_failure: Some(failure), ..UpdateStatus::default() };
+    act(view, service, status, &config_of(service), because, now)
+}
+
+pub(crate) fn failure_of(task: &Task) -> UpdateFailure {
     let log_tail = task.status.container.as_deref().map(|container| container.log_tail.clone());
     UpdateFailure { task: Some(task.id), error: reason(task).clone(), log_tail: log_tail.unwrap_or_default() }
 }

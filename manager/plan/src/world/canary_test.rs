@@ -94,7 +94,13 @@ fn with_leaked_secret() -> World {
         rotated: number == 2,
     };
     let (id, spec) = (SecretId::new(1), ContentSpec { name: "key".into(), ..ContentSpec::default() });
-    let secret = Secret { id, meta: Meta::default(), spec, versions: vec![content(1), content(2)] };
+    let secret = Secret {
+        id,
+        meta: Meta::default(),
+        spec,
+        purged: Vec::new(),
+        versions: vec![content(1), content(2)],
+    };
     world.write(vec![Change::Create(secret.into())]);
     let mut spec = version(1);
     spec.task.container.secrets.push(SecretReference {
@@ -111,13 +117,15 @@ fn with_leaked_secret() -> World {
 #[test]
 fn a_rotation_has_no_canary_even_if_a_restart_comes_before_or_after_it() {
     let rotate: &dyn Fn(&mut ServiceSpec) = &|it| it.task.container.secrets[0].version = 2;
-    let restart: &dyn Fn(&mut ServiceSpec) = &|it| it.task.force_update += 1;
-    for edits in [&[rotate][..], &[restart, rotate], &[rotate, restart]] {
+    for commands in [&["rotate"][..], &["restart", "rotate"], &["rotate", "restart"]] {
         let mut world = with_leaked_secret();
-        for edit in edits {
-            world.write(
-                crate::Transition::operate(&world.view(), &world.service(), *edit, world.now).changes(),
-            );
+        for command in commands {
+            let (view, service) = (world.view(), world.service());
+            let change = match *command {
+                "restart" => crate::Transition::restart(&view, &service, world.now),
+                _ => crate::Transition::rotate(&view, &service, rotate, Default::default(), world.now),
+            };
+            world.write(change.changes());
             world.settle();
         }
         pass_time(&mut world);
@@ -161,7 +169,7 @@ fn whatever_is_deployed_during_a_trial_the_way_back_leads_to_the_old_version() {
     world.deploy(scaled(3, 8));
     pass_time(&mut world);
     assert_eq!(serving(&world), [8, 0]);
-    assert_eq!(crate::rollback_target(&world.view(), &world.service()), Some(scaled(1, 8)));
+    assert_eq!(world.rollback_target(), Some(scaled(1, 8)));
     world.deploy(scaled(1, 8));
     pass_time(&mut world);
     assert_eq!((serving(&world), world.running(), world.update().state), ([8, 0], 8, UpdateState::Completed));
@@ -171,13 +179,7 @@ fn whatever_is_deployed_during_a_trial_the_way_back_leads_to_the_old_version() {
 fn a_canary_that_waits_for_requests_outlasts_a_restart() {
     let mut world = on_trial();
     decide(&mut world, CanaryState::TooFewRequests);
-    let restart = crate::Transition::operate(
-        &world.view(),
-        &world.service(),
-        &|it| it.task.force_update += 1,
-        world.now,
-    );
-    world.write(restart.changes());
+    world.write(crate::Transition::restart(&world.view(), &world.service(), world.now).changes());
     pass_time(&mut world);
     assert_eq!(serving(&world), [4, 1]);
 }

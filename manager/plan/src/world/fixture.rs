@@ -51,7 +51,7 @@ impl World {
             unlock_key: skep_model::UnlockKey::default(),
             http_keys: None,
             quotas: Vec::new(),
-            format: Cluster::FORMAT_PROVEN,
+            format: Cluster::FORMAT_RELEASE_STATES,
         };
         // Large enough for many tasks, as in a real swarm.
         let subnet = "10.255.0.0/16".parse().ok();
@@ -124,7 +124,7 @@ impl World {
         let changes = match self.view().service(id) {
             Some(old) => Transition::to(&self.view(), old, spec, self.now).changes(),
             None => {
-                let (service, revision) = Service::new(id, Arc::new(spec), self.now);
+                let (service, revision) = Transition::create(&self.view(), id, spec, self.now);
                 vec![Change::Create(service.into()), Change::Create(revision.into())]
             }
         };
@@ -140,6 +140,11 @@ impl World {
     /// The update status of the only service.
     pub(super) fn update(&self) -> UpdateStatus {
         self.service().update.as_deref().cloned().unwrap()
+    }
+
+    /// Where a rollback of the only service leads.
+    pub(super) fn rollback_target(&self) -> Option<ServiceSpec> {
+        Some(crate::rollback_target(&self.view(), &self.service(), Default::default()).ok()?.spec)
     }
 
     /// Changes a node.

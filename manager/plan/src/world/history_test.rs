@@ -1,6 +1,5 @@
 //! Tests of the history of stacks, and of taking a whole stack back.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
@@ -13,8 +12,8 @@ use skep_store::Scratch;
 use super::fixture::{World, spec};
 use super::volumes_test::db;
 use crate::{
-    NewRevision, StackState, Transition, closed_history, current_revision, last_good, original, record,
-    roll_back, rollback_target, stack_state, unplaceable,
+    NewRevision, StackState, Transition, current_revision, last_good, original, record, roll_back,
+    service_changes, stack_state, unplaceable,
 };
 
 const ALL_OR_NOTHING: ReleasePolicy = ReleasePolicy { rolls_back: true, timeout: None };
@@ -38,11 +37,11 @@ fn deploy(world: &mut World, specs: Vec<ServiceSpec>, policy: ReleasePolicy) {
         if let Some(old) = view.service(id) {
             scratch.apply(Transition::to(&view, old, spec, at).changes());
         } else {
-            let (service, revision) = Service::new(id, Arc::new(spec), at);
+            let (service, revision) = Transition::create(&view, id, spec, at);
             scratch.apply([Change::Create(service.into()), Change::Create(revision.into())]);
         }
     }
-    scratch.apply(closed_history(&view, "shop", at));
+    scratch.apply(service_changes(&view, "shop", at));
     let new = NewRevision { policy, at, ..NewRevision::default() };
     scratch.apply(record(&scratch.view(), "shop", current_revision(&view, "shop") + 1, new));
     world.write(scratch.into_transaction().changes);
@@ -160,11 +159,11 @@ fn a_paused_update_replaces_no_further_task_and_is_no_version_to_go_back_to() {
     };
     hold(&mut world, true);
     assert_eq!((images(&world).iter().filter(|image| *image == "web:2").count(), world.running()), (1, 4));
-    let next = Transition::to(&world.view(), &world.service(), service(1, 3), world.now).service;
+    let next = Transition::to(&world.view(), &world.service(), service(1, 3), world.now).service();
     assert_eq!(next.previous_spec.unwrap().task.container.image, "web:1");
     hold(&mut world, false);
     assert_eq!(world.update().state, UpdateState::Completed);
-    assert_eq!(rollback_target(&world.view(), &world.service()).unwrap().task.container.image, "web:1");
+    assert_eq!(world.rollback_target().unwrap().task.container.image, "web:1");
 }
 
 fn migrating(tag: u32) -> ServiceSpec {
@@ -216,7 +215,9 @@ fn a_rollback_to_a_revision_whose_steps_have_failed_runs_them() {
     world.finish();
     let view = world.view();
     let new = NewRevision { cause: RevisionCause::Rollback, at: world.now, ..NewRevision::default() };
-    world.write(roll_back(&view, view.stack_revision("shop", 2).unwrap(), new).unwrap().changes);
+    world.write(
+        roll_back(&view, view.stack_revision("shop", 2).unwrap(), new, Default::default()).unwrap().changes,
+    );
     world.settle();
     end_step(&mut world, TaskState::Failed);
     world.finish();
@@ -243,7 +244,7 @@ fn failed_releases_change_neither_the_way_back_nor_the_releases_that_are_kept() 
 }
 
 fn roll_back_first_service(world: &mut World) {
-    let back = rollback_target(&world.view(), &world.service()).unwrap();
+    let back = world.rollback_target().unwrap();
     world.write(
         Transition::back(&world.view(), &world.service(), back, Default::default(), world.now).changes(),
     );
@@ -276,6 +277,13 @@ fn a_dependant_still_waits_when_the_service_that_went_back_is_scaled() {
     world.deploy_as(1, ServiceSpec { mode: spec(3).mode, ..service(1, 1) });
     world.finish();
     assert_eq!(images(&world), ["web:1"; 5]);
+    for id in [1, 2] {
+        let mut spec = ServiceSpec::clone(&world.view().service(ServiceId::new(id)).unwrap().spec);
+        spec.task.container.environment.push("DEBUG=1".into());
+        world.deploy_as(id, spec);
+        world.finish();
+        assert_eq!(images(&world), ["web:1"; 5], "nor does an update of another setting end the wait");
+    }
 }
 
 #[test]
@@ -352,4 +360,32 @@ fn a_change_on_top_of_a_failed_release_is_no_target_however_many_follow() {
         world.finish();
     }
     assert_eq!(crate::last_good(&world.view(), "shop", u64::MAX).unwrap().revision, 1);
+}
+
+#[test]
+fn a_deployment_that_works_on_a_retry_is_where_the_next_rollback_leads() {
+    let mut world = first_release();
+    deploy(&mut world, vec![migrating(2)], ReleasePolicy::default());
+    end_step(&mut world, TaskState::Failed);
+    world.deploy_as(1, migrating(2));
+    end_step(&mut world, TaskState::Complete);
+    world.finish();
+    assert_eq!(history(&world)[1].2, RevisionOutcome::Failed);
+    assert_eq!(last_good(&world.view(), "shop", u64::MAX).unwrap().revision, 3);
+}
+
+#[test]
+fn a_rollback_to_a_revision_that_never_ran_stands_in_for_nothing() {
+    let mut world = first_release();
+    let on = Dependency { service: "shop_1".into(), condition: DependencyCondition::Healthy, required: true };
+    let both = |tag| vec![migrating(tag), ServiceSpec { depends_on: vec![on.clone()], ..service(2, tag) }];
+    deploy(&mut world, both(2), ReleasePolicy::default());
+    deploy(&mut world, both(3), ReleasePolicy::default());
+    let view = world.view();
+    let new = NewRevision { cause: RevisionCause::Rollback, at: world.now, ..NewRevision::default() };
+    world.write(
+        roll_back(&view, view.stack_revision("shop", 2).unwrap(), new, Default::default()).unwrap().changes,
+    );
+    deploy(&mut world, both(4), ReleasePolicy::default());
+    assert_eq!(world.view().service(ServiceId::new(2)).unwrap().proven, 1);
 }

@@ -19,6 +19,7 @@ mod property_test;
 mod proven_test;
 mod reaper_test;
 mod rebalance_test;
+mod release_state_test;
 mod release_test;
 mod restart_test;
 mod scale_test;

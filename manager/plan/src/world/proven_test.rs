@@ -6,7 +6,7 @@ use skep_model::{
 };
 
 use super::fixture::{World, is_to_run, spec};
-use crate::{Transition, rollback_target};
+use crate::Transition;
 
 fn version(tag: u32, replicas: u64) -> ServiceSpec {
     let mut spec = spec(replicas);
@@ -52,10 +52,7 @@ fn operate(world: &mut World, id: u128) {
         world.finish();
         assert_eq!(running(world, id), vec!["web:1/0"; replicas as usize]);
     }
-    world.write(
-        Transition::operate(&world.view(), &service(world), &|it| it.task.force_update = 1, world.now)
-            .changes(),
-    );
+    world.write(Transition::restart(&world.view(), &service(world), world.now).changes());
     world.settle();
     assert_eq!(
         world.count(|task| !task.is_wanted() && task.status.state == TaskState::Running),
@@ -78,22 +75,20 @@ fn after_a_failed_release_all_commands_act_on_the_proven_one() {
             (UpdateState::Paused, "web:2")
         );
         assert_eq!(world.count(|task| task.service == service.id.steps()), steps);
-        let back = rollback_target(&world.view(), &service).unwrap();
+        let back = world.rollback_target().unwrap();
         world.write(Transition::back(&world.view(), &service, back, Default::default(), world.now).changes());
         world.settle();
         assert_eq!((world.count(is_to_run), running(&world, 77)), (0, vec!["web:1/1".into(); 3]));
-        assert_eq!(
-            rollback_target(&world.view(), &world.service()),
-            None,
-            "the failed release is none to return to"
-        );
+        assert_eq!(world.rollback_target(), None, "the failed release is none to return to");
     }
 }
 
 #[test]
 fn a_failure_that_an_earlier_version_has_stored_is_understood() {
     let mut world = failed(migrating(2));
-    world.write(vec![Change::Update(Service { proven: 0, ..Service::clone(&world.service()) }.into())]);
+    world.write(vec![Change::Update(
+        Service { proven: 0, releases: None, ..Service::clone(&world.service()) }.into(),
+    )]);
     operate(&mut world, 77);
 }
 
@@ -135,7 +130,7 @@ fn a_release_that_was_replaced_before_it_had_served_is_skipped_by_a_rollback() {
     }
     world.finish();
     assert_eq!(world.service().proven, 3);
-    assert_eq!(rollback_target(&world.view(), &world.service()), Some(version(1, 1)));
+    assert_eq!(world.rollback_target(), Some(version(1, 1)));
 }
 
 #[test]

@@ -95,10 +95,7 @@ fn a_failed_version_does_not_become_the_previous_one() {
     let good = version(1, FailureAction::Pause);
     let mut world = crashed(good.clone(), version(2, FailureAction::Pause));
     world.deploy(version(3, FailureAction::Pause));
-    assert_eq!(
-        crate::rollback_target(&world.view(), &world.service()).unwrap().task.container,
-        good.task.container
-    );
+    assert_eq!(world.rollback_target().unwrap().task.container, good.task.container);
 }
 
 #[test]
@@ -219,7 +216,7 @@ fn a_restart_is_no_release_to_go_back_from() {
         world.finish();
     }
     let image = |spec: &ServiceSpec| spec.task.container.image.clone();
-    let back = |world: &World| image(&crate::rollback_target(&world.view(), &world.service()).unwrap());
+    let back = |world: &World| image(&world.rollback_target().unwrap());
     second.task.force_update = 1;
     world.deploy(second);
     assert_eq!(back(&world), "web:1");

@@ -147,8 +147,7 @@ fn a_suspended_schedule_lets_its_run_finish_and_starts_no_other() {
     let mut world = running(job(|_| ()));
     let suspended =
         ServiceSpec { labels: [(skep_model::SUSPENDED_LABEL.into(), "true".into())].into(), ..job(|_| ()) };
-    world.write(vec![skep_model::Change::Update(world.service().scaled_to(&suspended).unwrap().into())]);
-    world.settle();
+    world.deploy(suspended);
     world.report(TaskState::Complete, runs);
     world.wait(10 * MINUTE);
     assert_eq!(results(&world), [(RunResult::Succeeded, 0), (RunResult::Skipped, 1)]);

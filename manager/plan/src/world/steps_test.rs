@@ -9,7 +9,7 @@ use skep_model::{
 };
 
 use super::fixture::{World, spec};
-use crate::{Reconciler, Scheduler, Transition, cancelled_step, rollback_target};
+use crate::{Reconciler, Scheduler, Transition, cancelled_step};
 
 const WEB: ServiceId = ServiceId::new(77);
 
@@ -66,7 +66,7 @@ fn steps_run_once_for_each_version_and_not_for_restarts_or_rollbacks() {
     assert_eq!((serving(&world, 3), world.count(|task| task.service == WEB.steps())), (2, 4));
     assert!(
         Transition::back(&world.view(), &world.service(), version(1), Default::default(), world.now)
-            .service
+            .service()
             .pre_start
             .is_none()
     );
@@ -164,9 +164,10 @@ fn no_rollback_leads_to_a_release_whose_steps_have_not_succeeded() {
         world.deploy(version(tag));
         world.work();
     }
-    let good = rollback_target(&world.view(), &world.service()).unwrap();
+    let good = world.rollback_target().unwrap();
     assert_eq!(good.task.container.image, "web:1");
-    let back = Transition::back(&world.view(), &world.service(), good, Default::default(), world.now).service;
+    let back =
+        Transition::back(&world.view(), &world.service(), good, Default::default(), world.now).service();
     assert_eq!((back.previous_spec, back.pre_start), (None, None));
 }
 

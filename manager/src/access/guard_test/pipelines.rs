@@ -98,7 +98,7 @@ async fn of_two_deployments_the_one_that_began_later_wins() {
     let [slow, revert] = [begin(version(5), 40), begin(version(4), 42)];
     assert!(!is_overtaken(revert).await && is_overtaken(slow).await, "the later one changes nothing");
     let slow = begin(version(5), 45);
-    admin.rollback_service("shop_web", None).await.unwrap();
+    admin.rollback_service("shop_web", None, Default::default()).await.unwrap();
     assert!(is_overtaken(slow).await);
     let slow = begin(version(5), 50);
     admin.rollback_stack("shop", Some(1), &RevisionRequest::default()).await.unwrap();

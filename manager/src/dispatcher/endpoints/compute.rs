@@ -65,7 +65,7 @@ pub(super) fn audience(view: &View, service: &Service) -> Audience {
         .filter_map(|attachment| attachment.target.id());
     Audience {
         networks: networks.collect(),
-        everybody: ingress_ports(service).next().is_some() || service.spec.is_proxied(),
+        everybody: ingress_ports(service).next().is_some() || service.is_proxied(),
     }
 }
 

@@ -155,7 +155,8 @@ impl Swarm {
         let content = Content(fake.issue("*.example.com", "own").into());
         let versions = vec![ContentVersion { number: 1, content, ..ContentVersion::default() }];
         let spec = ContentSpec { name: "own".into(), ..ContentSpec::default() };
-        let secret = Secret { id: SecretId::new(1), meta: Meta::default(), spec, versions };
+        let secret =
+            Secret { id: SecretId::new(1), meta: Meta::default(), spec, versions, purged: Vec::new() };
         let spec = ClusterSpec { acme_directory: FIRST.into(), ..ClusterSpec::default() };
         let cluster = Cluster { spec, format: Cluster::FORMAT_IDENTITY, ..cluster() };
         let mut swarm =

@@ -248,8 +248,14 @@ mod tests {
     fn secrets_and_configs_come_change_and_go() {
         let (meta, versions) = (Meta::default(), Vec::new());
         let spec = ContentSpec { name: "key".into(), ..ContentSpec::default() };
-        let secret = Secret { id: SecretId::new(1), meta, spec: spec.clone(), versions: versions.clone() };
-        let config = Config { id: ConfigId::new(2), meta, spec, versions };
+        let secret = Secret {
+            id: SecretId::new(1),
+            purged: Vec::new(),
+            meta,
+            spec: spec.clone(),
+            versions: versions.clone(),
+        };
+        let config = Config { id: ConfigId::new(2), purged: Vec::new(), meta, spec, versions };
         let wanted =
             |kind: &str| ["create", "update", "remove"].map(|action| format!("swarm {kind} {action} key"));
         assert_eq!(life(secret.into()), wanted("secret"));

@@ -6,6 +6,7 @@
 //! changes.rs    the settings in which two specs differ, and which of them are dangerous
 //! steps.rs      all that differs between two states of a stack
 //! effects.rs    what the change of a service does to its tasks
+//! warnings.rs   what a deployment says of its plan without being asked
 //! ```
 
 mod changes;
@@ -16,8 +17,10 @@ mod steps;
 mod tests;
 mod units;
 mod volumes;
+mod warnings;
 
 pub(crate) use changes::changes;
 pub(crate) use settings::settings;
 pub(crate) use steps::{StackServices, between_revisions, between_views, with_names};
 pub(crate) use volumes::{abandoned, missing_targets};
+pub(crate) use warnings::deployment_warnings;

@@ -46,6 +46,10 @@ impl StackServices {
         Self(specs.map(|spec| (spec.name.clone(), named(spec, |id| networks.get(&id).copied()))).collect())
     }
 
+    pub(super) fn get(&self, name: &str) -> Option<&ServiceSpec> {
+        self.0.get(name)
+    }
+
     pub(crate) fn none() -> Self {
         Self(BTreeMap::new())
     }
@@ -98,6 +102,7 @@ pub(crate) fn between_views(before: &View, after: &View, stack: &str, now: Times
                 .push("Its tasks stop, and it is deleted with its logs. Named volumes stay.".into()),
         }
         step.dangers.extend(abandoned.iter().filter(|it| it.0 == *name).map(|it| it.1.clone()));
+        step.dangers.extend(super::warnings::of_service(before, after, name));
         steps.push(step);
     }
     steps.extend(contents("secret", [before, after].map(|view| view.secrets().map(|it| &**it).collect())));
@@ -123,7 +128,12 @@ fn named<'a>(mut spec: ServiceSpec, name: impl Fn(NetworkId) -> Option<&'a Strin
     spec
 }
 
-fn service(view: &View, name: &str, old: Option<&ServiceSpec>, new: Option<&ServiceSpec>) -> PlanStep {
+pub(super) fn service(
+    view: &View,
+    name: &str,
+    old: Option<&ServiceSpec>,
+    new: Option<&ServiceSpec>,
+) -> PlanStep {
     let mut found = new.filter(|_| old != new).map(|new| changes(view, old, new)).unwrap_or_default();
     found.retain(|change| {
         old.is_some() || !change.danger.is_empty() || ESSENTIAL.contains(&change.field.as_str())
@@ -138,7 +148,12 @@ fn service(view: &View, name: &str, old: Option<&ServiceSpec>, new: Option<&Serv
 }
 
 /// Marks what was changed since the last deployment.
-fn by_hand(view: &View, step: &mut PlanStep, deployed: Option<&ServiceSpec>, now: Option<&ServiceSpec>) {
+pub(super) fn by_hand(
+    view: &View,
+    step: &mut PlanStep,
+    deployed: Option<&ServiceSpec>,
+    now: Option<&ServiceSpec>,
+) {
     let (Some(deployed), Some(now)) = (deployed, now) else {
         return step.notes.push("It was created by hand since the last deployment.".into());
     };
@@ -177,7 +192,8 @@ fn contents<I>(kind: &str, views: [Vec<&ContentObject<I>>; 2]) -> Vec<PlanStep> 
                 ..step("remove", kind, name)
             }),
             (Some(old), Some(new)) if old.latest() != new.latest() => {
-                Some(with("update", "It gets new content."))
+                let dangers = Vec::from_iter(super::warnings::undone_rotation(kind, old));
+                Some(PlanStep { dangers, ..with("update", "It gets new content.") })
             }
             (Some(old), Some(new)) => (old.spec != new.spec).then(|| with("update", "It gets other labels.")),
         }

@@ -4,6 +4,7 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use skep_manager::ContentKind;
+use skep_manager::PreStartSteps;
 use skep_model::{self as model, ConfigId, SecretId};
 use skep_rest::{ContentCreated, ContentObject, ContentPurged, ContentRotate, ContentRotated, ContentSpec};
 
@@ -101,8 +102,13 @@ pub(crate) async fn rotate<I: ContentJson>(
         None => None,
     };
     let control = control_of::<I>(&api, &reference).await?;
-    let done = control.rotate_content::<I>(&reference, version, request.content()?).await?;
-    Ok(Json(ContentRotated { content_version: done.version, services: done.services }))
+    let steps = if params.flag("skipPreStart") { PreStartSteps::Skip } else { PreStartSteps::Run };
+    let done = control.rotate_content::<I>(&reference, version, request.content()?, steps).await?;
+    Ok(Json(ContentRotated {
+        content_version: done.version,
+        services: done.services,
+        warnings: done.warnings,
+    }))
 }
 
 /// `POST /secrets/{id}/purge` and `POST /configs/{id}/purge`: deletes all contents but the current one. Docker has no such

@@ -20,7 +20,11 @@ async fn a_manual_rollback_goes_to_the_spec_before_and_back_again() {
     assert!(bench.get("/services/web").await.json().get("UpdateStatus").is_none());
     for image in ["web:1", "web:2"] {
         let done = bench.post(&path(&bench, "&rollback=previous"), &next).await.json();
-        assert_eq!(done["Warnings"], serde_json::json!([]));
+        let warnings = done["Warnings"].to_string();
+        assert!(
+            if image == "web:1" { warnings == "[]" } else { warnings.contains("was a rollback") },
+            "{warnings}"
+        );
         let shown = bench.get("/services/web").await.json();
         assert_eq!(shown["Spec"]["TaskTemplate"]["ContainerSpec"]["Image"], image);
         assert_eq!(shown["UpdateStatus"]["State"], "rollback_started");

@@ -93,6 +93,9 @@ fn verdict(service: &Service, route: &Route, state: &RouteState) -> (&'static st
     let worst = state.findings.iter().min_by_key(|finding| finding.severity);
     let said = worst.map(|finding| format!("{}: {}", finding.failed, finding.cause)).unwrap_or_default();
     match worst {
+        _ if !service.served_routes().iter().any(|served| served.has_same_name(route)) => {
+            ("waiting", format!("it is served when the new release of {} is proven", service.spec.name))
+        }
         Some(finding) if finding.severity == Severity::Fault => ("failing", said),
         _ if service.paused_routes.contains(&route.name()) => {
             ("paused", "it serves its maintenance page".into())

@@ -69,6 +69,8 @@ impl Cluster {
     pub const FORMAT_ALERTS: u32 = 9;
     /// The first format with [`crate::StackAccess::auth_hosts`].
     pub const FORMAT_AUTH_HOSTS: u32 = 10;
+    /// The first format with [`crate::Releases`], the running times of tasks, and the digests of purged secrets.
+    pub const FORMAT_RELEASE_STATES: u32 = 10;
 
     /// Whether all managers know [`crate::DataId`].
     #[must_use]

@@ -13,6 +13,8 @@ pub struct ContentObject<I> {
     /// The versions of its content that may still be in use, oldest first. The last one is the current
     /// version.
     pub versions: Vec<ContentVersion>,
+    /// Digests of the contents that were purged, oldest first, so that no deployment brings a leaked secret back.
+    pub purged: Vec<Content>,
 }
 
 /// Content that only the containers using it can see. The API never returns it.

@@ -19,6 +19,7 @@ mod network;
 mod node;
 mod pre_start;
 mod quota;
+mod release;
 mod route_certificate;
 mod service;
 mod stack;
@@ -48,6 +49,9 @@ pub use network::Network;
 pub use node::{ClonedHost, ManagerStatus, Node, NodeDescription, NodeRole, NodeState, NodeStatus};
 pub use pre_start::PreStart;
 pub use quota::Quota;
+pub use release::{
+    Deferred, OneTimeRun, Release, ReleaseCause, ReleaseEvent, ReleaseState, Releases, ScaleReset,
+};
 pub use route_certificate::{
     AcmeOrder, Certificate, CertificateRequest, ChallengeRecord, EarlierAccount, HttpKeys,
 };

@@ -4,8 +4,9 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use crate::{
-    Content, JobHistory, Meta, NetworkId, PortConfig, PreStart, RunRecord, RunResult, ServiceId, ServiceSpec,
-    TaskId, Timestamp, UpdateStatus,
+    Content, JobHistory, Meta, NetworkId, OneTimeRun, OperatorSettings, PortConfig, PreStart, ReleaseState,
+    Releases, Route, RunRecord, RunResult, ScaleReset, Schedule, ServiceId, ServiceSpec, TaskId, Timestamp,
+    UpdateStatus,
 };
 
 /// A service.
@@ -14,7 +15,7 @@ use crate::{
 pub struct Service {
     pub id: ServiceId,
     pub meta: Meta,
-    /// The current spec.
+    /// The wanted release with the operator's settings, as Docker's API shows it.
     pub spec: Arc<ServiceSpec>,
     /// Number of the current spec. It grows by one with each change but of the replicas, and tasks refer to it.
     pub spec_version: u64,
@@ -22,6 +23,8 @@ pub struct Service {
     pub previous_spec: Option<Arc<ServiceSpec>>,
     /// The last spec version that is known to have served; 0 if none is.
     pub proven: u64,
+    /// None in data of format 9 and earlier, until the leader has added it.
+    pub releases: Option<Box<Releases>>,
     /// The store's version before the deployment that has pruned it. It runs until that release has succeeded.
     pub pruned: Option<u64>,
     /// The allocated ports and virtual addresses.
@@ -65,6 +68,7 @@ impl Service {
             runs: spec.schedule.as_ref().map(|_| Box::default()),
             pre_start: steps_of(&spec, 1, true),
             paused_routes: Vec::new(),
+            releases: None,
             proven: 0,
             pruned: None,
             rebalance: Vec::new(),
@@ -73,16 +77,61 @@ impl Service {
         (service, ServiceRelease { service: id, spec_version: 1, meta: Meta::default(), spec })
     }
 
-    /// The service with this spec, if that changes the number of replicas and nothing else. Scaling is no part of the
-    /// history: the spec's number and the previous spec stay, and so does an update that is not over.
-    #[must_use]
-    pub fn scaled_to(&self, spec: &ServiceSpec) -> Option<Self> {
-        let only_scales = *spec != *self.spec && spec.clone().scaled_like(&self.spec) == *self.spec;
-        // Docker's client takes any update that has ended for the result of its own command.
-        let is_stopped_rollback =
-            |it: &UpdateStatus| it.state.is_rollback() && spec.mode.replicas() == Some(0);
-        let update = self.update.clone().filter(|it| self.has_open_update() && !is_stopped_rollback(it));
-        only_scales.then(|| Self { spec: Arc::new(spec.clone()), update, ..self.clone() })
+    /// The spec whose routes, ports and schedule stay in force until the wanted release has succeeded, if they differ.
+    pub fn spec_before(&self) -> Option<&Arc<ServiceSpec>> {
+        self.releases.as_ref()?.deferred.as_ref()?.before.as_ref()
+    }
+
+    /// Its spec as it will be when the deployment that is under way has succeeded.
+    pub fn spec_after_success(&self) -> ServiceSpec {
+        let spec = ServiceSpec::clone(&self.spec);
+        match self.releases.as_deref() {
+            Some(releases) if releases.scale_reset() == ScaleReset::Pending => {
+                OperatorSettings { replicas: releases.replicas, stopped: None, ..releases.settings.clone() }
+                    .apply(spec)
+            }
+            _ => spec,
+        }
+    }
+
+    /// The routes that proxies serve.
+    pub fn served_routes(&self) -> &[Route] {
+        match self.releases.as_ref().and_then(|releases| releases.deferred.as_ref()) {
+            Some(deferred) if deferred.before.is_some() => &deferred.routes,
+            _ => &self.spec.routes,
+        }
+    }
+
+    /// The routes that it has a claim to: those that are served, and those that the wanted release will add.
+    pub fn routes(&self) -> impl Iterator<Item = &Route> {
+        let served = self.served_routes();
+        let wanted = if self.spec_before().is_some() { &self.spec.routes[..] } else { &[] };
+        served.iter().chain(wanted.iter().filter(|route| !served.iter().any(|own| own.has_same_name(route))))
+    }
+
+    pub fn has_routes(&self) -> bool {
+        self.routes().next().is_some()
+    }
+
+    /// Whether proxies send requests to its tasks, or will.
+    pub fn is_proxied(&self) -> bool {
+        self.spec.is_proxied() || self.served_routes().iter().any(Route::forwards)
+    }
+
+    /// The schedule in force.
+    pub fn schedule(&self) -> Option<&Schedule> {
+        let wanted = self.spec.schedule.as_deref()?;
+        Some(self.spec_before().and_then(|before| before.schedule.as_deref()).unwrap_or(wanted))
+    }
+
+    /// Whether its wanted release may take over a route or port that another service still serves.
+    pub fn may_take_over(&self) -> bool {
+        self.releases.as_ref().is_none_or(|releases| releases.wanted.state == ReleaseState::Proven)
+    }
+
+    /// Whether it is a migration or seed that has run, and is not to run again.
+    pub fn is_finished(&self) -> bool {
+        self.releases.as_ref().is_some_and(|releases| releases.wanted.run == OneTimeRun::Finished)
     }
 
     /// Whether an update or rollback is running or paused.
@@ -108,31 +157,9 @@ impl Service {
             runs.iter_mut()
                 .for_each(|runs| runs.end_run(RunResult::Replaced, "the job was changed".into(), now));
         }
-        if spec.schedule != self.spec.schedule {
-            runs.get_or_insert_default().next_at = Timestamp::NEVER;
-        }
         let previous_spec = Some(Arc::clone(&self.spec));
         let pre_start = self.steps_for(&spec);
-        let mut paused_routes = self.paused_routes.clone();
-        paused_routes.retain(|name| spec.routes.iter().any(|route| route.name() == *name));
-        Self {
-            spec,
-            spec_version,
-            previous_spec,
-            update: None,
-            job,
-            runs,
-            pre_start,
-            paused_routes,
-            ..self.clone()
-        }
-        .with_revision()
-    }
-
-    /// The job with another run of the same spec. A run is known by its spec version, so this makes a new one.
-    #[must_use]
-    pub fn run_again(&self, now: Timestamp) -> (Self, ServiceRelease) {
-        Self { spec_version: self.spec_version + 1, job: Some(self.next_run(now)), ..self.clone() }
+        Self { spec, spec_version, previous_spec, update: None, job, runs, pre_start, ..self.clone() }
             .with_revision()
     }
 
@@ -154,7 +181,8 @@ impl Service {
         self.pre_start.as_deref().filter(|steps| steps.failure.is_some())
     }
 
-    fn next_run(&self, now: Timestamp) -> JobRun {
+    /// The run that begins with the next spec version.
+    pub fn next_run(&self, now: Timestamp) -> JobRun {
         let iteration = self.job.map_or(0, |run| run.iteration + 1);
         JobRun { iteration, since_spec_version: self.spec_version + 1, started_at: now }
     }

@@ -27,6 +27,8 @@ pub struct StackRevision {
     /// Who made it; empty if the swarm did, or if that is not known.
     pub user: String,
     pub policy: ReleasePolicy,
+    /// Whether it succeeds although new services fail their health checks, as `docker compose up` does without `--wait`.
+    pub accepts_unhealthy: bool,
     /// Sorted by name.
     pub services: Vec<RecordedService>,
     /// The stack's own networks, and the others that its services use.
@@ -51,6 +53,8 @@ pub struct RecordedService {
     pub registry_login: Content,
     /// Whether the outcome depends on it, because it was changed.
     pub watched: bool,
+    /// Whether that change was a rollback of this service alone.
+    pub rolled_back: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]

@@ -86,6 +86,9 @@ pub struct ContainerStatus {
     pub http_port: u16,
     /// The routed and published TCP ports that it has opened to clients, in ascending order.
     pub open_ports: Vec<u16>,
+    /// For how many milliseconds of its monotonic clock the node has seen it run. The node reports 0 when it begins to
+    /// monitor the task, and reports again when [`crate::TaskAssignment::monitor`] has passed. None if it does not monitor.
+    pub monitored_ms: Option<u64>,
 }
 
 /// The earlier restarts in a task's slot, as far as the restart policy needs them. They are stored so that a

@@ -91,7 +91,7 @@ impl ServiceSpec {
 
     /// The spec, with the backups and copies that `other` gives its volumes. A rollback must not end those.
     #[must_use]
-    pub fn protected_like(mut self, other: &Self) -> Self {
+    pub fn with_data_protection_of(mut self, other: &Self) -> Self {
         for policy in &other.volume_policies {
             let options = |spec: &Self| {
                 Some(spec.named_volumes().find(|it| it.1.name == policy.volume)?.1.options.clone())
@@ -105,13 +105,13 @@ impl ServiceSpec {
             }
         }
         if self.name == other.name {
-            self.keep_data_like(other);
+            self.inherit_data_labels(other);
         }
         self
     }
 
     /// Takes the labels about kept data from `other`, as far as it has none of its own.
-    pub fn keep_data_like(&mut self, other: &Self) {
+    pub fn inherit_data_labels(&mut self, other: &Self) {
         for key in [KEEP_DATA_LABEL, PROJECT_PATHS_LABEL, PROJECT_NODE_LABEL]
             .into_iter()
             .filter(|_| other.keeps_data())
@@ -161,7 +161,7 @@ mod tests {
             rules(&new),
             [BindingRule::Always, BindingRule::IfLocal, BindingRule::WithWriter, BindingRule::OnceWritten]
         );
-        assert_eq!(spec().protected_like(&new), new);
+        assert_eq!(spec().with_data_protection_of(&new), new);
     }
 
     #[test]
@@ -170,8 +170,11 @@ mod tests {
         let copies = VolumePolicy { volume: "a".into(), copies: 2, ..VolumePolicy::default() };
         let backup = VolumePolicy { backup: Some(Box::default()), copies: 0, ..copies.clone() };
         let leased = with(&VolumePolicy { auto_failover: true, ..copies.clone() });
-        assert_eq!(spec().protected_like(&leased), with(&copies));
-        assert_eq!(with(&backup).protected_like(&leased), with(&VolumePolicy { copies: 2, ..backup }));
-        assert_eq!(ServiceSpec::default().protected_like(&leased), ServiceSpec::default());
+        assert_eq!(spec().with_data_protection_of(&leased), with(&copies));
+        assert_eq!(
+            with(&backup).with_data_protection_of(&leased),
+            with(&VolumePolicy { copies: 2, ..backup })
+        );
+        assert_eq!(ServiceSpec::default().with_data_protection_of(&leased), ServiceSpec::default());
     }
 }

@@ -23,12 +23,14 @@ mod neighbours;
 mod network;
 mod node;
 mod one_off;
+mod operator_settings;
 mod placement;
 mod process;
 mod project_file;
 mod pull_policy;
 mod resources;
 mod restart;
+mod restriction;
 mod rights;
 mod route;
 mod schedule;
@@ -66,6 +68,7 @@ pub use neighbours::{Neighbours, SharedMemory, VolumesFrom};
 pub use network::{LocalAddressing, NetworkSpec, NetworkTarget, ServiceNetwork};
 pub use node::{Availability, NodeSpec};
 pub use one_off::OneOff;
+pub use operator_settings::{OperatorSettings, STOPPED_LABEL, SUSPENDED_LABEL};
 pub use placement::{Placement, Platform};
 pub use process::{DnsConfig, LogDriver, Ulimit};
 pub use project_file::ProjectFile;
@@ -78,7 +81,7 @@ pub use route::{
     is_private_name, is_reserved_name,
 };
 pub use schedule::{RunOverlap, Schedule};
-pub use service::{STOPPED_LABEL, SUSPENDED_LABEL, ServiceSpec, TaskSpec};
+pub use service::{ServiceSpec, TaskSpec};
 pub use service_mode::ServiceMode;
 pub use settings::{
     Compound, DAILY_BACKUPS_MIN, HIDDEN, HOST_SETTINGS, JsonField, SERVICE_SETTINGS, SettingRow,

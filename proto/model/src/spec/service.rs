@@ -7,11 +7,6 @@ use crate::{
     ServiceMode, ServiceNetwork, UpdateConfig, VolumePolicy,
 };
 
-/// The label of a stopped service, with the number of replicas that it had. A job's schedule rests while it has this label.
-pub const STOPPED_LABEL: &str = "skep.stopped-replicas";
-/// The label of a job whose schedule an operator has suspended. Unlike a stop, that outlasts deployments.
-pub const SUSPENDED_LABEL: &str = "skep.suspended";
-
 /// The settings of a service.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
@@ -90,38 +85,10 @@ impl ServiceSpec {
         secrets.chain(configs)
     }
 
-    /// The spec with what an operator has set in `other`: its number of replicas, and whether it is stopped or suspended.
-    #[must_use]
-    pub fn scaled_like(mut self, other: &Self) -> Self {
-        if matches!((self.mode, other.mode), (ServiceMode::Replicated { .. }, ServiceMode::Replicated { .. }))
-        {
-            self.mode = other.mode;
-            self.copy_label(STOPPED_LABEL, other);
-        } else if self.schedule.is_some() && other.schedule.is_some() {
-            self.copy_label(STOPPED_LABEL, other);
-            self.copy_label(SUSPENDED_LABEL, other);
-        }
-        self
-    }
-
     /// Gives it the other spec's value of a label, or removes the label if that has none.
     pub fn copy_label(&mut self, key: &str, other: &Self) {
         self.labels.remove(key);
         self.labels.extend(other.labels.get(key).map(|value| (key.into(), value.clone())));
-    }
-
-    /// Whether both differ at most by scaling and restarts, which make no new release.
-    pub fn is_same_release(&self, other: &Self) -> bool {
-        let mut own = self.clone().scaled_like(other);
-        own.task.force_update = other.task.force_update;
-        own == *other
-    }
-
-    /// Whether it has a schedule that starts no runs at present.
-    pub fn is_suspended(&self) -> bool {
-        let is_labelled =
-            || [STOPPED_LABEL, SUSPENDED_LABEL].iter().any(|key| self.labels.contains_key(*key));
-        self.schedule.is_some() && (self.mode.is_suspended_job() || is_labelled())
     }
 
     /// The spec with the image's name as Docker's command line writes it: with a tag, and without the default

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::spec::{PortConfig, ServiceSpec};
-use crate::{EndpointSpec, JobStatus, PreStartStatus, UpdateStatus, Version, rfc3339};
+use crate::{EndpointSpec, JobStatus, PreStartStatus, ReleaseStatus, UpdateStatus, Version, rfc3339};
 
 /// The answer to `GET /services/{id}`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -37,6 +37,9 @@ pub struct Service {
     /// Docker does not have this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pre_start_status: Option<PreStartStatus>,
+    /// Docker does not have this field. It is missing until all managers have data format 10.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub release_status: Option<ReleaseStatus>,
     /// Numbers of its tasks. Only included on request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub service_status: Option<ServiceStatus>,
@@ -125,6 +128,7 @@ impl From<&skep_model::Service> for Service {
             update_status: service.update.as_deref().filter(|_| !is_resting).map(UpdateStatus::from),
             job_status: JobStatus::of(service),
             pre_start_status: None,
+            release_status: None,
             service_status: None,
         }
     }

@@ -14,4 +14,4 @@ pub use one_off::OneOffCreate;
 pub use rebalance::{Rebalanced, TaskMove};
 pub use route::{RouteAuthority, RouteStatus, RoutesChanged};
 pub use task::{ContainerStatus, Task, TaskNetwork, TaskNetworkId, TaskNetworkSpec, TaskStatus};
-pub use update_status::{JobStatus, PreStartStatus, UpdateFailure, UpdateStatus};
+pub use update_status::{JobStatus, PreStartStatus, ReleaseStatus, UpdateFailure, UpdateStatus};

@@ -44,6 +44,28 @@ pub struct PreStartStatus {
     pub tasks: Vec<String>,
 }
 
+/// The state of a service's newest release.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct ReleaseStatus {
+    /// `waiting`, `rolling out`, `idle`, `unhealthy`, `proven` or `failed`.
+    pub state: String,
+    /// `update`, `rollback`, `restart` or `rotation`.
+    pub cause: String,
+    /// Why it has failed.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub error: String,
+    /// Whether some routes, ports, schedule or replicas stay as they were until its deployment has succeeded.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub deferred: bool,
+    /// Whether its program is a migration or seed, which is meant to end.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub runs_once: bool,
+    /// Whether that has run, and gets no task of this release.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub finished: bool,
+}
+
 impl UpdateStatus {
     /// Whether tasks are being replaced.
     pub fn is_under_way(&self) -> bool {

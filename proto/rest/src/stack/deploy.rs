@@ -44,6 +44,9 @@ pub struct StackDeploy {
     /// The request is refused if it would undo what was begun after this ticket was taken.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ticket: Option<StackTicket>,
+    /// Whether the revision succeeds although services fail their first health checks.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub accepts_unhealthy: bool,
 }
 
 /// The answer to `GET /stacks/{name}/ticket`.
@@ -91,6 +94,9 @@ pub struct StackDeployed {
     pub configs: ContentsDeployed,
     /// Warnings for the user.
     pub warnings: Vec<String>,
+    /// Whether the revision is new, and its outcome in the history says how the change ends.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub recorded: bool,
 }
 
 /// The answer to `POST /stacks/{name}/plan`: what a deployment would do.

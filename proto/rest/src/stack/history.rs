@@ -52,6 +52,12 @@ pub struct StackRollback {
     pub if_revision: Option<u64>,
     /// True to change nothing, and only answer what would happen.
     pub dry_run: bool,
+    /// Also undo the restrictions of routes and ports that later releases have added.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lift_restrictions: bool,
+    /// Also bring back the contents of secrets that were rotated since.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub restore_secrets: bool,
 }
 
 /// The answer to it.
@@ -66,6 +72,9 @@ pub struct StackRolledBack {
     pub restores: u64,
     pub steps: Vec<PlanStep>,
     pub warnings: Vec<String>,
+    /// Whether the revision is new, and its outcome in the history says how the change ends.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub recorded: bool,
 }
 
 /// The answer to pausing or resuming updates.

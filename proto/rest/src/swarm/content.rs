@@ -75,6 +75,8 @@ pub struct ContentRotated {
     pub content_version: u64,
     /// The names of the services that are updated to it.
     pub services: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// The result of deleting the earlier contents of a secret or config.

@@ -15,6 +15,7 @@ macro_rules! held {
                     meta: Some(self.meta.to_wire()),
                     spec: Some(self.spec.to_wire()),
                     versions: self.versions.to_wire(),
+                    purged: self.purged.to_wire(),
                 }
             }
             fn from_wire(form: v1::$object) -> Result<Self, WireError> {
@@ -23,6 +24,7 @@ macro_rules! held {
                     meta: required(form.meta, concat!(stringify!($object), ".meta"))?,
                     spec: required(form.spec, concat!(stringify!($object), ".spec"))?,
                     versions: Wire::from_wire(form.versions)?,
+                    purged: Wire::from_wire(form.purged)?,
                 })
             }
         }

@@ -21,6 +21,7 @@ message!(TaskAssignment {
     network_of,
     egress,
     waits_for_health,
+    monitor,
     generic,
     quota,
     registry_login

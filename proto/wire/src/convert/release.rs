@@ -16,6 +16,15 @@ message!(RunRecord { run, since_spec_version, due_at, ticks, started_at, ended_a
 message!(ReleasePolicy { rolls_back, timeout });
 message!(StackRevision {
     stack, revision, name, at, cause, restores, message, user, services, networks, outcome, ended_at,
+    accepts_unhealthy,
 } nested { meta, policy } worded { error + error_output_at });
-message!(RecordedService { name, id, spec_version, replicas, registry_login, watched });
+message!(RecordedService { name, id, spec_version, replicas, registry_login, watched, rolled_back });
 message!(RecordedNetwork { id } nested { spec });
+defaulted_words!(ReleaseCause { Update, Rollback, Restart, Rotation });
+defaulted_words!(ReleaseState { Waiting, RollingOut, Idle, Unhealthy, Proven, Failed, Superseded });
+defaulted_words!(OneTimeRun { None, Begun, Finished });
+defaulted_words!(ScaleReset { None, Pending, Applied });
+message!(Releases { earlier, replicas, deferred } nested { wanted, settings });
+message!(Release { number, cause, adds_replicas, state, run } worded { error + error_output_at });
+message!(OperatorSettings { replicas, stopped, suspended, restarts });
+message!(Deferred { awaits_stack, scale_reset, before, routes });

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::Path;
-use skep_model::{ServiceId, ServiceSpec, Timestamp};
+use skep_model::{OperatorSettings, ServiceId, ServiceSpec, Timestamp};
 use skep_rest::{Release, ServiceDetails, SpecChange};
 use skep_store::View;
 
@@ -25,7 +25,11 @@ pub(crate) async fn details(
     for release in &mut releases {
         // A revision has the number of replicas of its time, which is no part of a release.
         let revision = view.release(service.id, release.version);
-        let spec = revision.map(|revision| with_names(&view, &revision.spec).scaled_like(&service.spec));
+        let spec = revision.map(|revision| {
+            let restarts = revision.spec.task.force_update;
+            OperatorSettings { restarts, ..OperatorSettings::of(&service.spec) }
+                .apply(with_names(&view, &revision.spec))
+        });
         release.changes =
             before.as_ref().zip(spec.as_ref()).map(|(before, spec)| changes(&view, Some(before), spec));
         release.spec = spec.as_ref().map(Into::into);
@@ -33,7 +37,9 @@ pub(crate) async fn details(
     }
     let (spec, rollback) = (
         with_names(&view, &service.spec),
-        skep_manager::rollback_target(&view, service).map(|spec| with_names(&view, &spec)),
+        skep_manager::rollback_target(&view, service, Default::default())
+            .ok()
+            .map(|it| with_names(&view, &it.spec)),
     );
     Ok(Json(ServiceDetails {
         spec: (&spec).into(),

@@ -87,8 +87,8 @@ pub(super) fn service(view: &View, service: &Service, tasks: &Tasks, now: Timest
         up_to_date: tasks.values().filter(|task| task.state == "running" && !task.outdated).count() as u64,
         parallelism: update.parallelism,
         start_first: update.order == UpdateOrder::StartFirst,
-        rollback: skep_manager::rollback_target(view, service)
-            .map(|before| changes(spec, &before))
+        rollback: skep_manager::rollback_target(view, service, Default::default())
+            .map(|before| changes(spec, &before.spec))
             .unwrap_or_default(),
         release: service.spec_version,
         restarts: view.wanted_tasks(service.id).map(|task| u64::from(restarts(task))).sum(),
@@ -116,7 +116,7 @@ fn next_batch(view: &View, service: &Service, tasks: &Tasks, now: Timestamp) -> 
 /// `state` is that of the service, which calls a job `waiting` until it is complete.
 fn job(view: &View, service: &Service, state: &str) -> Option<JobOverview> {
     let run = service.spec.mode.is_job().then(|| service.job.unwrap_or_default())?;
-    let schedule = service.spec.schedule.as_ref();
+    let schedule = service.schedule();
     let wanted = || view.wanted_tasks(service.id);
     let state = match state {
         "ok" if schedule.is_some() => "scheduled",

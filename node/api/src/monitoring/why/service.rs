@@ -2,7 +2,7 @@
 
 use skep_manager::Verdict;
 use skep_manager::health::{Problem, ServiceHealth, abandoned_volumes, lost_node, troubled_tasks};
-use skep_model::{Service, ServiceId, TaskState, Timestamp, UpdateFailure, UpdateState};
+use skep_model::{ReleaseCause, Service, ServiceId, TaskState, Timestamp, UpdateFailure, UpdateState};
 use skep_rest::{Why, WhyLink, WhyNode, rfc3339};
 use skep_store::View;
 
@@ -78,7 +78,11 @@ fn release_note(view: &View, service: &Service) -> Option<String> {
             "it is no longer in the stack file, and is removed when the release has succeeded".into(),
         );
     }
-    let proven = skep_manager::serving_release(view, service)?;
+    let Some(proven) = skep_manager::serving_release(view, service) else {
+        let note =
+            "its earlier routes, ports and schedule stay until a deployment of its stack has succeeded";
+        return service.spec_before().map(|_| note.to_owned());
+    };
     Some(format!(
         "the last release that has worked is {} ({})",
         proven.spec_version, proven.spec.task.container.image
@@ -162,11 +166,16 @@ fn first_failure(service: &Service) -> Option<&UpdateFailure> {
 
 fn next(service: &Service) -> String {
     let name = &service.spec.name;
+    let is_rotation = service.releases.as_ref().is_some_and(|it| it.wanted.cause == ReleaseCause::Rotation);
     let fix = match service.spec.labels.contains_key(skep_model::KEEP_DATA_LABEL) {
+        _ if is_rotation => "run skep secret update again with a correct content".to_owned(),
         true => "fix the problem in the compose file and run skep up".to_owned(),
         false => format!("fix the problem, e.g. skep service update --image IMAGE {name}"),
     };
     match service.update.as_deref().map(|update| update.state) {
+        _ if service.failed_steps().is_some() && is_rotation => {
+            "run skep secret update again: with a correct content, or with --skip-pre-start".into()
+        }
         _ if service.failed_steps().is_some() => "deploy again, which reruns all its steps".into(),
         _ if service.update.as_ref().is_some_and(|update| update.held) => {
             format!("continue (skep service resume {name}) or roll back (skep service rollback {name})")

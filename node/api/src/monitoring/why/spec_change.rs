@@ -13,6 +13,8 @@ const NAMED_MAX: usize = 6;
 const VALUE_CHARACTERS_MAX: usize = 60;
 /// Characters of a cut value that are shown before the first change.
 const CHARACTERS_BEFORE: usize = 20;
+/// The fields that hold command lines, whose arguments may be passwords.
+const COMMAND_LINES: [&str; 6] = ["Command", "Args", "Healthcheck", "PreStart", "PostStart", "PreStop"];
 const DURATIONS: [&str; 8] =
     ["Delay", "Monitor", "Window", "StopGracePeriod", "Interval", "Timeout", "StartPeriod", "StartInterval"];
 
@@ -28,6 +30,13 @@ pub(crate) fn changes(before: &skep_model::ServiceSpec, after: &skep_model::Serv
     let mut found = Vec::new();
     let [before_shown, after_shown] = [before, after].map(|spec| with_units(value(&without_passwords(spec))));
     compare("", &before_shown, &after_shown, &mut found);
+    for difference in &mut found {
+        if let Some((path, _)) = difference.split_once(": ")
+            && path.split('.').any(|key| COMMAND_LINES.contains(&key))
+        {
+            *difference = format!("{path} changed");
+        }
+    }
     let variables = |spec: &skep_model::ServiceSpec| {
         spec.task.container.environment.iter().cloned().collect::<BTreeSet<_>>()
     };

@@ -51,6 +51,7 @@ pub(super) fn explain(view: &View, name: &str, now: Timestamp) -> Why {
         .stack_revisions(name)
         .rfind(|record| record.cause == RevisionCause::Deployment)
         .map_or(0, |it| it.revision);
+    let is_rolled_back = matches!(release, StackState::RolledBack(_));
     let is_mixed = matches!(release, StackState::Mixed(_));
     Why {
         kind: "stack".into(),
@@ -64,7 +65,17 @@ pub(super) fn explain(view: &View, name: &str, now: Timestamp) -> Why {
         } else {
             String::new()
         },
+        log_tail: if is_rolled_back { last_lines(view, name).unwrap_or_default() } else { Vec::new() },
         parts,
         ..Why::default()
     }
+}
+
+/// The output of the first task or step that has failed in the last deployment. After a rollback, no service shows it.
+fn last_lines(view: &View, name: &str) -> Option<Vec<String>> {
+    let deployment = view.stack_revisions(name).rfind(|record| record.cause == RevisionCause::Deployment)?;
+    let owners = deployment.services.iter().filter(|it| it.watched).flat_map(|it| [it.id, it.id.steps()]);
+    let first =
+        owners.flat_map(|id| view.failed_after(id, deployment.at)).min_by_key(|task| task.status.at)?;
+    Some(first.status.container.as_ref()?.log_tail.clone())
 }

@@ -5,7 +5,7 @@ use std::slice;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode, header};
-use skep_manager::ServiceRequest;
+use skep_manager::{RollbackOptions, ServiceRequest};
 use skep_model::SUSPENDED_LABEL;
 use skep_rest::{ServiceCreated, ServiceSpec, ServiceUpdated};
 
@@ -90,8 +90,12 @@ pub(crate) async fn update(
         }
         Some("previous") => {
             let previous = service.previous_spec.as_deref().map_or(&[][..], slice::from_ref);
-            let warnings = check_ports(&*daemon, &view, previous).await?;
-            managing.control.rollback_service(&id, Some(version)).await?;
+            let mut warnings = check_ports(&*daemon, &view, previous).await?;
+            let options = RollbackOptions {
+                lift_restrictions: params.flag("liftRestrictions"),
+                restore_secrets: params.flag("restoreSecrets"),
+            };
+            warnings.extend(managing.control.rollback_service(&id, Some(version), options).await?);
             warnings
         }
         Some(other) => {

@@ -88,7 +88,7 @@ fn shown(view: &View, service: &Service) -> Job {
     Job {
         id: service.id.to_string(),
         name: service.spec.name.clone(),
-        schedule: service.spec.schedule.as_ref().map(ToString::to_string).unwrap_or_default(),
+        schedule: service.schedule().map(ToString::to_string).unwrap_or_default(),
         next_run: next_run(service),
         suspended: service.spec.is_suspended(),
         runs: records.rev().map(run).collect(),

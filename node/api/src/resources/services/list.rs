@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::Path;
-use skep_model::{PreStart, TaskState, UpdateConfig, limits};
-use skep_rest::{PreStartStatus, Service, ServiceSpec};
+use skep_model::{OperatorSettings, PreStart, TaskState, UpdateConfig, limits};
+use skep_rest::{PreStartStatus, ReleaseStatus, Service, ServiceSpec};
 use skep_store::View;
 
 use crate::context::api::Api;
@@ -74,13 +74,23 @@ fn shown(view: &View, whole: &View, service: &skep_model::Service) -> Service {
     let proven = whole.service(service.id).and_then(|own| skep_manager::serving_release(whole, own));
     let proven = proven.and_then(|it| view.release(service.id, it.spec_version));
     shown.proven_spec = proven.map(|it| {
-        Box::new(ServiceSpec::from(&skep_model::ServiceSpec::clone(&it.spec).scaled_like(&service.spec)))
+        let settings =
+            OperatorSettings { restarts: it.spec.task.force_update, ..OperatorSettings::of(&service.spec) };
+        Box::new(ServiceSpec::from(&settings.apply(skep_model::ServiceSpec::clone(&it.spec))))
     });
     for (vip, (network, _)) in shown.endpoint.virtual_ips.iter_mut().zip(&service.endpoint.vips) {
         if let Some(subnet) = view.network(*network).and_then(|network| network.subnet) {
             vip.addr = format!("{}/{}", vip.addr, subnet.prefix_bits);
         }
     }
+    shown.release_status = service.releases.as_deref().map(|releases| ReleaseStatus {
+        state: releases.wanted.state.to_string(),
+        cause: releases.wanted.cause.to_string(),
+        error: releases.wanted.error.to_string(),
+        deferred: releases.deferred.is_some(),
+        runs_once: skep_manager::runs_once(view, service),
+        finished: service.is_finished(),
+    });
     shown.pre_start_status = service.pre_start.as_deref().map(|steps| steps_status(view, service, steps));
     shown
 }

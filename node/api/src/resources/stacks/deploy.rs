@@ -79,6 +79,7 @@ pub(crate) async fn deploy(
     warnings.extend(
         left.filter(|it| done.updated.contains(&it.0) || done.removed.contains(&it.0)).map(|it| it.1),
     );
+    warnings.extend(crate::plan::deployment_warnings(&before, &after, &name, &done));
     Ok(Json(deployed(done, warnings)))
 }
 
@@ -113,7 +114,7 @@ pub(crate) async fn plan(
         changes: done.updated.iter().filter_map(changed).collect(),
         base_revision: current_revision(&before, &name),
         steps,
-        result: deployed(done, warnings),
+        result: StackDeployed { recorded: false, ..deployed(done, warnings) },
     }))
 }
 
@@ -156,8 +157,13 @@ async fn model(
     let (own_logins, step_logins) = (request.registry_logins.clone(), request.step_logins.clone());
     let ticket =
         request.ticket.map(|it| Ticket { revision: it.revision, at: Timestamp::from_nanos(it.time_nano) });
-    let revision =
-        RevisionRequest { message: request.message.clone(), if_revision: request.if_revision, ticket };
+    let revision = RevisionRequest {
+        message: request.message.clone(),
+        if_revision: request.if_revision,
+        ticket,
+        ..RevisionRequest::default()
+    };
+    let accepts_unhealthy = request.accepts_unhealthy;
     let recreate = request.recreate.clone();
     let spec = request.into_spec(name)?;
     if let Some(other) = recreate.iter().find(|name| spec.services.iter().all(|it| it.name != **name)) {
@@ -169,12 +175,13 @@ async fn model(
         registry_logins.insert(service.name.clone(), logins::sent_with(service, sent));
     }
     prove_images(api, registry_host, &spec.services, |service| registry_logins.get(&service.name)).await?;
-    Ok(StackRequest { registry_logins, revision, recreate, spec })
+    Ok(StackRequest { registry_logins, revision, recreate, accepts_unhealthy, spec })
 }
 
 fn deployed(done: skep_manager::StackDeployed, warnings: Vec<String>) -> StackDeployed {
     StackDeployed {
         revision: done.revision,
+        recorded: done.is_recorded,
         created: done.created,
         updated: done.updated,
         unchanged: done.unchanged,

@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::Path;
-use skep_manager::{RevisionRequest, current_revision, find_revision};
+use skep_manager::{RevisionRequest, RollbackOptions, current_revision, find_revision, stores_releases};
 use skep_model::Role;
 use skep_rest::{HistoryEntry, PlanStep, StackDiff, StackRollback, StackRolledBack};
 
@@ -76,16 +76,22 @@ pub(crate) async fn rollback(
     JsonBody(request): JsonBody<StackRollback>,
 ) -> Result<Json<StackRolledBack>, Refusal> {
     let managing = api.reading().await?;
-    let StackRollback { revision, message, if_revision, dry_run } = request;
+    let StackRollback { revision, message, if_revision, dry_run, lift_restrictions, restore_secrets } =
+        request;
+    let options = RollbackOptions { lift_restrictions, restore_secrets };
     if let Some(call) = api.call.as_ref().filter(|_| dry_run) {
         call.mark_recorded();
     }
     let done = match dry_run {
-        true => managing.control.plan_rollback(&managing.control.view(), &name, revision)?,
+        true => managing.control.plan_rollback(&managing.control.view(), &name, revision, options)?,
         false => {
             managing
                 .control
-                .rollback_stack(&name, revision, &RevisionRequest { message, if_revision, ticket: None })
+                .rollback_stack(
+                    &name,
+                    revision,
+                    &RevisionRequest { message, if_revision, ticket: None, options },
+                )
                 .await?
         }
     };
@@ -93,6 +99,7 @@ pub(crate) async fn rollback(
     Ok(Json(StackRolledBack {
         base_revision: current_revision(before, &name),
         revision: done.revision,
+        recorded: !dry_run && stores_releases(after) && done.revision != current_revision(before, &name),
         restores: done.restores,
         steps: between_views(before, after, &name, managing.control.now()),
         warnings: done.warnings,

@@ -234,6 +234,7 @@ impl Container {
             killed_with_host: state.killed_with_host,
             http_port: 0,
             open_ports: Vec::new(),
+            monitored_ms: None,
         }
     }
 

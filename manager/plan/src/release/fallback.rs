@@ -1,65 +1,62 @@
-//! How far the wanted release has come, and which release a new task therefore gets.
+//! Decides which release a new task gets: the proven one stands in while the wanted one waits or has failed.
 
 use std::sync::Arc;
 
-use skep_model::{Service, ServiceRelease, ServiceSpec, Task, TaskState, UpdateState};
+use skep_model::{ScaleReset, Service, ServiceRelease, ServiceSpec, Task, TaskState, UpdateState};
 use skep_store::View;
 
-use super::proof::{is_unproven, proven};
-use super::settings::is_same_release;
+use super::legacy::{is_waiting, proven_version};
+use super::rotations::is_same_release;
 use crate::handover::has_data;
-use crate::scheduler::unmet;
-use crate::update::{Staleness, is_possible, version_for_new_slots};
+use crate::obstacles::missing;
+use crate::update::{Staleness, is_interchangeable, is_possible, version_for_new_slots};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stage {
-    /// For its steps, its dependencies, the verdict on its canary, or a user who has paused it.
-    Waiting,
-    RollingOut,
-    /// It replaces no more tasks until somebody retries it.
-    Failed,
-    /// No other release runs.
-    Complete,
-}
-
-impl Stage {
-    fn of(view: &View, service: &Service) -> Self {
-        let is_held = || service.update.as_ref().is_some_and(|update| update.held || update.is_trial());
-        if has_failed(service) {
-            Self::Failed
-        } else if !is_open(view, service) {
-            Self::Complete
-        } else if is_held() || unmet(view, service.id, service.spec_version, &service.spec).is_some() {
-            Self::Waiting
-        } else {
-            Self::RollingOut
-        }
+/// The last release that is known to have served, if it can and may still run.
+pub(super) fn proven<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
+    // A deployment lifts a stop only for its own release. The proven one may have been stopped for doing harm.
+    let is_stopped = service.releases.as_ref().is_some_and(|releases| {
+        releases.scale_reset() == ScaleReset::Applied && releases.settings.replicas == Some(0)
+    });
+    if is_stopped {
+        return None;
     }
+    view.release(service.id, proven_version(view, service))
+        .filter(|release| missing(view, &release.spec).is_none())
 }
 
-pub(crate) fn has_failed(service: &Service) -> bool {
+/// Whether there is a proven release, and it has other tasks than the wanted one.
+pub fn is_unproven(view: &View, service: &Service) -> bool {
+    service.proven != service.spec_version
+        && view
+            .release(service.id, service.proven)
+            .is_some_and(|it| !is_interchangeable(&it.spec, &service.spec))
+}
+
+/// Whether a failure keeps the wanted release from getting more tasks. A failed release is not halted if there is none to
+/// return to, or with `failure_action: continue`.
+pub(crate) fn is_halted(service: &Service) -> bool {
     service.update.as_ref().is_some_and(|update| update.state.is_paused())
         || service.awaited_steps().is_some_and(|steps| steps.failure.is_some())
 }
 
-/// Whether it has an update that is not over, or is about to get one.
-fn is_open(view: &View, service: &Service) -> bool {
+/// Whether it has a rolling update that is not over, or is about to get one.
+pub(super) fn is_updating(view: &View, service: &Service) -> bool {
     service.has_open_update()
         || (service.update.is_none() && !service.spec.mode.is_job() && is_possible(view, service))
 }
 
-/// The proven release, while the wanted one waits or has failed.
+/// The proven release, while the wanted one waits or is halted.
 pub(crate) fn stand_in<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
-    matches!(Stage::of(view, service), Stage::Waiting | Stage::Failed).then(|| proven(view, service))?
+    if is_halted(service) || is_waiting(view, service) { proven(view, service) } else { None }
 }
 
 /// The proven release, while another one is on its way or has failed.
 pub fn serving_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
-    let proven = (has_failed(service) || service.has_open_update()).then(|| proven(view, service))??;
-    (service.awaited_steps().is_some()
+    let proven = if service.has_open_update() { proven(view, service) } else { stand_in(view, service) }?;
+    let is_other = service.awaited_steps().is_some()
         || service.is_on_trial()
-        || !is_same_release(view, &proven.spec, &service.spec))
-    .then_some(proven)
+        || !is_same_release(view, &proven.spec, &service.spec);
+    is_other.then_some(proven)
 }
 
 /// The spec whose networks, aliases and target ports lead to the tasks that run.
@@ -81,29 +78,39 @@ pub(crate) fn is_untried(view: &View, service: &Service) -> bool {
         && !has_new_task(view, service)
 }
 
-fn has_new_task(view: &View, service: &Service) -> bool {
+pub(super) fn has_new_task(view: &View, service: &Service) -> bool {
     let staleness = Staleness::new(view, service);
     view.wanted_tasks(service.id)
         .any(|task| task.status.state == TaskState::Running && !staleness.is_stale(task))
 }
 
+/// The proven release, while the wanted one waits, is halted, or has no running task yet.
+pub(crate) fn only_serving_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
+    if is_untried(view, service) { proven(view, service) } else { stand_in(view, service) }
+}
+
 /// The spec version for the first task of a slot.
 pub(crate) fn version_for_new_slot(view: &View, service: &Service) -> u64 {
-    let proven = if is_untried(view, service) { proven(view, service) } else { stand_in(view, service) };
+    let proven = only_serving_release(view, service);
+    // A version from before a job's run would count as an earlier run.
+    let proven = proven.filter(|it| service.job.is_none_or(|run| it.spec_version >= run.since_spec_version));
     proven.map_or_else(|| version_for_new_slots(view, service), |release| release.spec_version)
 }
 
 /// The spec version for the replacement of a task that has ended or must move. Only an update spreads a new release.
 pub(crate) fn version_after(view: &View, service: &Service, task: &Task) -> u64 {
+    if service.spec.mode.is_job() {
+        return version_for_new_slot(view, service);
+    }
     let is_behind = task.spec_version != service.spec_version
-        && is_open(view, service)
+        && is_updating(view, service)
         && Staleness::new(view, service).is_stale(task);
     let own = if is_behind { task.spec_version } else { service.spec_version };
-    let proven = (is_behind || has_failed(service)).then(|| proven(view, service)).flatten();
+    let proven = (is_behind || is_halted(service)).then(|| proven(view, service)).flatten();
     match proven {
         // A rollback judges the tasks of its own version.
         Some(proven)
-            if !has_failed(service)
+            if !is_halted(service)
                 && service.awaited_steps().is_none()
                 && proven.spec.task == service.spec.task =>
         {
@@ -122,7 +129,7 @@ pub fn waits_for_health(view: &View, task: &Task) -> bool {
     let is_new = view
         .task_spec(task)
         .zip(proven(view, service))
-        .is_some_and(|(own, proven)| !own.is_same_release(&proven.spec));
+        .is_some_and(|(own, proven)| !own.equals_apart_from_settings(&proven.spec));
     let has_policy = service.spec.stack().and_then(|name| view.stack_named(name)?.spec.release).is_some();
     if has_data(view, task) {
         return !(is_new && (has_policy || service.spec.update.is_some()));

@@ -1,0 +1,100 @@
+//! What a deployment says of its plan without being asked: the dangerous steps, and the changes by hand that it undoes.
+
+use std::collections::BTreeSet;
+
+use skep_manager::StackDeployed;
+use skep_model::{ContentObject, Service};
+use skep_store::View;
+
+use super::steps::{StackServices, by_hand, service, with_names};
+
+/// Looks only at what the deployment has named, because `after` may have the changes of other users.
+pub(crate) fn deployment_warnings(
+    before: &View,
+    after: &View,
+    stack: &str,
+    done: &StackDeployed,
+) -> Vec<String> {
+    let last = before.stack_revisions(stack).rfind(|record| record.cause.is_whole());
+    let deployed = last.map_or_else(StackServices::none, |record| StackServices::of(before, record));
+    let mut warnings = Vec::new();
+    for name in &done.updated {
+        let Some((old, new)) = before.service_named(name).zip(after.service_named(name)) else { continue };
+        let old_spec = with_names(before, &old.spec);
+        let mut step =
+            service(before, name, Some(&old_spec), Some(&with_names(after, &new.spec_after_success())));
+        by_hand(before, &mut step, deployed.get(name), Some(&old_spec));
+        let mut undone = BTreeSet::new();
+        for change in step.changes.iter().filter(|it| it.by_hand && it.item != skep_model::STOPPED_LABEL) {
+            undone.insert(match (change.field.as_str(), &change.before, &change.after) {
+                ("deploy.replicas", Some(from), Some(to)) => format!("replicas {from} -> {to}"),
+                (field, ..) => format!("{field} {}", change.item).trim_end().to_owned(),
+            });
+        }
+        if !undone.is_empty() {
+            step.dangers
+                .push(format!("This undoes a change made by hand: {}.", Vec::from_iter(undone).join(", ")));
+        }
+        warnings.extend(step.all_dangers().map(|danger| format!("service {name}: {danger}")));
+    }
+    for name in done.updated.iter().chain(&done.created).chain(&done.removed) {
+        warnings
+            .extend(of_service(before, after, name).iter().map(|danger| format!("service {name}: {danger}")));
+    }
+    for name in &done.secrets.updated {
+        let undone = before.secret_named(name).and_then(|old| undone_rotation("secret", old));
+        warnings.extend(undone.map(|danger| format!("secret {name}: {danger}")));
+    }
+    for name in &done.configs.updated {
+        let undone = before.config_named(name).and_then(|old| undone_rotation("config", old));
+        warnings.extend(undone.map(|danger| format!("config {name}: {danger}")));
+    }
+    warnings
+}
+
+/// The danger of giving a secret or config new content.
+pub(super) fn undone_rotation<I>(kind: &str, old: &ContentObject<I>) -> Option<String> {
+    (old.last_rotation() == old.latest())
+        .then(|| format!("Its file replaces the content that skep {kind} update has set."))
+}
+
+/// The dangers of a service's change that depend on the rest of its stack.
+pub(super) fn of_service(before: &View, after: &View, name: &str) -> Vec<String> {
+    let old = before.service_named(name);
+    let new = after.service_named(name);
+    let Some(stack) = old.or(new).and_then(|it| it.spec.stack()) else { return Vec::new() };
+    let mut dangers = Vec::new();
+    for route in old.iter().flat_map(|old| old.served_routes()).filter(|route| route.is_restricted()) {
+        let lasting = after.stack_services(stack).into_iter().filter(|it| it.pruned.is_none());
+        if route
+            .covering(lasting.flat_map(|it| &it.spec.routes))
+            .is_some_and(|next| next.is_more_open_than(route))
+        {
+            dangers.push(format!("{} loses a restriction.", route.url()));
+        }
+    }
+    for route in new.iter().flat_map(|new| &new.paused_routes) {
+        if old.is_none_or(|old| !old.paused_routes.contains(route)) {
+            dangers.push(format!("{route} is in maintenance, until: skep route resume {route}"));
+        }
+    }
+    if let Some((old, new)) = old.zip(new)
+        && old.spec.task.container.image != new.spec.task.container.image
+        && let Some(other) = unawaited_migration(after, stack, new)
+    {
+        dangers.push(format!("It has the image of {other}, but does not wait for its pre_start steps: add that service to depends_on."));
+    }
+    dangers
+}
+
+/// Another service with the same image, whose steps are about to run while this one gets the new code anyway.
+fn unawaited_migration<'v>(view: &'v View, stack: &str, service: &Service) -> Option<&'v str> {
+    let is_unawaited = |other: &Service| {
+        other.awaited_steps().is_some()
+            && other.spec.task.container.image == service.spec.task.container.image
+            && service.spec.pre_start.is_empty()
+            && !skep_manager::depends_on(view, service, other)
+            && !skep_manager::depends_on(view, other, service)
+    };
+    Some(&view.stack_services(stack).into_iter().find(|other| is_unawaited(other))?.spec.name)
+}
