@@ -15,6 +15,7 @@ mod calls;
 mod chance;
 mod client;
 mod clock;
+mod compose;
 mod contender;
 mod deployer;
 mod disk;
@@ -46,6 +47,8 @@ mod scenario;
 mod search;
 #[cfg(test)]
 mod seeds_test;
+#[cfg(test)]
+mod sequences;
 mod sessions;
 mod site;
 mod storage;

@@ -84,7 +84,7 @@ async fn carry_out(control: ControlApi, command: Command) -> Result<(), ControlE
         Command::Create(spec) => control.create_service(spec).await.map(drop),
         Command::Update(spec) => control.update_service(&spec.name.clone(), None, spec).await,
         Command::Scale(replicas) => control.scale_service(DATABASE, replicas).await,
-        Command::Rollback => control.rollback_service(DATABASE, None).await,
+        Command::Rollback => control.rollback_service(DATABASE, None, Default::default()).await.map(drop),
         Command::Remove(name) => control.remove_service(name).await.map(drop),
     }
 }

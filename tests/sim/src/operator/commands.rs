@@ -132,7 +132,9 @@ impl Command {
                 "service scale" => control.scale_service(name, count).await,
                 "service create" => control.create_service(file.service("app_extra", &[0])).await.map(drop),
                 "service rm" => control.remove_service(name).await.map(drop),
-                "service rollback" => control.rollback_service(name, None).await,
+                "service rollback" => {
+                    control.rollback_service(name, None, Default::default()).await.map(drop)
+                }
                 "service rebalance" => control.rebalance_service(name, false).await.map(drop),
                 "stack pause" | "service pause" => control.pause_updates(updates).await.map(drop),
                 "stack resume" | "service resume" => control.resume_updates(updates).await.map(drop),
@@ -161,7 +163,7 @@ async fn content<I: ContentKind>(control: &ControlApi, choice: u64) -> Result<()
         0 => control.update_content::<I>("note", None, spec, None).await,
         1 => control.purge_content::<I>("note").await.map(drop),
         2 => control.remove_content::<I>("note").await,
-        _ => control.rotate_content::<I>("note", None, text(2)).await.map(drop),
+        _ => control.rotate_content::<I>("note", None, text(2), Default::default()).await.map(drop),
     }
 }
 

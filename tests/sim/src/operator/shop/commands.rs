@@ -77,7 +77,7 @@ impl Command {
                 self.release().await;
                 return;
             }
-            Verb::Undo => &["service rollback", "stack rollback"],
+            Verb::Undo => &["service rollback", "stack rollback", "follow advice"],
             Verb::Resize => &["scale", "stop and start"],
             Verb::Renew => &["restart"],
             Verb::Rotate => &["secret update"],
@@ -153,7 +153,7 @@ impl Command {
         if new.spec_version == old.spec_version + 1
             && is_back
             && ledger.have_served.contains(&new.id)
-            && !ledger.may_work(&new.spec)
+            && !is_good(&new.spec)
         {
             self.world.violate(&format!(
                 "bad rollback: {name} went from {} to {}",
@@ -179,9 +179,7 @@ impl Command {
             specs()
                 .any(|(task, spec)| task.slot == slot && serves(task) && is_good(spec) && is_restarted(spec))
         };
-        !ledger.have_served.contains(&service.id)
-            || specs().any(|(_, spec)| !is_good(spec) && ledger.may_work(spec))
-            || view.wanted_slots(service.id, 1).all(is_served)
+        !ledger.have_served.contains(&service.id) || view.wanted_slots(service.id, 1).all(is_served)
     }
 
     fn shop_state(&self) -> String {
@@ -227,13 +225,21 @@ async fn call(
     count: u64,
 ) -> Result<(View, View), ControlError> {
     let before = control.view();
+    let words = match words {
+        "follow advice" => match skep_manager::rollback_advice(&before, before.find_service(&name)?) {
+            Some(advice) if advice.starts_with("skep stack rollback") => "stack rollback",
+            Some(_) => "service rollback",
+            None => return Ok((before.clone(), before)),
+        },
+        words => words,
+    };
     match words {
-        "service rollback" => control.rollback_service(&name, None).await,
+        "service rollback" => control.rollback_service(&name, None, Default::default()).await.map(drop),
         "stack rollback" => control.rollback_stack(SHOP, None, &RevisionRequest::default()).await.map(drop),
         "scale" | "stop and start" => control.scale_service(&name, count).await,
         "restart" => control.restart_service(&name).await,
         "secret update" => control
-            .rotate_content::<SecretId>(SECRET, None, Content(count.to_string().into()))
+            .rotate_content::<SecretId>(SECRET, None, Content(count.to_string().into()), Default::default())
             .await
             .map(drop),
         "pause" => control.pause_updates(Updates::OfStack(SHOP)).await.map(drop),

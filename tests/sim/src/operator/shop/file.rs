@@ -3,16 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use skep_compose::Dialect;
 use skep_executor::fake::NEVER_READY;
-use skep_model::{
-    Canary, Dependency, DependencyCondition, FailureAction, FileTarget, PreStartStep, ReleasePolicy,
-    RestartCondition, Route, STACK_LABEL, Schedule, SecretReference, Service, ServiceMode, ServiceSpec,
-    StackSpec, UpdateConfig, UpdateOrder,
-};
+use skep_model::{FailureAction, Service, ServiceSpec, StackSpec, UpdateConfig, UpdateOrder};
 use skep_store::View;
 
 use crate::chance::Chance;
-use crate::owner::service;
 use crate::programs::{CRASH, SLOW};
 
 pub(in crate::operator) const SHOP: &str = "shop";
@@ -33,6 +29,8 @@ pub(in crate::operator) struct ShopFile {
     pub(super) update: UpdateConfig,
     has_canary: bool,
     is_all_or_nothing: bool,
+    /// Whether `skep up` deploys it, and not `stack deploy`.
+    is_compose: bool,
 }
 
 pub(super) fn image(spec: &ServiceSpec) -> &str {
@@ -68,6 +66,7 @@ impl ShopFile {
             update,
             has_canary,
             is_all_or_nothing: chance.below(3) == 0,
+            is_compose: chance.below(2) == 0,
         }
     }
 
@@ -88,47 +87,49 @@ impl ShopFile {
     }
 
     pub(super) fn spec(&self) -> StackSpec {
-        let mut web = self.service(&self.web(), ServiceMode::Replicated { replicas: 3 }, self.kind);
-        let migration = if self.kind == BAD_MIGRATION { CRASH } else { SLOW };
-        web.pre_start.push(PreStartStep { command: vec![migration.into()], ..PreStartStep::default() });
-        web.routes.push(Route { host: "shop.internal".into(), plain: true, port: 80, ..Route::default() });
-        web.canary = self.has_canary.then_some(Canary { share_ppm: 100_000, period: Duration::from_secs(5) });
-        let file = FileTarget { path: SECRET.into(), uid: "0".into(), gid: "0".into(), mode: 0o444 };
-        web.task.container.secrets.push(SecretReference { id: None, name: SECRET.into(), version: 0, file });
-        let mut worker = self.service(WORKER, ServiceMode::Replicated { replicas: 1 }, GOOD);
-        worker.depends_on.push(Dependency {
-            service: self.web(),
-            condition: DependencyCondition::Healthy,
-            required: true,
-        });
-        let once = ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions: 1 };
-        let mut report = self.service(REPORT, once, SLOW);
-        report.schedule = Some(Box::new(Schedule { cron: "@every 15s".into(), ..Schedule::default() }));
-        StackSpec {
-            name: SHOP.into(),
-            services: vec![self.service(IMPORT, once, SLOW), report, web, worker],
-            release: self.is_all_or_nothing.then_some(ReleasePolicy { rolls_back: true, timeout: None }),
-            ..StackSpec::default()
-        }
+        let Self { kind, update: UpdateConfig { order, parallelism, monitor, failure_action, .. }, .. } =
+            self;
+        let web = self.web();
+        let image = self.image();
+        let migration = if *kind == BAD_MIGRATION { CRASH } else { SLOW };
+        // The nemesis can end a failing migration with 0. The release is a bad one all the same.
+        let program = if *kind == BAD_MIGRATION { CRASH } else { kind };
+        // Managers have no agents here.
+        let placement = "placement: {constraints: [node.role==worker]}";
+        let pace = format!("order: {order}, parallelism: {parallelism}, monitor: {monitor:?}");
+        let action = if *failure_action == FailureAction::Rollback { "rollback" } else { "pause" };
+        let server = format!(
+            "{placement}, restart_policy: {{delay: 1s}}, update_config: {{{pace}, failure_action: {action}}}, rollback_config: {{{pace}}}"
+        );
+        let job = format!(
+            r#"image: "{image}", command: [{SLOW}], deploy: {{mode: replicated-job, restart_policy: {{condition: none}}, {placement}}}"#
+        );
+        let canary = if self.has_canary { ", canary: {share: 10%, for: 5s}" } else { "" };
+        let policy = if self.is_all_or_nothing { "x-skep: {on_failure: rollback}" } else { "" };
+        let text = format!(
+            r#"{policy}
+secrets: {{{SECRET}: {{external: true}}}}
+services:
+  import: {{{job}}}
+  report: {{{job}, x-skep: {{schedule: "@every 15s"}}}}
+  {web}:
+    image: "{image}"
+    command: ["{program}"]
+    pre_start: [{{command: [{migration}]}}]
+    secrets: [{SECRET}]
+    deploy: {{replicas: 3, {server}}}
+    x-skep: {{http: {{url: "http://shop.internal", port: 80}}{canary}}}
+  worker:
+    image: "{image}"
+    command: [{GOOD}]
+    depends_on: {{{web}: {{condition: service_healthy}}}}
+    deploy: {{{server}}}
+"#
+        );
+        crate::compose::convert(SHOP, if self.is_compose { Dialect::Compose } else { Dialect::Stack }, &text)
     }
 
     fn web(&self) -> String {
-        format!("shop_web{:02}", self.renames)
-    }
-
-    fn service(&self, name: &str, mode: ServiceMode, command: &str) -> ServiceSpec {
-        let mut spec = service(name, mode);
-        spec.labels.insert(STACK_LABEL.into(), SHOP.into());
-        spec.task.container.image = self.image();
-        spec.task.container.command.push(command.into());
-        // Managers have no agents here.
-        spec.task.placement.constraints.push("node.role==worker".into());
-        if mode.is_job() {
-            spec.task.restart.condition = RestartCondition::None;
-        } else {
-            spec.update = Some(self.update);
-            spec.rollback = Some(UpdateConfig { failure_action: FailureAction::Pause, ..self.update });
-        }
-        spec
+        format!("web{:02}", self.renames)
     }
 }

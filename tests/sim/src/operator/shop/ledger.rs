@@ -1,13 +1,12 @@
 //! The promises of docs/releases.md, updates.md and jobs.md. It shares no code with the planners.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use skep_executor::fake::{FakeContainer, FakeEvent};
 use skep_model::{
-    Availability, NodeMessage, NodeState, RevisionOutcome, Service, ServiceId, ServiceSpec, Task,
-    TaskAssignment, TaskId, TaskState, UpdateOrder,
+    Availability, NodeMessage, NodeState, RevisionOutcome, Service, ServiceId, Task, TaskAssignment, TaskId,
+    TaskState, UpdateOrder,
 };
 use skep_store::View;
 
@@ -16,9 +15,6 @@ use super::settings::{Effect, Requests};
 use crate::programs::Programs;
 use crate::world::World;
 
-/// Managers that have not heard of a crash for this long, because of a fault, may take the release for a good one.
-const UNHEARD: Duration = Duration::from_millis(900);
-
 #[derive(Debug, Default)]
 pub(in crate::operator) struct ReleaseLedger {
     pub(super) requests: Requests,
@@ -26,8 +22,6 @@ pub(in crate::operator) struct ReleaseLedger {
     migrations: Vec<TaskAssignment>,
     /// The images whose migration has succeeded.
     migrated: BTreeSet<String>,
-    /// The images that crash, but whose crash a fault has hidden.
-    mistaken: BTreeSet<String>,
     /// The services that have run a good release in all their slots.
     pub(super) have_served: BTreeSet<ServiceId>,
     /// The slots whose good task was stopped, and that have had no running one since.
@@ -47,10 +41,11 @@ fn describe(service: &Service) -> String {
     let Service { spec, spec_version, proven, .. } = service;
     let update = service.update.as_ref().map_or("", |update| &update.message);
     format!(
-        "{} wants {:?} of {} as version {spec_version}, {proven} is proven; {update}",
+        "{} wants {:?} of {} as version {spec_version}, {proven} is proven, {:?}; {update}",
         spec.name,
         spec.mode.replicas(),
-        image(spec)
+        image(spec),
+        service.releases.as_ref().map(|it| (it.wanted.cause, it.wanted.state))
     )
 }
 
@@ -69,11 +64,6 @@ fn was_stopped(before: &View, after: &View, task: &Task) -> bool {
 }
 
 impl ReleaseLedger {
-    /// Whether a release works, for all that managers could know.
-    pub(super) fn may_work(&self, spec: &ServiceSpec) -> bool {
-        is_good(spec) || self.mistaken.contains(image(spec))
-    }
-
     pub(in crate::operator) fn check(
         &mut self,
         world: &World,
@@ -82,14 +72,6 @@ impl ReleaseLedger {
         file: &ShopFile,
     ) -> Result<(), String> {
         self.check_migrations(world, programs)?;
-        let is_skewed = world.is_skewed.load(Ordering::Relaxed);
-        for (id, _) in programs.crashes.iter().filter(|(_, at)| is_skewed || **at + UNHEARD < programs.now) {
-            let unheard = view
-                .task(*id)
-                .filter(|task| !task.status.state.is_ended() && view.service(task.service).is_some());
-            self.mistaken
-                .extend(unheard.and_then(|task| view.task_spec(task)).map(|spec| image(spec).to_owned()));
-        }
         let before = self.before.replace(view.clone());
         let Some(before) = before.filter(|it| it.version() != view.version() && view.has_stack(SHOP)) else {
             return Ok(());
@@ -127,8 +109,6 @@ impl ReleaseLedger {
         };
         for step in self.migrations.extract_if(.., has_succeeded) {
             self.migrated.insert(image(&step.spec).into());
-            // The nemesis can end any program with 0.
-            self.mistaken.extend(programs.crashes.contains_key(&step.id).then(|| image(&step.spec).into()));
         }
         others.retain(|task| !self.migrated.contains(image(&task.spec)));
         others.first().map_or(Ok(()), |task| {
@@ -182,7 +162,7 @@ impl ReleaseLedger {
         });
         for record in new {
             let mut specs = record.services.iter().filter_map(|it| after.release(it.id, it.spec_version));
-            if let Some(bad) = specs.find(|it| !it.spec.routes.is_empty() && !self.may_work(&it.spec)) {
+            if let Some(bad) = specs.find(|it| !it.spec.routes.is_empty() && !is_good(&it.spec)) {
                 return Err(format!("false success: revision {} has {}", record.revision, image(&bad.spec)));
             }
         }
@@ -250,11 +230,11 @@ impl ReleaseLedger {
     fn check_pruned(&self, before: &View, after: &View, web: &Service, now: Duration) -> Result<(), String> {
         let is_up = |view: &View, web: &Service| {
             view.wanted_tasks(web.id)
-                .any(|task| serves(task) && view.task_spec(task).is_some_and(|it| self.may_work(it)))
+                .any(|task| serves(task) && view.task_spec(task).is_some_and(|it| is_good(it)))
         };
         let is_renamed = webs(after).iter().any(|other| other.spec.name > web.spec.name);
         let is_replaced = webs(after).iter().any(|other| is_up(before, other) || is_up(after, other));
-        let is_stopped = web.spec.mode.replicas() == Some(0) || self.requests.allow(Effect::Replicas, now);
+        let is_stopped = web.spec.mode.replicas() == Some(0);
         match is_up(before, web)
             && !is_stopped
             && is_renamed

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_model::{SUSPENDED_LABEL, Service, ServiceSpec};
+use skep_model::{RevisionCause, RevisionOutcome, SUSPENDED_LABEL, Service, ServiceSpec};
 use skep_store::View;
 
-use super::file::{SHOP, image};
+use super::file::{SHOP, image, is_good};
 
 /// What only a command may do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,8 +45,21 @@ impl Requests {
             let Some(old) = before.service(new.id) else { continue };
             let name = &new.spec.name;
             let undoes_scaling = image(&new.spec) == image(&old.spec) && self.allow(Effect::Rollback, now);
+            // A deployment that is under way may set the file's replicas, and its failure brings back the operator's.
+            let is_deploying = |view: &View| {
+                view.stack_revisions(SHOP).any(|it| {
+                    it.cause == RevisionCause::Deployment && it.outcome == RevisionOutcome::InProgress
+                })
+            };
+            let deferred = old.releases.as_deref().filter(|it| it.deferred.is_some());
+            let is_reset = deferred.is_some_and(|it| {
+                let may_reset = is_deploying(before) || is_deploying(after) || is_good(&new.spec);
+                new.spec.mode.replicas() == it.settings.replicas
+                    || (may_reset && new.spec.mode.replicas() == it.replicas)
+            });
             if old.spec.mode != new.spec.mode
                 && !undoes_scaling
+                && !is_reset
                 && !self.allow(Effect::Replicas, now)
                 && !self.allow(Effect::Deployment, now)
             {
@@ -60,11 +73,9 @@ impl Requests {
             if suspension(old) != suspension(new) && !self.allow(Effect::Suspension, now) {
                 return Err(format!("suspension changed unasked: {name}"));
             }
-            // A rollback may undo the rotation itself, but not along with a release. Several may come between two looks.
-            if password(&new.spec) < password(&old.spec)
-                && image(&new.spec) != image(&old.spec)
-                && new.spec_version == old.spec_version + 1
-            {
+            // Only a rotation that has not completed may be undone.
+            let completed = before.release(old.id, old.proven).and_then(|proven| password(&proven.spec));
+            if password(&new.spec) < completed {
                 return Err(format!("rotation undone: {name} got an old password with {}", image(&new.spec)));
             }
         }
