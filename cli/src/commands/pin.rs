@@ -81,7 +81,7 @@ impl<'a> Pins<'a> {
             let resolved = self.ask(&name).await?;
             self.known.insert(name.clone(), resolved);
         }
-        match (self.known.get(&name), current.filter(|current| is_pin_of(current, &name))) {
+        match (self.known.get(&name), current.filter(|current| ImageReference::is_pin_of(current, &name))) {
             (Some(Resolved::Pinned(pin)), _) => {
                 spec.task.container.image.clone_from(&pin.image);
                 spec.task.placement.platforms.clone_from(&pin.platforms);
@@ -123,12 +123,6 @@ impl<'a> Pins<'a> {
             Err(failure) => Err(failure),
         }
     }
-}
-
-/// Whether `image` is `name` with a digest.
-fn is_pin_of(image: &str, name: &str) -> bool {
-    let canonical = |name: &str| name.parse::<ImageReference>().ok().map(|name| name.canonical());
-    image.split_once('@').is_some_and(|(tagged, _)| canonical(tagged) == canonical(name))
 }
 
 fn platforms(found: DistributionInspect) -> Vec<Platform> {

@@ -24,7 +24,14 @@ fn images(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
 /// a digest, because that may be the id of any image.
 pub fn needs_proof<'s>(view: &View, stack: &str, spec: &'s ServiceSpec) -> Vec<&'s str> {
     let is_in = |spec: &ServiceSpec, image: &str| {
-        spec.stack() == Some(stack) && images(spec).any(|own| own == image || key(own) == key(image))
+        // A build gives one image several names.
+        let digest = ImageName::split(image).digest;
+        let is_alias = |own: &str| {
+            digest.is_some()
+                && ImageName::split(own).digest == digest
+                && is_own_image_name(view, stack, image)
+        };
+        spec.stack() == Some(stack) && images(spec).any(|own| key(own) == key(image) || is_alias(own))
     };
     let has_had = |image: &str| {
         let service = view.service_named(&spec.name).into_iter();
@@ -34,6 +41,7 @@ pub fn needs_proof<'s>(view: &View, stack: &str, spec: &'s ServiceSpec) -> Vec<&
             .flat_map(|it| [Some(&*it.spec), it.previous_spec.as_deref()])
             .flatten()
             .chain(recorded)
+            .chain(view.stack_services(stack).into_iter().map(|other| &*other.spec))
             .any(|spec| is_in(spec, image))
     };
     let is_granted = |image: &str| {

@@ -32,6 +32,12 @@ pub struct InvalidReference {
 }
 
 impl ImageReference {
+    /// Whether `image` is `name` with a digest.
+    pub fn is_pin_of(image: &str, name: &str) -> bool {
+        let canonical = |name: &str| name.parse::<Self>().ok().map(|name| name.canonical());
+        image.split_once('@').is_some_and(|(tagged, _)| canonical(tagged) == canonical(name))
+    }
+
     /// The registry, with its port if one is given: `docker.io`, `localhost:5000`.
     pub fn domain(&self) -> &str {
         &self.domain

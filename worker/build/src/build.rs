@@ -18,12 +18,13 @@ use crate::blocking::blocking;
 use crate::cache::{Cache, INLINE_FIELD};
 use crate::context_file::read_text;
 use crate::digest::Digest;
+use crate::inputs::{INPUTS_FIELD, Inputs};
 use crate::scratch::Scratch;
 use crate::state::StageState;
 use crate::tree::Tree;
 use crate::{
-    Base, BuildError, BuildHost, BuildRequest, BuildStep, Built, NamedContext, NewImage, Output, Platform,
-    Progress, StepOutput, clock, stage,
+    Base, BuildError, BuildHost, BuildRequest, BuildStep, Built, LayerId, NamedContext, NewImage, Output,
+    Platform, Progress, StepOutput, clock, stage,
 };
 
 /// What all stages of a build share.
@@ -32,6 +33,7 @@ pub(crate) struct Build<'a> {
     pub(crate) file: &'a Dockerfile,
     pub(crate) cache: Cache<'a>,
     pub(crate) context: Tree,
+    pub(crate) inputs: Inputs,
     pub(crate) scratch: Scratch,
     /// What variables, port ranges and inherited settings may add up to.
     pub(crate) budget: Arc<Budget>,
@@ -125,6 +127,7 @@ impl<'a> Build<'a> {
             cache: Cache::new(build_host, output, !request.no_cache),
             context: Tree::context(request.context.clone(), ignore),
             scratch: Scratch::new(&build_host.scratch())?,
+            inputs: Inputs::default(),
             needed: Vec::new(),
             triggered: AtomicUsize::new(0),
             bases: Mutex::default(),
@@ -217,7 +220,12 @@ impl<'a> Build<'a> {
             let mut bases = self.bases.lock();
             Arc::clone(bases.entry(name.to_owned()).or_default())
         };
-        cell.get_or_try_init(|| self.cache.build_host.base(name, self.request.pull, output)).await.cloned()
+        let get = async || {
+            let base = self.cache.build_host.base(name, self.request.pull, output).await?;
+            self.inputs.add_image(name, &base);
+            Ok(base)
+        };
+        cell.get_or_try_init(get).await.cloned()
     }
 
     pub(crate) fn next_step(&self) -> usize {
@@ -251,10 +259,48 @@ impl<'a> Build<'a> {
             .then(|| format!("no ARG declares these build arguments, so they do nothing: {names}"))
     }
 
+    /// The deployed image if it has these inputs, unless somebody has asked for a fresh one with `--no-cache` since.
+    fn deployed_with(&self, inputs: &str) -> Option<&'a Base> {
+        let deployed = self.request.deployed.as_ref()?;
+        let created = deployed.config["created"].as_str()?;
+        let is_refreshed =
+            self.request.no_cache || self.cache.refreshed_at.lock().as_deref() >= Some(created);
+        // No refresh would be newer than an image from the future.
+        let is_current = !is_refreshed && *created <= *clock::now();
+        (deployed.config[INPUTS_FIELD] == inputs && is_current).then_some(deployed)
+    }
+
+    /// The time and the inputs that an image records. One with the same content as an earlier one gets those of that, so that
+    /// it has the same id again. Older versions recorded no inputs.
+    fn stamp(&self, key: &str, inputs: String, top: Option<&LayerId>) -> (String, Option<String>) {
+        let host = self.cache.build_host;
+        let inputs_key = format!("{key} inputs");
+        let earlier = if self.cache.used { host.remembered(key) } else { None };
+        let replaces_other_image = self
+            .request
+            .deployed
+            .as_ref()
+            .is_some_and(|image| image.config["created"].as_str() != earlier.as_deref());
+        let inputs = if earlier.is_none() || replaces_other_image {
+            Some(inputs)
+        } else {
+            host.remembered(&inputs_key)
+        };
+        let created = earlier.unwrap_or_else(clock::now);
+        host.remember(key, &created, top);
+        if let Some(inputs) = &inputs {
+            host.remember(&inputs_key, inputs, top);
+        }
+        (created, inputs)
+    }
+
     async fn finish(&self, state: StageState) -> Result<String, BuildError> {
+        let inputs = self.inputs.digest(self.request, &self.declared.lock());
+        if let Some(Base { config, layers }) = self.deployed_with(&inputs).cloned() {
+            return self.cache.build_host.finish(NewImage { layers, config }, &self.request.names).await;
+        }
         let StageState { mut image, layers, .. } = state;
         image.config.labels.extend(self.request.labels.clone());
-        // The same image keeps its time, so that it has the same id again.
         let config = serde_json::to_string(&image).map_err(BuildError::build_host)?;
         if config.len() > IMAGE_DOCUMENT_BYTES_MAX {
             let limit = IMAGE_DOCUMENT_BYTES_MAX >> 20;
@@ -263,10 +309,11 @@ impl<'a> Build<'a> {
             )));
         }
         let key = Digest::new("image").with_all(layers.iter().map(|layer| &layer.0)).with(config).finish();
-        let known = self.cache.build_host.remembered(&key).filter(|_| self.cache.used);
-        let created = known.unwrap_or_else(clock::now);
-        self.cache.build_host.remember(&key, &created, layers.last());
+        let (created, inputs) = self.stamp(&key, inputs, layers.last());
         let mut config = image.finish(&created)?;
+        if let Some(inputs) = inputs {
+            config[INPUTS_FIELD] = inputs.into();
+        }
         if self.request.inline_cache {
             config[INLINE_FIELD] = self.cache.export(&layers);
         }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use tokio::sync::Mutex as Turn;
 
-use crate::{Base, BuildError, BuildHost, LayerId, Output, Progress};
+use crate::{Base, BuildError, BuildHost, LayerId, Output, Progress, clock};
 
 /// The field of an image's configuration that has the layer of each step, by its key.
 pub(crate) const INLINE_FIELD: &str = "skep.build.steps";
@@ -21,7 +21,9 @@ pub(crate) struct Cache<'a> {
     steps: Mutex<BTreeMap<String, Arc<Turn<bool>>>>,
     /// The results that images have brought.
     imported: BTreeMap<String, Option<LayerId>>,
-    /// Those of this build.
+    /// The last time at which `--no-cache` made one of the results that this build has found.
+    pub(crate) refreshed_at: Mutex<Option<String>>,
+    /// The results of this build.
     results: Mutex<BTreeMap<String, Option<LayerId>>>,
 }
 
@@ -33,6 +35,7 @@ impl<'a> Cache<'a> {
             used,
             steps: Mutex::default(),
             imported: BTreeMap::new(),
+            refreshed_at: Mutex::default(),
             results: Mutex::default(),
         }
     }
@@ -74,15 +77,21 @@ impl<'a> Cache<'a> {
             let mut steps = self.steps.lock();
             Arc::clone(steps.entry(key.to_owned()).or_default())
         };
+        let refresh_key = format!("{key} refreshed");
         let mut done = turn.lock().await;
         if (self.used || *done)
             && let Some(layer) = self.find(key).await
         {
             self.output.report(Progress::Cached { id: step }).await;
+            let mut latest = self.refreshed_at.lock();
+            *latest = latest.take().max(self.build_host.remembered(&refresh_key));
             return Ok(self.noted(key, layer));
         }
         let layer = make.await?;
         self.build_host.remember(key, layer.as_ref().map_or("", |layer| &layer.0), layer.as_ref());
+        if !self.used {
+            self.build_host.remember(&refresh_key, &clock::now(), layer.as_ref());
+        }
         *done = true;
         Ok(self.noted(key, layer))
     }

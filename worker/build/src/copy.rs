@@ -79,6 +79,8 @@ pub(crate) async fn add(
     let output = build.step_output(place.step);
     let find = urls.into_iter().map(|url| Remote::find(build, url, checksum.as_ref(), &output));
     let remotes = try_join_all(find).await?;
+    let downloads = Digest::new("downloads").with_all(transfer.sources.iter());
+    build.inputs.add(downloads.with_all(remotes.iter().map(|remote| &remote.digest)));
     transfer_files(build, state, transfer, (Origin::Context, remotes), place.step).await
 }
 

@@ -23,6 +23,7 @@ mod entry;
 mod environment;
 mod error;
 mod image;
+mod inputs;
 mod keyring;
 mod layer;
 mod mode;

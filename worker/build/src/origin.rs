@@ -14,8 +14,8 @@ use crate::{BuildError, LayerId, NamedContext, StepOutput};
 /// Files to copy from that may not be open yet.
 pub(crate) enum Origin {
     Context,
-    /// An additional context.
-    Directory(Tree),
+    /// An additional context, with its name.
+    Directory(String, Tree),
     Layers(Vec<LayerId>),
 }
 
@@ -34,8 +34,9 @@ impl Origin {
                 return Ok(Self::Layers(build.base(&name, output).await?.layers));
             }
             Some(NamedContext::Directory(root)) => {
+                let name = from.to_owned();
                 return blocking(move || {
-                    ignore(&root, None).map(|rules| Self::Directory(Tree::context(root, rules)))
+                    ignore(&root, None).map(|rules| Self::Directory(name, Tree::context(root, rules)))
                 })
                 .await;
             }
@@ -52,7 +53,7 @@ impl Origin {
     pub(crate) async fn open(&self, build: &Build<'_>) -> Result<Tree, BuildError> {
         match self {
             Self::Context => Ok(build.context.clone()),
-            Self::Directory(tree) => Ok(tree.clone()),
+            Self::Directory(_, tree) => Ok(tree.clone()),
             Self::Layers(layers) if layers.is_empty() => {
                 Err(BuildError::Refused("there are no files to copy from: that stage is empty".to_owned()))
             }
@@ -67,7 +68,7 @@ impl Origin {
         transfer: &Arc<Transfer>,
     ) -> Result<(String, Option<(Tree, Found)>), BuildError> {
         let key = match self {
-            Self::Context | Self::Directory(_) => None,
+            Self::Context | Self::Directory(..) => None,
             Self::Layers(layers) => {
                 let all = layers.iter().map(|layer| &layer.0);
                 let digest = Digest::new("files").with_all(all).with_all(transfer.sources.iter());
@@ -78,6 +79,7 @@ impl Origin {
             return Ok((known, None));
         }
         let tree = self.open(build).await?;
+        let input = Digest::new("files").with(format!("{transfer:?}"));
         let transfer = Arc::clone(transfer);
         let (digest, tree, found) = blocking(move || {
             let found = transfer.select(&tree)?;
@@ -88,6 +90,11 @@ impl Origin {
             Ok((digest.finish(), tree, found))
         })
         .await?;
+        match self {
+            Self::Context => build.inputs.add(input.with(&digest)),
+            Self::Directory(name, _) => build.inputs.add(input.with(&digest).with(name)),
+            Self::Layers(_) => {}
+        }
         if let (Some(key), Self::Layers(layers)) = (key, self) {
             build.cache.build_host.remember(&key, &digest, layers.last());
         }

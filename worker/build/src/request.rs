@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use skep_dockerfile::Network;
 
-use crate::{BuildError, Keyring};
+use crate::{Base, BuildError, Keyring};
 
 /// What to build.
 #[derive(Debug, Clone, Default)]
@@ -32,6 +32,8 @@ pub struct BuildRequest {
     pub cache_from: Vec<String>,
     /// Whether the image records its steps, so that it can be in `cache_from`.
     pub inline_cache: bool,
+    /// The image that a service runs under one of these names. It is the result if it was built from the same inputs.
+    pub deployed: Option<Base>,
     /// What takes the place of the images and stages with these names.
     pub contexts: BTreeMap<String, NamedContext>,
     /// Whether base images are pulled even if this node has them.

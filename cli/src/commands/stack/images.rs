@@ -28,6 +28,9 @@ pub(super) async fn build<'c>(client: &'c Client, deployment: &Deployment) -> Re
         }
         let mut parameters: Vec<_> = bases.iter().rev().take(BASES_MAX).cloned().collect();
         parameters.push(("stack", spec.name.clone()));
+        if deployment.resolve_image != ResolveImage::Never {
+            parameters.push(("reuse", "1".to_owned()));
+        }
         parameters.extend(release.dry_run.then(|| ("dryrun", "1".to_owned())));
         let building = image::build_for_stack(client, &build, parameters, *quiet || release.dry_run);
         let Some(id) = Box::pin(building).await? else { continue };

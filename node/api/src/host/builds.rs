@@ -112,6 +112,10 @@ pub struct ImageBuild {
     pub keys: Option<Arc<dyn BuildKeys>>,
     /// The stack within whose grants the build must stay; none if the caller has all rights.
     pub confined: Option<skep_model::StackAccess>,
+    /// The images that the services of its stack run, each as `NAME@DIGEST`.
+    pub stack_images: Vec<String>,
+    /// The one of them that has one of its names.
+    pub deployed: Option<String>,
     /// The quota of the stack that it is for.
     pub quota: Option<skep_model::Quota>,
 }

@@ -18,6 +18,8 @@ use crate::api::registries::calls::NodeRegistries;
 pub(crate) struct ConfinedBuild<'m> {
     pub(crate) machine: &'m BuildMachine,
     pub(crate) access: StackAccess,
+    /// What its services run. An admin may have built that.
+    pub(crate) stack_images: Vec<String>,
     pub(crate) registries: Arc<NodeRegistries>,
     pub(crate) keys: Option<Arc<dyn BuildKeys>>,
 }
@@ -33,6 +35,13 @@ impl ConfinedBuild<'_> {
         }
     }
 
+    /// The image of one of the stack's services, if that is what this name stands for.
+    fn as_deployed(&self, name: &str) -> Option<&String> {
+        let built = self.registries.images.store.find(name).ok().filter(|image| image.is_local())?;
+        let id = built.id.to_string();
+        self.stack_images.iter().find(|image| ImageName::split(image).digest == Some(&id))
+    }
+
     /// A step's key leaves out secrets, so another stack's result may hold what this one must not read.
     fn own(&self, key: &str) -> String {
         format!("{}\0{key}", self.access.stack)
@@ -43,6 +52,11 @@ impl ConfinedBuild<'_> {
 impl BuildHost for ConfinedBuild<'_> {
     async fn base(&self, written: &str, fresh: bool, output: &StepOutput<'_>) -> Result<Base, BuildError> {
         let name = self.machine.base_name(written);
+        if let Some(pinned) = self.as_deployed(name) {
+            return self.machine.deployed_image(pinned).await.ok_or_else(|| {
+                BuildError::Refused(format!("the image {name} is incomplete on this node: build it again"))
+            });
+        }
         let grant = Grant::new(GrantKind::Image, name);
         // A digest may be the id of any image, so a grant alone is not enough for it.
         if !self.access.allows(&grant) || ImageName::split(name).digest.is_some() {

@@ -38,6 +38,8 @@ impl BuildHost for NodeBuilds {
         let engine = self.engine.started().await?;
         let (access, keys) = (build.confined.clone(), build.keys.clone());
         let bases = build.bases.clone();
+        let deployed = build.deployed.clone();
+        let stack_images = build.stack_images.clone();
         let quota = build.quota.clone();
         let contexts = build.contexts.clone();
         let network = Some(build.network.clone())
@@ -66,10 +68,24 @@ impl BuildHost for NodeBuilds {
         let (images, registries) = (Arc::clone(&self.images), Arc::clone(&self.registries));
         let building = async move {
             let names = request.names.clone();
-            let confined = access.map(|access| ConfinedBuild { machine: &machine, access, registries, keys });
+            let confined = access.map(|access| ConfinedBuild {
+                machine: &machine,
+                access,
+                stack_images,
+                registries,
+                keys,
+            });
             let host = confined.as_ref().map_or(&machine as &dyn skep_build::BuildHost, |confined| confined);
+            let steps = async {
+                if let Some(image) = &deployed
+                    && !request.no_cache
+                {
+                    request.deployed = machine.deployed_image(image).await;
+                }
+                skep_build::build(request, host, &lines).await
+            };
             let outcome = tokio::select! {
-                outcome = skep_build::build(request, host, &lines) => Some(outcome),
+                outcome = steps => Some(outcome),
                 () = sender.closed() => None,
             };
             machine.close().await;

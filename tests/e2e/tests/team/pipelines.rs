@@ -37,6 +37,25 @@ fn a_plan_moves_no_image_name_and_a_skipped_build_is_announced() {
 }
 
 #[test]
+fn the_same_source_restarts_nothing_whoever_builds_it() {
+    let cluster = Cluster::new(2, 0);
+    let ci = Remote::with(&cluster, token(cluster.host(0), "ci --role deploy --stack shop"));
+    let services = "web: {build: ., deploy: {replicas: 0}}, \
+                    worker: {build: {dockerfile_inline: \"FROM shop-web\\nENV A=1\"}, deploy: {replicas: 0}}";
+    let file = project(&ci, "shop", "cat /proc/sys/kernel/random/uuid >/build", services);
+    let unchanged = |said: String| said.matches("is unchanged").count();
+    let up = ["up", file.as_str()];
+    cluster.host(0).skep(&up).ok();
+    assert_eq!(unchanged(ci.skep(&up).ok()), 2);
+    assert_eq!(unchanged(cluster.host(1).skep(&up).ok()), 2);
+
+    let directory = file.trim_end_matches("compose.yml");
+    ci.skep(&["build", "--no-cache", "-t", "shop-web", directory]).ok();
+    assert_eq!(unchanged(ci.skep(&up).ok()), 0);
+    assert_eq!(unchanged(cluster.host(0).skep(&up).ok()), 2);
+}
+
+#[test]
 fn a_pipeline_that_is_overtaken_during_its_build_exits_with_3() {
     let cluster = Cluster::new(1, 0);
     let admin = cluster.host(0);

@@ -3,6 +3,7 @@
 use std::fs;
 
 use super::site::{Site, args};
+use crate::{Base, BuildRequest};
 
 /// What changes, how, and which commands run again.
 type Change<'a> = (&'a str, &'a dyn Fn(), &'a [&'a str]);
@@ -81,4 +82,60 @@ async fn equal_files_of_another_stage_change_nothing() {
     site.ran();
     site.build(&text.replace("other 1", "other 2")).await;
     assert_eq!(site.ran(), ["write other 2"]);
+}
+
+const TWO_STAGES: &str = "FROM base AS a\nARG V\nCOPY a /a\nRUN write x x\nFROM base\nCOPY --from=a /x /x\n";
+
+/// Builds the image as a pipeline has long ago, with a cache of its own.
+async fn deployed(site: &Site) -> Base {
+    let mut request = site.request(TWO_STAGES);
+    request.labels.insert(skep_model::StackAccess::IMAGE_LABEL.into(), "shop".into());
+    site.run(request).await.unwrap();
+    site.fake.notes.lock().remembered.clear();
+    let mut image = Base { config: site.config(), layers: site.layers() };
+    image.config["created"] = "2020-01-01T00:00:00Z".into();
+    image
+}
+
+#[tokio::test]
+async fn only_the_same_inputs_keep_the_deployed_image() {
+    type Edit = fn(&Site, &mut BuildRequest);
+    let edits: [(Edit, bool); 9] = [
+        (|site, _| site.write("not copied", ""), true),
+        (|_, request| request.args = args(&[("HTTP_PROXY", "p")]), true),
+        (|site, _| site.write("a", "new"), false),
+        (|site, _| site.image("base", serde_json::json!({}), &[("new", "")]), false),
+        (|_, request| request.args = args(&[("V", "2")]), false),
+        (|_, request| request.dockerfile.push_str("USER app"), false),
+        (|_, request| request.target = Some("a".into()), false),
+        (|_, request| request.labels = [("a".into(), "b".into())].into(), false),
+        (|_, request| request.no_cache = true, false),
+    ];
+    for (number, (edit, is_kept)) in edits.into_iter().enumerate() {
+        let site = Site::new(&[("a", "a")]);
+        let image = deployed(&site).await;
+        let mut request = BuildRequest { deployed: Some(image.clone()), ..site.request(TWO_STAGES) };
+        edit(&site, &mut request);
+        site.run(request).await.unwrap();
+        assert_eq!(site.config() == image.config, is_kept, "edit {number}");
+    }
+}
+
+#[tokio::test]
+async fn a_build_without_the_cache_replaces_the_deployed_image_at_the_next_deployment() {
+    let site = Site::new(&[("a", "a")]);
+    let deployed = Some(deployed(&site).await);
+    let fresh = site.run(BuildRequest { no_cache: true, ..site.request(TWO_STAGES) }).await.unwrap();
+    assert_eq!(site.run(BuildRequest { deployed, ..site.request(TWO_STAGES) }).await.unwrap(), fresh);
+}
+
+#[tokio::test]
+async fn an_image_with_the_same_content_keeps_its_id_whatever_its_inputs() {
+    let site = Site::new(&[("a", "a")]);
+    let first = site.build(TWO_STAGES).await;
+    assert_eq!(site.build(&format!("# A comment.\n{TWO_STAGES}")).await, first);
+    // As in the cache of an older version.
+    site.fake.notes.lock().remembered.retain(|key, _| !key.ends_with(" inputs"));
+    site.build(TWO_STAGES).await;
+    assert!(site.config().get(crate::inputs::INPUTS_FIELD).is_none());
 }

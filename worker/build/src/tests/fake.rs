@@ -26,7 +26,7 @@ pub(crate) struct Fake {
 
 #[derive(Default)]
 pub(crate) struct Notes {
-    remembered: BTreeMap<String, String>,
+    pub(crate) remembered: BTreeMap<String, String>,
     pub(crate) bases: BTreeMap<String, Base>,
     pub(crate) runs: Vec<RunRequest>,
     pub(crate) views: usize,

@@ -14,18 +14,20 @@ use sha2::{Digest, Sha256};
 use skep_build::{
     Base, BuildError, BuildHost, Channel, Download, Keyring, LayerId, NewImage, RunRequest, StepOutput, View,
 };
-use skep_image::{BuildLayers, UnpackedDirectory};
+use skep_image::{BuildLayers, Image, UnpackedDirectory};
 use skep_model::{Content, ImageReference, PullPolicy, Quota, TaskMessage};
 use skep_runtime::Latest;
 use tokio::sync::OwnedRwLockReadGuard;
 
 use crate::engine::Engine;
 use crate::error::EngineError;
-use crate::images::ImageRequest;
 use crate::images::merged_view::{MergedView, view};
+use crate::images::{ImageRequest, ImageSearch};
 
 /// How long the result of a step is remembered, unless its layer goes first.
 const STEP_KEPT: Duration = Duration::from_secs(30 * 24 * 3600);
+/// How long a build waits for another node to send the image that is deployed.
+const DEPLOYED_IMAGE_WAIT: Duration = Duration::from_secs(120);
 
 /// Builds one image on this node.
 #[derive(Debug)]
@@ -88,10 +90,7 @@ impl BuildMachine {
 
     /// The image that a Dockerfile gets under this name.
     pub fn base_name<'a>(&'a self, name: &'a str) -> &'a str {
-        let canonical = |name: &str| name.parse::<ImageReference>().ok().map(|name| name.canonical());
-        let is_meant =
-            |base: &&String| base.split_once('@').is_some_and(|(own, _)| canonical(own) == canonical(name));
-        self.bases.iter().find(is_meant).map_or(name, String::as_str)
+        self.bases.iter().find(|base| ImageReference::is_pin_of(base, name)).map_or(name, String::as_str)
     }
 
     /// Makes the directories, and removes old results from them. Blocks.
@@ -119,6 +118,37 @@ impl BuildMachine {
         if let Ok(Err(error)) = kept.await {
             tracing::warn!(%error, "cannot keep the layers of a build for later ones");
         }
+    }
+
+    /// The image that a service runs, from this node or another. Without it, a build only makes a new one.
+    pub async fn deployed_image(&self, name: &str) -> Option<Base> {
+        let images = &self.engine.images;
+        let image = match images.find(name).await {
+            Ok(image) => image,
+            Err(_) => {
+                let progress = Latest::new(TaskMessage::None);
+                let fetching = images.image_of_swarm(name, ImageSearch::Certain, &progress);
+                let Ok(Ok(fetched)) = self.engine.env.timeout(DEPLOYED_IMAGE_WAIT, fetching).await else {
+                    return None;
+                };
+                fetched?
+            }
+        };
+        self.open_image(name, image).await.ok()
+    }
+
+    async fn open_image(&self, name: &str, image: Image) -> Result<Base, BuildError> {
+        let (images, id) = (self.engine.images.store.clone(), image.id);
+        let config = self.keep(move |_| images.raw_config(&id)).await?;
+        let config = serde_json::from_slice(&config).map_err(BuildError::build_host)?;
+        let layers: Vec<LayerId> = image.layers.into_iter().map(LayerId).collect();
+        if !self.has(&layers).await {
+            return Err(BuildError::build_host(format!(
+                "the image {name} was removed a moment ago, or an older version of Skep has left files out of its \
+                 layers: pull or build it again"
+            )));
+        }
+        Ok(Base { config, layers })
     }
 
     /// The client's login for an image's registry. It is not asked without need, because that may prompt for a password.
@@ -166,17 +196,7 @@ impl BuildHost for BuildMachine {
                 }
             }
         };
-        let (images, id) = (self.engine.images.store.clone(), image.id);
-        let config = self.keep(move |_| images.raw_config(&id)).await?;
-        let config = serde_json::from_slice(&config).map_err(BuildError::build_host)?;
-        let layers: Vec<LayerId> = image.layers.into_iter().map(LayerId).collect();
-        if !self.has(&layers).await {
-            return Err(BuildError::build_host(format!(
-                "the image {name} was removed a moment ago, or an older version of Skep has left files out of its \
-                 layers: pull or build it again"
-            )));
-        }
-        Ok(Base { config, layers })
+        self.open_image(name, image).await
     }
 
     async fn view(&self, layers: &[LayerId]) -> Result<Box<dyn View>, BuildError> {

@@ -8,6 +8,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use futures::{StreamExt, stream};
 use serde::de::DeserializeOwned;
+use skep_model::{ImageReference, ReleaseState, Service};
 use skep_rest::BuildPruned;
 
 use super::build_keys::SentKeys;
@@ -69,7 +70,20 @@ async fn start(
     }
     confine_build(api, image_host, &mut build).await?;
     let stack = build.confined.as_ref().map(|access| access.stack.as_str()).or(params.get("stack"));
-    build.quota = stack.and_then(|stack| api.managing().ok()?.control.view().quota_of(stack).cloned());
+    if let Some(stack) = stack.map(str::to_owned)
+        && let Ok(managing) = api.managing()
+    {
+        let view = managing.control.view();
+        build.quota = view.quota_of(&stack).cloned();
+        let services = view.stack_services(&stack);
+        let specs = services.iter().flat_map(|service| service.previous_spec.iter().chain([&service.spec]));
+        let images = specs.filter(|spec| spec.stack() == Some(&stack)).map(|spec| &spec.task.container.image);
+        build.stack_images = images.filter(|image| image.contains('@')).cloned().collect();
+        if params.flag("reuse") {
+            build.deployed =
+                services.iter().find_map(|service| reusable_image(service, &build.names)).cloned();
+        }
+    }
     // A plan is refused for the same names as its deployment, but moves none.
     if params.flag("dryrun") {
         build.names.clear();
@@ -102,6 +116,14 @@ async fn start(
     Ok((lines, events))
 }
 
+/// The service's image if it has one of these names. That of a failed release may be what is wrong.
+fn reusable_image<'s>(service: &'s Service, names: &[String]) -> Option<&'s String> {
+    let has_failed = service.releases.as_ref().is_some_and(|it| it.wanted.state == ReleaseState::Failed);
+    let spec = if has_failed { service.previous_spec.as_ref()? } else { &service.spec };
+    let image = &spec.task.container.image;
+    names.iter().any(|name| ImageReference::is_pin_of(image, name)).then_some(image)
+}
+
 fn request(params: &Params, headers: &HeaderMap) -> Result<ImageBuild, Refusal> {
     params.refuse("squash", "squashing the layers of a build (squash=)")?;
     if params.get("outputs").is_some_and(|outputs| !matches!(outputs, "null" | "[]")) {
@@ -128,6 +150,8 @@ fn request(params: &Params, headers: &HeaderMap) -> Result<ImageBuild, Refusal> 
             .collect(),
         file: None,
         confined: None,
+        stack_images: Vec::new(),
+        deployed: None,
         quota: None,
         platform: params.get("platform").map(str::to_owned),
         keys: Some(Arc::new(SentKeys::read(headers, json(params, "ssh")?)?)),
