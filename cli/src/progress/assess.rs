@@ -70,10 +70,10 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
     let count = Count::of(service, &mine);
     let update = baseline.update_of(service);
     let is_under_way = update.is_some_and(|update| update.is_under_way());
-    let of_update = || update.and_then(|update| Ending::of_update(service, update, &mine, baseline));
-    let ended = Ending::of_steps(service).or_else(of_update).or_else(|| Ending::of_stop(service, baseline));
-    let failure = release.filter(|release| release.state == "failed");
-    let ended = ended.or_else(|| Some(Ending::of_release(service, failure?, &mine)));
+    let ended = Ending::of_steps(service)
+        .or_else(|| Ending::of_update(service, update?, &mine, baseline))
+        .or_else(|| Ending::of_stop(service, baseline))
+        .or_else(|| Ending::of_release(service, release?, &mine, baseline));
     let has_verdict = release.is_none_or(|release| matches!(release.state.as_str(), "proven" | "idle"));
     let is_deferred = baseline.follows_revision && release.is_some_and(|release| release.deferred);
     let scheduled = |service, phase| ServiceProgress {

@@ -1,6 +1,7 @@
 //! The reasons to stop waiting for a service, and their messages.
 
 use skep_client::Failure;
+use skep_model::TaskErrorKind;
 use skep_rest::{ReleaseStatus, Service, Task, UpdateFailure, UpdateStatus};
 
 use super::advice::{fix, is_rotation, way_back};
@@ -77,8 +78,24 @@ impl Ending {
         Some(if service.update_status.is_some() { Self::Paused(text) } else { Self::Failing(text) })
     }
 
+    /// The ending that the state of the newest release gives, if any.
+    pub(super) fn of_release(
+        service: &Service,
+        release: &ReleaseStatus,
+        tasks: &[&Task],
+        baseline: &Baseline,
+    ) -> Option<Self> {
+        match release.state.as_str() {
+            "failed" => Some(Self::of_failure(service, release, tasks)),
+            "waiting" if !baseline.follows_revision && !baseline.is_operating => {
+                Self::of_dependency(service, tasks)
+            }
+            _ => None,
+        }
+    }
+
     /// The ending for a release that has failed without an update, as a first one does.
-    pub(super) fn of_release(service: &Service, release: &ReleaseStatus, tasks: &[&Task]) -> Self {
+    fn of_failure(service: &Service, release: &ReleaseStatus, tasks: &[&Task]) -> Self {
         let failed = tasks.iter().filter(|task| ended_badly(task) && is_current(service, task));
         match failed.max_by_key(|task| &task.created_at) {
             Some(task) => Self::of_task(service, task),
@@ -101,6 +118,20 @@ impl Ending {
                 ))
             },
         )
+    }
+
+    /// The ending for a release that cannot start, because it came with one of another service that was rolled back.
+    fn of_dependency(service: &Service, tasks: &[&Task]) -> Option<Self> {
+        let held = tasks.iter().find(|task| {
+            matches!(task.desired_state.as_str(), "ready" | "running")
+                && is_current(service, task)
+                && task.status.error_kind() == Some(TaskErrorKind::DependencyRolledBack)
+        })?;
+        let name = &service.spec.name;
+        Some(Self::Paused(format!(
+            "The update of {name} is {}.\nTo change the version that runs, first take it back too: skep service rollback {name}",
+            held.status.err
+        )))
     }
 
     pub(super) fn is_by_user(&self) -> bool {

@@ -26,6 +26,7 @@ mod assess_test;
 
 pub(crate) use display::ProgressDisplay;
 pub(crate) use goal::{Goal, steps_id};
+pub(crate) use patience::is_migration;
 pub(crate) use retry::get as get_patiently;
 pub(crate) use revision::check_not_replaced;
 pub(crate) use root::root_rotated;

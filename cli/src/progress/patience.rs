@@ -33,15 +33,18 @@ impl Patience {
     }
 }
 
-/// Whether a service runs whose end another one waits for.
-pub(super) fn is_migrating(services: &[Service]) -> bool {
-    let awaited = services.iter().flat_map(|it| it.spec.depends_on.iter().flatten());
-    let mut awaited = awaited.filter(|it| it.condition == "service_completed_successfully");
-    let is_at_work = |service: &Service| {
-        service.spec.task_template.restart_policy.as_ref().is_some_and(|it| it.condition != "any")
-            && service.service_status.is_some_and(|it| it.running_tasks > 0)
-    };
-    awaited.any(|it| services.iter().any(|own| own.spec.name == it.service && is_at_work(own)))
+/// Whether the service is meant to end, and another one waits for that. Older daemons do not say so.
+pub(crate) fn is_migration(stack: &[Service], service: &Service) -> bool {
+    let may_end = service.spec.task_template.restart_policy.as_ref().is_some_and(|it| it.condition != "any");
+    let mut dependencies = stack.iter().flat_map(|other| other.spec.depends_on.iter().flatten());
+    may_end
+        && dependencies
+            .any(|it| it.service == service.spec.name && it.condition == "service_completed_successfully")
+}
+
+pub(super) fn is_migrating(stack: &[Service]) -> bool {
+    let runs = |service: &Service| service.service_status.is_some_and(|status| status.running_tasks > 0);
+    stack.iter().any(|service| runs(service) && is_migration(stack, service))
 }
 
 #[cfg(test)]

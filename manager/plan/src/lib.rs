@@ -100,13 +100,13 @@ pub use rebalance::{Move, Rebalance, moves};
 pub use reconciler::{Plan, Reconciler};
 pub use release::{
     DeployKind, NoRollback, PreStartSteps, Recovery, ReleaseStates, RollbackOptions, RollbackTarget,
-    Transition, defer_taken_routes, depends_on, follows_rollback, inherited_pauses, is_same_release,
-    is_unproven, monitor_time, reached_spec, records_proof, release_state, releases_of, rollback_advice,
-    rollback_target, runs_once, serving_release, stores_releases, waits_for_health,
+    Transition, defer_taken_routes, depends_on, follows_rollback, inherited_pauses, is_migration_among,
+    is_same_release, is_unproven, monitor_time, reached_spec, records_proof, release_state, releases_of,
+    rollback_advice, rollback_target, runs_once, serving_release, stores_releases, waits_for_health,
 };
 pub use removed_services::RemovedServices;
 pub use replicated::Replicated;
-pub use restart::{Restart, failed_for_good, gave_up, should_restart};
+pub use restart::{Restart, dismiss_dead_replicas, failed_for_good, gave_up, should_restart};
 pub use root_rotation::RootRotations;
 pub use round::plan_once;
 pub use runs::{Schedules, cancelled_tasks, current_run, started, unfinished_tasks};

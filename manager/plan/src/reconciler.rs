@@ -56,6 +56,13 @@ pub struct Plan {
 }
 
 impl Plan {
+    /// Whether this much time has passed since `start`. If not, the planners run again when it has.
+    pub(crate) fn has_passed(&mut self, start: Timestamp, time: std::time::Duration, now: Timestamp) -> bool {
+        let Some(end) = start.wait_end(time, now) else { return true };
+        self.wake(end);
+        false
+    }
+
     /// Adds a group of changes, unless it is empty.
     pub fn group(&mut self, changes: impl IntoIterator<Item = Change>) {
         let group: Vec<Change> = changes.into_iter().collect();

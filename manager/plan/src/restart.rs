@@ -9,6 +9,7 @@ use skep_model::{
 };
 use skep_store::View;
 
+use crate::allocator::lacks_static_address;
 use crate::handover::{config_of, stays_for_now};
 use crate::new_task::{dismiss, goal, replacement};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
@@ -121,6 +122,17 @@ pub fn failed_for_good<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<
         .find(|task| task.status.state != TaskState::Complete && gave_up(view, task))
 }
 
+/// The changes that free the slots of replicas which are down for good, so that the orchestrator fills them again.
+pub fn dismiss_dead_replicas(view: &View, service: &Service, now: Timestamp) -> Vec<Change> {
+    if service.spec.mode.is_job() {
+        return Vec::new();
+    }
+    // A server that has ended is down, whatever its exit code.
+    let is_down = |task: &Task| task.status.state != TaskState::Complete || service.spec.uses_ingress();
+    let dead = view.wanted_tasks(service.id).filter(|task| gave_up(view, task) && is_down(task));
+    dead.filter_map(|task| dismiss(task, TaskState::Shutdown, now, &StopReason::ServiceRestarted)).collect()
+}
+
 /// Whether the policy replaces a task after this outcome, ignoring the maximum. For jobs this is not called
 /// for completed tasks.
 fn wants_restart(policy: &RestartPolicy, task: &Task) -> bool {
@@ -224,6 +236,12 @@ fn start(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan:
     let stopping = others.iter().filter(|old| !old.is_wanted() && may_run(view, old));
     match stopping.map(give_up).max().filter(|end| now < *end) {
         Some(end) => plan.wake(end),
+        None if lacks_static_address(view, task) => {
+            let again = replacement(view, now, service, task, task.spec_version, now);
+            let again = Task { desired: goal(service), restarts: task.restarts.clone(), ..again };
+            let removed = dismiss(task, TaskState::Remove, now, &StopReason::Surplus);
+            plan.group(removed.into_iter().chain([Change::Create(again.into())]));
+        }
         None => plan.group([Change::Update(Task { desired: goal(service), ..Task::clone(task) }.into())]),
     }
 }

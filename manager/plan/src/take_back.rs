@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{Availability, Change, Node, StopReason, Task, TaskState, Timestamp, limits};
+use skep_model::{Availability, Change, Node, StopReason, Task, TaskError, TaskState, Timestamp, limits};
 use skep_store::View;
 
 use crate::new_task::{dismiss, goal};
@@ -40,7 +40,9 @@ pub fn taken_back(view: &View, node: &Node, now: Timestamp) -> Vec<Change> {
         let is_free = match successors[..] {
             [] => task.slot == 0,
             [next] => {
-                !next.is_given() && next.restarts.as_ref().is_some_and(|it| it.replaces == Some(task.id))
+                let replaces_it = next.restarts.as_ref().is_some_and(|it| it.replaces == Some(task.id));
+                let waits_for_it = matches!(next.status.error.as_deref(), Some(TaskError::RunLost { .. }));
+                !next.is_given() && (replaces_it || waits_for_it)
             }
             _ => false,
         };

@@ -109,6 +109,20 @@ impl ControlApi {
             .await
     }
 
+    /// Replaces the tasks that have ended and that the restart policy leaves down. The others keep running.
+    ///
+    /// # Errors
+    /// If the service does not exist.
+    pub async fn restart_dead_replicas(&self, reference: &str) -> Result<(), ControlError> {
+        let now = self.env.now();
+        self.writer
+            .change(|view| {
+                let changes = skep_plan::dismiss_dead_replicas(view, view.find_service(reference)?, now);
+                Ok((Transaction { changes }, ()))
+            })
+            .await
+    }
+
     /// Replaces the tasks of the release that runs. Unlike a forced update, it does not retry one that has failed.
     ///
     /// # Errors
@@ -239,7 +253,10 @@ fn rollback_warnings(
 ) -> Vec<String> {
     let name = &service.spec.name;
     let mut warnings = Vec::new();
-    if skep_plan::follows_rollback(view, service) {
+    // No rollback returns to a release that has failed.
+    let left = service.releases.as_ref().and_then(|releases| releases.earlier.last());
+    let has_left_failure = left.is_some_and(|release| release.state == skep_model::ReleaseState::Failed);
+    if skep_plan::follows_rollback(view, service) && !has_left_failure {
         let mut text = format!(
             "the last change of {name} was a rollback, so this one returns to the release that it left ({})",
             target.task.container.image

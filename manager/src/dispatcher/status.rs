@@ -116,4 +116,5 @@ fn merge_running_time(view: &View, known: &TaskStatus, reported: &mut TaskStatus
     } else {
         container.monitored_ms.max(before)
     };
+    container.may_take_over &= container.monitored_ms.is_some();
 }

@@ -17,7 +17,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1079,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1081,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );
@@ -153,7 +153,8 @@ fn has_open_ports(status: &TaskStatus) -> bool {
 
 /// What format 10 has added for the states of releases, if the object has any of it.
 fn for_release_states(object: &Object) -> Option<&'static str> {
-    let is_monitored = |status: &TaskStatus| status.container.iter().any(|it| it.monitored_ms.is_some());
+    let is_monitored =
+        |status: &TaskStatus| status.container.iter().any(|it| it.monitored_ms.is_some() || it.may_take_over);
     match object {
         // A setting in its spec may need a later format.
         Object::Service(own) if own.spec.needed_format().0 > Cluster::FORMAT_RELEASE_STATES => None,

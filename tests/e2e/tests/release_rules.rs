@@ -43,6 +43,7 @@ x-script: &script
   secrets: [users]
   volumes: ["./runs:/runs"]
 secrets: {{users: {{external: true}}}}
+networks: {{lan: {{external: true}}}}
 services: {{{services}}}
 "#
             );
@@ -154,5 +155,52 @@ services: {{{services}}}
         shop.rotate(&["--skip-pre-start"]).ok();
         assert!(shop.skep("service rollback shop_web").failed().contains("--restore-secrets"));
         assert_eq!(shop.skep("service exec shop_web cat /run/secrets/users").ok(), "ann:second");
+    }
+
+    #[test]
+    fn a_successor_that_cannot_serve_stops_no_task() {
+        let shop = Shop::new();
+        shop.skep("network create -d overlay --subnet 172.20.0.0/24 lan").ok();
+        let checked = "healthcheck: {test: [CMD, cat, /index.html], interval: 200ms}, \
+                       deploy: {update_config: {order: start-first, monitor: 1ms}}";
+        let fixed = "networks: {lan: {ipv4_address: 172.20.0.53}}";
+        let services = format!("web: {{<<: *app, {checked}}}, dns: {{<<: *app, {fixed}}}");
+        shop.up(1, &services).ok();
+        let running = || shop.skep("ps -q").ok();
+        let before = running();
+        assert_eq!(shop.skep("service update --entrypoint false shop_web").code, 6);
+        assert_eq!(shop.skep("service update --mount-add type=bind,src=/missing,dst=/x shop_dns").code, 6);
+        assert_eq!(running(), before);
+
+        shop.up(2, &services).ok();
+        assert_eq!(shop.skep("service exec shop_dns wget -qO- 172.20.0.53").ok(), "2");
+    }
+
+    #[test]
+    fn start_replaces_only_the_replica_that_is_down() {
+        let shop = Shop::new();
+        shop.up(1, "web: {<<: *app, restart: 'no', deploy: {replicas: 2, update_config: {monitor: 1ms}}}")
+            .ok();
+        let before = shop.skep("ps -q").ok();
+        let (killed, spared) = before.split_once('\n').unwrap();
+        shop.skep(&format!("kill {killed}")).ok();
+        until("one replica is down", || (shop.replicas("web") == "1/2").then_some(()));
+        shop.skep("start shop").ok();
+        assert_eq!(shop.replicas("web"), "2/2");
+        assert!(shop.skep("ps -q").ok().contains(spared));
+    }
+
+    #[test]
+    fn an_update_that_waits_for_a_release_which_was_rolled_back_says_what_helps() {
+        let shop = Shop::new();
+        let worker = "worker: {<<: *app, depends_on: [web]}";
+        shop.up(1, &format!("web: *app, {worker}")).ok();
+        shop.up(2, &format!("web: {{<<: *app, {FAILING_STEP}}}, {worker}")).failed();
+        shop.skep("service rollback shop_web").ok();
+        let update = || shop.skep("service update --env-add A=1 shop_worker");
+        assert!(update().failed().contains("skep service rollback shop_worker"));
+        shop.skep("service rollback shop_worker").ok();
+        update().ok();
+        assert_eq!(shop.skep("service exec shop_worker cat /index.html").ok(), "1");
     }
 }

@@ -393,3 +393,20 @@ async fn only_a_task_that_is_still_running_is_reported_to_have_lasted() {
     tokio::time::sleep(Duration::from_secs(10)).await;
     assert_eq!(reported(ids[0]), Some(5_000), "the next session hears it again");
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_start_first_task_may_take_over_before_its_monitor_time_ends() {
+    let bench = Bench::new();
+    let _agent = bench.start();
+    let monitor = Duration::from_secs(60);
+    let mut task = TaskAssignment { monitor: Some(monitor), ..assignment(7, TaskState::Running) };
+    let order = skep_model::UpdateOrder::StartFirst;
+    Arc::make_mut(&mut task.spec).update =
+        Some(skep_model::UpdateConfig { order, monitor, ..Default::default() });
+    bench.send(true, vec![task], vec![]);
+    for (seconds, wanted) in [(4, (false, Some(0))), (2, (true, Some(0))), (55, (true, Some(60_000)))] {
+        tokio::time::sleep(Duration::from_secs(seconds)).await;
+        let container = bench.script.reports.get().pop().unwrap().status.container.unwrap();
+        assert_eq!((container.may_take_over, container.monitored_ms), wanted);
+    }
+}

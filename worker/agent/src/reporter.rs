@@ -48,7 +48,8 @@ impl Outbox {
     /// Adds a new status of a task, replacing an older one.
     pub(crate) fn put(&self, task: TaskId, status: TaskStatus) {
         self.waiting.update(|waiting| {
-            let has_lasted = status.container.as_ref().is_some_and(|it| it.monitored_ms > Some(0));
+            let has_lasted =
+                status.container.as_ref().is_some_and(|it| it.monitored_ms > Some(0) || it.may_take_over);
             self.proofs.update(|proofs| {
                 proofs.remove(&task);
                 if has_lasted && status.state == TaskState::Running {

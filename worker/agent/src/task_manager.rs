@@ -6,7 +6,9 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use skep_executor::{Controller, ControllerError, TaskAction, next_step};
-use skep_model::{ContainerStatus, TaskAssignment, TaskError, TaskMessage, TaskState, TaskStatus, deadlines};
+use skep_model::{
+    ContainerStatus, TaskAssignment, TaskError, TaskMessage, TaskState, TaskStatus, UpdateOrder, deadlines,
+};
 use skep_runtime::{Backoff, Latest};
 
 use crate::local_restarts::LocalRestarts;
@@ -167,33 +169,55 @@ impl TaskManager {
         let mut seen = controller.progress(1).now_or_never().map_or(1, |(version, _)| version);
         loop {
             let env = self.shared.env.clone();
-            let (since, time) = self.monitored.unwrap_or_default();
+            let (since, monitor) = self.monitored.unwrap_or_default();
+            let time = self.pending_handover().map_or(monitor, |handover| handover.min(monitor));
             let is_monitored = self.monitored.is_some() && self.status.state == TaskState::Running;
             let (version, message) = tokio::select! {
                 biased;
                 done = &mut call => return done,
                 changed = controller.progress(seen) => changed,
                 () = env.sleep(since.saturating_add(time).saturating_sub(env.uptime())), if is_monitored => {
-                    self.report_running_time(time).await;
+                    self.report_running_time(time, monitor).await;
                     continue;
                 }
             };
             seen = version;
             self.status.message = message;
             if self.status.state == TaskState::Running {
-                let monitored_ms = self.status.container.as_ref().and_then(|it| it.monitored_ms);
-                self.status.container =
-                    controller.status().await.map(|it| Box::new(ContainerStatus { monitored_ms, ..it }));
+                let known = self.status.container.as_deref().cloned().unwrap_or_default();
+                let ContainerStatus { monitored_ms, may_take_over, .. } = known;
+                self.status.container = controller
+                    .status()
+                    .await
+                    .map(|it| Box::new(ContainerStatus { monitored_ms, may_take_over, ..it }));
             }
             self.shared.outbox.put(self.assignment.get().id, self.status.clone());
         }
     }
 
-    async fn report_running_time(&mut self, time: Duration) {
-        self.monitored = None;
+    /// After what running time the task's predecessor may stop. None if that does not wait, or the time has been reported.
+    fn pending_handover(&self) -> Option<Duration> {
+        if self.status.container.as_ref()?.may_take_over {
+            return None;
+        }
+        let configs = self.assignment.read(|task| [task.spec.update, task.spec.rollback]);
+        let overlapping =
+            configs.into_iter().flatten().filter(|config| config.order == UpdateOrder::StartFirst);
+        overlapping.map(|config| config.handover_time()).max()
+    }
+
+    /// Reports that the task has run for this much of its monitor time, unless it has ended.
+    async fn report_running_time(&mut self, time: Duration, monitor: Duration) {
         let has_ended = self.controller.status().await.is_some_and(|container| container.exit_code.is_some());
+        if has_ended || time == monitor {
+            self.monitored = None;
+        }
         if !has_ended && let Some(container) = &mut self.status.container {
-            container.monitored_ms = Some(u64::try_from(time.as_millis()).unwrap_or(u64::MAX).max(1));
+            if time == monitor {
+                container.monitored_ms = Some(u64::try_from(time.as_millis()).unwrap_or(u64::MAX).max(1));
+            } else {
+                container.may_take_over = true;
+            }
             self.shared.outbox.put(self.assignment.get().id, self.status.clone());
         }
     }
@@ -208,9 +232,8 @@ impl TaskManager {
         match self.with_progress(controller.start()).await {
             Ok(()) => {
                 let mut container = self.controller.status().await.map(Box::new);
-                // No client must be sent to a server that ended before it was ready.
-                let has_ended = container.as_ref().is_some_and(|container| container.exit_code.is_some());
-                if has_ended && self.assignment.read(|task| task.spec.uses_ingress()) {
+                let exit_code = container.as_ref().and_then(|container| container.exit_code);
+                if exit_code.is_some_and(|code| self.has_missed_readiness(code)) {
                     return self.watch().await;
                 }
                 self.restarts.has_seen_process |=
@@ -229,6 +252,19 @@ impl TaskManager {
             Err(error) if error.is_temporary() => Err(error),
             Err(error) => Ok(self.failed(TaskState::Failed, TaskMessage::Starting, &error).await),
         }
+    }
+
+    /// Whether a program that has ended during its start must not be reported as running. For a server, or with a health check,
+    /// that means ready: clients would be sent to it, its dependants would start, and its predecessor would stop.
+    fn has_missed_readiness(&self, exit_code: i32) -> bool {
+        let spec = self.assignment.read(|task| Arc::clone(&task.spec));
+        // The check may also come from the image.
+        let has_health_check = spec.task.container.health.is_some()
+            || matches!(
+                self.status.message,
+                TaskMessage::WaitingForHealth | TaskMessage::NeverHealthy { .. }
+            );
+        spec.uses_ingress() || (has_health_check && exit_code != 0)
     }
 
     async fn until_volumes_are_free(&self) {

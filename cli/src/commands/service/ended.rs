@@ -5,6 +5,7 @@ use skep_rest::{Service, Task};
 
 use super::exec::wanted_tasks;
 use super::state::Change;
+use crate::progress::is_migration;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ServiceExit {
@@ -26,6 +27,19 @@ impl ServiceExit {
             .then_some(Self::Completed)
             .or(all(&["complete", "failed", "rejected"]).then_some(Self::Failed)))
     }
+}
+
+/// Whether one of its replicas is down and is not replaced. A server that has ended is down, whatever its exit code.
+pub(super) async fn has_dead_replica(client: &Client, service: &Service) -> Result<bool, Failure> {
+    let Ok(spec) = skep_model::ServiceSpec::try_from(service.spec.clone()) else { return Ok(false) };
+    if spec.mode.is_job() || spec.mode.is_global() || spec.mode.replicas() == Some(0) {
+        return Ok(false);
+    }
+    Ok(wanted_tasks(client, &service.id).await?.iter().any(|task| match task.status.known_state() {
+        "failed" | "rejected" => true,
+        "complete" => spec.uses_ingress(),
+        _ => false,
+    }))
 }
 
 /// Leaves out the migrations and seeds. Restarting their stack, or stopping and starting it, would run them again.
@@ -55,10 +69,7 @@ async fn is_left_alone(
     }
     Ok(match ServiceExit::of(client, service).await? {
         Some(ServiceExit::Completed) => true,
-        // An older daemon does not say whether it is a migration.
-        Some(ServiceExit::Failed) => {
-            release.runs_once || (service.release_status.is_none() && is_awaited(stack, service))
-        }
+        Some(ServiceExit::Failed) => release.runs_once || is_migration(stack, service),
         None if change != Change::Restart => false,
         // A seed that waits for a migration has nothing to restart, and may have finished when its turn comes.
         None => {
@@ -67,11 +78,6 @@ async fn is_left_alone(
             release.runs_once || wanted_tasks(client, &service.id).await?.iter().all(is_waiting)
         }
     })
-}
-
-fn is_awaited(stack: &[Service], service: &Service) -> bool {
-    let mut dependencies = stack.iter().flat_map(|it| it.spec.depends_on.iter().flatten());
-    dependencies.any(|it| it.service == service.spec.name && it.condition == "service_completed_successfully")
 }
 
 fn may_end(Service { spec, .. }: &Service) -> bool {

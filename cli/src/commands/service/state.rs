@@ -7,7 +7,7 @@ use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::{STOPPED_LABEL, SUSPENDED_LABEL};
 use skep_rest::{Service, ServiceSpec, ServiceUpdated};
 
-use super::ended::{ServiceExit, without_scripts};
+use super::ended::{ServiceExit, has_dead_replica, without_scripts};
 use super::flags::WaitFlags;
 use crate::commands::job;
 use crate::commands::names::{self, NamedObject};
@@ -92,7 +92,15 @@ async fn begin(
     let is_finished = service.release_status.as_ref().is_some_and(|release| release.finished);
     let has_ended =
         change == Change::Start && (is_finished || ServiceExit::of(client, &service).await?.is_some());
-    let change = if has_ended { Change::Restart } else { change };
+    let only_dead = change == Change::Start && !has_ended && has_dead_replica(client, &service).await?;
+    if only_dead && service.release_status.is_none() {
+        let name = &service.spec.name;
+        output::warning(&format!(
+            "WARNING: a replica of {name} stays down, because older managers can only restart all: skep restart {name}"
+        ));
+        return Ok(None);
+    }
+    let change = if has_ended || only_dead { Change::Restart } else { change };
     let mut spec = service.spec;
     let is_changed = apply(&mut spec, change)?;
     let is_schedule = spec.schedule.is_some() && change != Change::Restart;
@@ -111,8 +119,8 @@ async fn begin(
     if is_changed {
         let path = Query::new(format!("/services/{}/update", service.id));
         let path = path.with("version", service.version.index.to_string());
-        // Daemons that do not know this parameter go by the spec.
-        let path = path.with_flag("restart", change == Change::Restart);
+        // Daemons that do not know these parameters go by the spec.
+        let path = path.with_flag("restart", change == Change::Restart).with_flag("dead", only_dead);
         let _: ServiceUpdated = client.post(path.as_str(), &spec).await?;
     }
     if is_schedule && change == Change::Stop {

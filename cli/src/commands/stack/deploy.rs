@@ -42,7 +42,7 @@ pub(crate) struct Deploy {
     /// Suppress progress output.
     #[arg(short, long)]
     quiet: bool,
-    /// Maximum time to wait for the services.
+    /// Maximum time to wait for the services, in addition to the trial time of a canary.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "5m")]
     timeout: Duration,
     #[command(flatten)]

@@ -30,4 +30,4 @@ pub(crate) use addresses::Addresses;
 pub use network::{overlapping, relocations};
 pub use planner::Allocator;
 pub use pools::{clear_pool, pools_are_covered};
-pub(crate) use static_address::{address_conflict, static_places};
+pub(crate) use static_address::{address_conflict, lacks_static_address, prepared_node, static_places};

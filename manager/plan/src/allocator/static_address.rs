@@ -1,13 +1,17 @@
 //! Static addresses (`ipv4_address`): nobody else gets one, and a service's tasks have it one after the other.
+//!
+//! While the old task has the address, its successor is prepared with another one. That shows whether its image and mounts
+//! work before the old task stops. It never starts: the restart supervisor replaces it with a task that has the address.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
-use skep_model::{NetworkId, Service, ServiceSpec, Task, TaskError, TaskNetwork, TaskState};
+use skep_model::{NetworkId, NodeId, Service, ServiceSpec, Task, TaskError, TaskNetwork, TaskState};
 use skep_store::View;
 
 use crate::obstacles::competes;
-use crate::slots::may_run;
+use crate::release::stores_releases;
+use crate::slots::{in_same_slot, may_run};
 
 /// Those of all services.
 pub(super) fn reserved(view: &View) -> BTreeSet<Ipv4Addr> {
@@ -40,6 +44,14 @@ pub(crate) fn address_conflict(view: &View, spec: &ServiceSpec) -> Option<String
 /// The static addresses of a task that is about to get a node, or why it has to wait.
 pub(crate) fn static_places(view: &View, task: &Task) -> Result<Vec<TaskNetwork>, TaskError> {
     let Some(spec) = view.task_spec(task) else { return Ok(Vec::new()) };
+    let is_kept_by_predecessor = |address| view.wanted_tasks(task.service).any(|old| holds(old, address));
+    // An older leader would start it with the wrong address.
+    if task.desired == TaskState::Ready
+        && spec.static_addresses().any(is_kept_by_predecessor)
+        && stores_releases(view)
+    {
+        return Ok(Vec::new());
+    }
     let take = |address| {
         if let Some(holder) =
             view.service_tasks(task.service).find(|it| holds(it, address) && may_run(view, it))
@@ -53,6 +65,22 @@ pub(crate) fn static_places(view: &View, task: &Task) -> Result<Vec<TaskNetwork>
         place(view, spec, address).map_err(|detail| TaskError::AddressUnusable { address, detail })
     };
     spec.static_addresses().map(take).collect()
+}
+
+/// Whether the task was prepared with other addresses than its static ones.
+pub(crate) fn lacks_static_address(view: &View, task: &Task) -> bool {
+    task.is_given()
+        && view
+            .task_spec(task)
+            .is_some_and(|spec| spec.static_addresses().any(|address| !holds(task, address)))
+}
+
+/// The node that has prepared such a task in place of this one, and so has its image.
+pub(crate) fn prepared_node(view: &View, task: &Task) -> Option<NodeId> {
+    task.restarts.as_ref()?;
+    view.task_spec(task)?.static_addresses().next()?;
+    let mut same = in_same_slot(view, task).filter(|other| other.spec_version == task.spec_version);
+    same.find(|other| other.status.state == TaskState::Ready && lacks_static_address(view, other))?.node
 }
 
 fn place(view: &View, spec: &ServiceSpec, address: Ipv4Addr) -> Result<TaskNetwork, String> {

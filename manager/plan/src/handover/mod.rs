@@ -20,4 +20,4 @@ mod service;
 
 pub(crate) use node::{has_data, stays_for_now};
 pub use planner::Handovers;
-pub(crate) use rules::{config_of, has_taken_over, order_of_moves, proof_time, successor};
+pub(crate) use rules::{config_of, order_of_moves, proof_time, successor};

@@ -1,15 +1,17 @@
 //! The rules that all handovers share.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use skep_model::{
-    FailureAction, HealthTest, Service, ServiceSpec, Task, TaskState, Timestamp, UpdateConfig, UpdateOrder,
-    UpdateState, limits,
+    Availability, Change, FailureAction, HealthTest, NodeState, Service, ServiceId, ServiceSpec, Task,
+    TaskState, Timestamp, UpdateConfig, UpdateOrder, UpdateState,
 };
-use skep_store::View;
+use skep_store::{Scratch, View};
 
 use crate::new_task::{goal, replacement};
-use crate::reconciler::Plan;
+use crate::scheduler::{SuitableNodes, fixed_ports};
+use crate::slots::may_run;
 
 /// The settings by which the service's tasks are replaced now.
 pub(crate) fn config_of(service: &Service) -> UpdateConfig {
@@ -51,19 +53,47 @@ pub(crate) fn proof_time(spec: &ServiceSpec, config: &UpdateConfig) -> Duration 
     let test = spec.task.container.health.as_ref().map(|health| &health.test);
     let is_checked = matches!(test, Some(HealthTest::Command(_) | HealthTest::Shell(_)));
     match config.order {
-        UpdateOrder::StartFirst if !is_checked => config.monitor.min(limits::UPDATE_MONITOR_DEFAULT),
+        UpdateOrder::StartFirst if !is_checked => config.handover_time(),
         _ => Duration::ZERO,
     }
 }
 
-/// Whether a successor has run for that time. Nobody may have heard of a crash before this leader took over.
-pub(crate) fn has_taken_over(
-    next: &Task,
-    proof: Duration,
-    leading_since: Timestamp,
-    now: Timestamp,
-    plan: &mut Plan,
-) -> bool {
-    next.status.state == TaskState::Running
-        && next.status.at.max(leading_since).wait_end(proof, now).inspect(|end| plan.wake(*end)).is_none()
+/// Whether a `start-first` successor finds no node because of its predecessor: that has its host port, or is the last replica
+/// that its node may have. The predecessor then has to stop first after all.
+pub(super) fn blocks_successor(view: &View, now: Timestamp, old: &Task, next: &Task) -> bool {
+    let has_no_node = next.status.state == TaskState::Pending
+        && next.status.error.as_ref().is_some_and(|error| !error.kind().is_waiting());
+    if !has_no_node || is_node_connecting(view) {
+        return false;
+    }
+    let (Some(old_spec), Some(spec)) = (view.task_spec(old), view.task_spec(next)) else { return false };
+    let has_its_port = fixed_ports(spec).any(|port| fixed_ports(old_spec).any(|held| held.clashes(port)));
+    let replicas_max = spec.task.placement.max_replicas_per_node;
+    let fills_node = view
+        .service_on_nodes(old.service)
+        .any(|(node, count)| Some(node) == old.node && u64::from(count) == replicas_max);
+    if !(has_its_port || fills_node) || (next.node.is_none() && will_free_node(view, old.service)) {
+        return false;
+    }
+    let mut stopped = Task { desired: TaskState::Shutdown, ..old.clone() };
+    stopped.status.state = TaskState::Shutdown;
+    let mut without_old = Scratch::new(view.clone());
+    without_old.apply([Change::Update(stopped.into())]);
+    let without_old = without_old.view();
+    let mut nodes = SuitableNodes::new(&without_old, next.service, next.spec_version, spec, now);
+    old.node.is_some_and(|node| nodes.has_room_on(node))
+}
+
+/// Whether one of the service's tasks is stopping, or has a successor on another node.
+fn will_free_node(view: &View, service: ServiceId) -> bool {
+    let mut slots = BTreeSet::new();
+    view.service_tasks(service)
+        .filter(|task| may_run(view, task))
+        .any(|task| !task.is_wanted() || !slots.insert(task.slot))
+}
+
+/// Whether a node is connecting to the leader, and may take tasks in a moment.
+pub(super) fn is_node_connecting(view: &View) -> bool {
+    view.nodes()
+        .any(|node| node.status.state == NodeState::Unknown && node.spec.availability == Availability::Active)
 }

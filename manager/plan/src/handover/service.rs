@@ -6,16 +6,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Availability, Change, NodeState, Service, ServiceRelease, StopReason, Task, TaskState, Timestamp,
-    UpdateOrder,
+    Change, NodeState, Service, ServiceRelease, StopReason, Task, TaskState, Timestamp, UpdateOrder,
 };
 use skep_store::View;
 
 use super::node::must_move;
-use super::rules::{config_of, has_taken_over, order_of_moves, proof_time, successor};
+use super::rules::{blocks_successor, config_of, is_node_connecting, order_of_moves, proof_time, successor};
 use crate::new_task::{dismiss, goal};
 use crate::reconciler::Plan;
-use crate::release::{is_halted, only_serving_release, version_after};
+use crate::release::{has_taken_over, is_halted, only_serving_release, version_after};
 use crate::restart::gave_up;
 use crate::runs::has_begun;
 use crate::scheduler::{SuitableNodes, has_run};
@@ -100,11 +99,20 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         due.into_iter().for_each(|old| own.begin(old));
     }
 
-    /// Stops the old tasks of a `stop-first` update if the new one is prepared, and returns whether it has.
+    /// Stops the old tasks of an update if they have to go first and the new one is prepared. Returns whether it has.
     fn update(&mut self, old: &[&'v Arc<Task>], new: &[&'v Arc<Task>]) -> bool {
-        let next = new.iter().find(|task| task.desired == TaskState::Ready && !task.status.state.is_ended());
-        let stops_first = !old.is_empty() && config_of(self.service).order == UpdateOrder::StopFirst;
-        let Some(next) = next.filter(|_| stops_first) else { return false };
+        let next = match config_of(self.service).order {
+            _ if old.is_empty() => None,
+            UpdateOrder::StopFirst => {
+                new.iter().find(|task| task.desired == TaskState::Ready && !task.status.state.is_ended())
+            }
+            // A canary takes no task's place.
+            UpdateOrder::StartFirst if self.service.is_on_trial() => None,
+            UpdateOrder::StartFirst => {
+                new.iter().find(|next| old.iter().any(|old| blocks_successor(self.view, self.now, old, next)))
+            }
+        };
+        let Some(next) = next else { return false };
         let is_held = self.service.update.as_ref().is_some_and(|update| update.held);
         let may_stop = match old.iter().find(|task| runs(task)) {
             Some(serving) => {
@@ -196,15 +204,15 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         }
         match (next.status.state, cause) {
             // The node is to be empty even if no other can take the task. One that is connecting to the leader may.
-            (TaskState::Pending, Cause::Drain(_)) => !view.nodes().any(|it| {
-                it.status.state == NodeState::Unknown && it.spec.availability == Availability::Active
-            }),
+            (TaskState::Pending, Cause::Drain(_)) => !is_node_connecting(view),
             (TaskState::Pending, Cause::Rebalance) => false,
             (TaskState::Running, _) => {
                 let proof = view.task_spec(next).map(|spec| proof_time(spec, &config_of(service)));
                 has_taken_over(next, proof.unwrap_or_default(), self.leading_since, now, self.plan)
             }
-            _ if order_of_moves(view, service) == UpdateOrder::StopFirst => {
+            _ if order_of_moves(view, service) == UpdateOrder::StopFirst
+                || blocks_successor(self.view, self.now, old, next) =>
+            {
                 self.down < self.parallelism && self.stops_for(old, next)
             }
             _ => {

@@ -107,6 +107,7 @@ fn stuck_task(view: &View, service: &Service) -> Option<Problem> {
     let is_lasting = |kind: TaskErrorKind| match kind {
         TaskErrorKind::DependencyMissing
         | TaskErrorKind::DependencyRolledBack
+        | TaskErrorKind::RunLost
         | TaskErrorKind::VolumeBeingRecovered => true,
         TaskErrorKind::StepFailed => false,
         kind => !kind.is_waiting(),

@@ -22,6 +22,7 @@ mod target;
 
 pub(crate) use outcome::deployment_outcome;
 pub use planner::StackHistory;
+pub(crate) use pruning::migrating_predecessor;
 pub use pruning::{Pruning, is_pruned_at_once};
 pub use record::kept_revision;
 pub use record::{NewRevision, current_revision, keeps_history, record, recorded_spec, service_changes};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Kind, MountKind, ObjectKey, ReleaseState, Service, ServiceSpec, TaskState, Timestamp,
+    Change, Kind, MountKind, ObjectKey, ReleaseState, Service, ServiceSpec, Task, TaskState, Timestamp,
 };
 use skep_store::View;
 
@@ -14,6 +14,7 @@ use crate::reconciler::{Plan, Reconciler};
 use crate::release::release_state;
 use crate::runs::has_begun;
 use crate::scheduler::{SuitableNodes, unmet, written_at};
+use crate::slots::is_stopped;
 
 /// Runs after the steps and before the scheduler, so that a service is gone before another gets its data.
 #[derive(Clone, Copy, Debug, Default)]
@@ -31,7 +32,8 @@ impl Reconciler for Pruning {
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
         let mut plan = Plan::default();
         for service in view.services().filter(|service| service.pruned.is_some()) {
-            if must_go(view, service, now) || is_replaced(view, service) {
+            let is_unneeded = || has_nothing_to_keep(view, service) || is_replaced(view, service);
+            if must_go(view, service, now) || (!runs_step(view, service) && is_unneeded()) {
                 plan.group([Change::Remove {
                     key: ObjectKey::Service(service.id),
                     version: service.meta.version,
@@ -44,8 +46,39 @@ impl Reconciler for Pruning {
 
 /// Whether a pruned service has nothing to wait for. `view` is the state after its deployment.
 pub fn is_pruned_at_once(view: &View, service: &Service, now: Timestamp) -> bool {
-    let is_idle = || view.task_counts(service.id).running == 0 || changed(view, service).next().is_none();
-    must_go(view, service, now) || (!service.spec.mode.is_job() && is_idle())
+    let is_only_change = !service.spec.mode.is_job() && changed(view, service).next().is_none();
+    let is_unneeded = is_only_change || has_nothing_to_keep(view, service);
+    must_go(view, service, now) || (is_unneeded && !runs_step(view, service))
+}
+
+/// Whether one of its `pre_start` steps is at work. Half a migration is worse than a whole one.
+pub(super) fn runs_step(view: &View, service: &Service) -> bool {
+    view.wanted_tasks(service.id.steps()).any(|task| has_begun(view, task))
+}
+
+/// The pruned service whose step a new service has to wait for, because it takes over its data, ports or addresses.
+pub(crate) fn migrating_predecessor<'v>(view: &'v View, new: &Service) -> Option<&'v Arc<Service>> {
+    if new.proven != 0 || new.pruned.is_some() {
+        return None;
+    }
+    let is_taken_over = |old: &ServiceSpec| {
+        written(old).any(|place| written(&new.spec).any(|own| own == place))
+            || has_same_port(old, &new.spec)
+            || has_same_address(old, &new.spec)
+    };
+    let mut stack = view.stack_services(new.spec.stack()?).into_iter();
+    stack.find(|old| old.pruned.is_some() && runs_step(view, old) && is_taken_over(&old.spec))
+}
+
+/// Whether it does not serve, and has no release that could. One that is stopped or restarting outlasts a failed deployment.
+fn has_nothing_to_keep(view: &View, service: &Service) -> bool {
+    let has_started =
+        |task: &Arc<Task>| matches!(task.status.state, TaskState::Starting | TaskState::Running);
+    let has_worked = service.proven != 0 || release_state(view, service) == ReleaseState::Proven;
+    !service.spec.mode.is_job()
+        && !has_worked
+        && !is_stopped(service)
+        && !view.wanted_tasks(service.id).any(has_started)
 }
 
 /// The services that have changed together with the pruning, or since.
@@ -81,14 +114,13 @@ fn must_go(view: &View, pruned: &Service, now: Timestamp) -> bool {
     let old = &pruned.spec;
     let needs_its_place = |new: &Arc<Service>| {
         let running = || view.wanted_tasks(new.id).filter(|task| task.status.state == TaskState::Running);
-        let has_port =
-            old.endpoint.ports.iter().any(|port| new.spec.endpoint.ports.iter().any(|it| it.clashes(port)));
+        let has_port = has_same_port(old, &new.spec);
         let is_shared = |place| {
             running().filter_map(|task| view.task_spec(task)).any(|it| written(it).any(|it| it == place))
         };
         let has_data = !new.spec.mode.is_job()
             && written(old).any(|place| written(&new.spec).any(|it| it == place) && !is_shared(place));
-        let has_address = old.static_addresses().any(|own| new.spec.static_addresses().any(|it| it == own));
+        let has_address = has_same_address(old, &new.spec);
         let has_room = || {
             old.task.resources.reservations != Default::default()
                 && view.task_counts(new.id).unplaced > 0
@@ -100,6 +132,14 @@ fn must_go(view: &View, pruned: &Service, now: Timestamp) -> bool {
                 && (has_port || has_address || has_data || has_room()))
     };
     taken_port(view, Some(pruned.id), old).is_some() || changed(view, pruned).any(needs_its_place)
+}
+
+fn has_same_port(old: &ServiceSpec, new: &ServiceSpec) -> bool {
+    old.endpoint.ports.iter().any(|port| new.endpoint.ports.iter().any(|own| own.clashes(port)))
+}
+
+fn has_same_address(old: &ServiceSpec, new: &ServiceSpec) -> bool {
+    old.static_addresses().any(|address| new.static_addresses().any(|own| own == address))
 }
 
 /// The volumes and paths of the host that it may write.

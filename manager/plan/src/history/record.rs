@@ -140,13 +140,16 @@ pub fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
         own.replicas =
             own.replicas.and(last.service(&own.name).and_then(|before| before.replicas)).or(own.replicas);
         let releases = view.service(own.id).and_then(|service| service.releases.as_ref());
-        // A rotation beside an older release does not succeed or fail with that.
         let has_same_release = releases.zip(last.service(&own.name)).is_some_and(|(releases, before)| {
             before.id == own.id && releases.wanted.number <= before.spec_version
         });
-        let is_released = names.contains(own.name.as_str()) && !has_same_release;
-        own.watched = is_released || (joined.is_some() && was_changed(&own.name));
-        own.rolled_back = own.watched && releases.is_some_and(|it| it.wanted.cause == ReleaseCause::Rollback);
+        // A rotation does not succeed or fail with a deployment beside it. It does with a rollback or rotation that it joins.
+        let joins_release =
+            releases.is_some_and(|it| it.wanted.state.is_open() && it.wanted.cause != ReleaseCause::Update);
+        let is_changed = names.contains(own.name.as_str());
+        let is_released = (is_changed && !has_same_release) || (joined.is_some() && was_changed(&own.name));
+        own.watched = is_released || (is_changed && joins_release);
+        own.rolled_back = is_released && releases.is_some_and(|it| it.wanted.cause == ReleaseCause::Rollback);
     }
     if cause == RevisionCause::ServiceChange {
         record.user = changed_by(view, name, &names, last.at);

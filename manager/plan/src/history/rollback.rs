@@ -10,13 +10,15 @@ use skep_model::{
 };
 use skep_store::{Scratch, View};
 
+use super::pruning::runs_step;
 use super::record::{NewRevision, current_revision, record, recorded_spec, service_changes};
 use super::target::is_proven;
 use crate::new_task::derived;
 use crate::obstacles::taken_port;
 use crate::release::{
     NoRollback, RollbackOptions, Transition, has_finished, inherited_pauses, is_migration_among,
-    keep_restrictions, keep_rotations, proven_restrictions, with_rotated_configs, with_rotated_secrets,
+    keep_restrictions, keep_rotations, proven_restrictions, records_proof, with_rotated_configs,
+    with_rotated_secrets,
 };
 
 /// What a rollback does.
@@ -133,9 +135,10 @@ impl Rollback<'_> {
         let added =
             view.stack_services(name).into_iter().filter(|it| target.service(&it.spec.name).is_none());
         for service in added.filter(|it| is_undone(&it.spec.name)) {
-            self.scratch.apply([Change::Remove {
-                key: ObjectKey::Service(service.id),
-                version: service.meta.version,
+            self.scratch.apply([if runs_step(view, service) && records_proof(view) {
+                Change::Update(Service { pruned: Some(view.version()), ..Service::clone(service) }.into())
+            } else {
+                Change::Remove { key: ObjectKey::Service(service.id), version: service.meta.version }
             }]);
         }
         let undone: Vec<&RecordedService> = target.services.iter().filter(|it| is_undone(&it.name)).collect();

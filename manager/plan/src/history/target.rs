@@ -83,8 +83,12 @@ pub(super) fn is_proven(view: &View, record: &StackRevision) -> bool {
         recorded.watched || !release.is_some_and(is_doubtful)
     };
     let has_succeeded = |it: &StackRevision| it.outcome == RevisionOutcome::Succeeded;
+    // A rollback that was interrupted still leads the other services to what has worked.
+    let is_interrupted_rollback = |it: &StackRevision| {
+        it.cause != RevisionCause::Deployment && it.outcome == RevisionOutcome::Superseded
+    };
     has_succeeded(record)
-        && basis(view, record).is_none_or(|it| has_succeeded(it))
+        && basis(view, record).is_none_or(|it| has_succeeded(it) || is_interrupted_rollback(it))
         && record.services.iter().all(has_worked)
 }
 

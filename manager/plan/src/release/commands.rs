@@ -13,6 +13,7 @@ use super::exposure::has_same_exposure;
 use super::fallback::stand_in;
 use super::legacy::{records_proof, stores_releases};
 use super::one_time::{has_finished, is_migration, runs_once};
+use super::restrictions::keep_restrictions;
 use super::rotations::is_same_release;
 use super::transition::Transition;
 use crate::runs::current_run;
@@ -222,8 +223,12 @@ impl<'v> Transition<'v> {
         let steps = if spec.equals_apart_from_settings(&old.spec) { old.pre_start.clone() } else { None };
         self.take_settings(&spec);
         let proven = self.view.release(old.id, self.next.proven);
-        let is_still_deferred = old.spec_before().is_some()
-            && proven.is_some_and(|it| is_same_release(self.view, &it.spec, &spec));
+        let returns_to_proven = proven.is_some_and(|proven| {
+            let mut restricted = [ServiceSpec::clone(&proven.spec)];
+            keep_restrictions(&[&spec], &mut restricted);
+            is_same_release(self.view, &restricted[0], &spec)
+        });
+        let is_still_deferred = old.spec_before().is_some() && returns_to_proven;
         self.begin(spec, ReleaseCause::Rollback);
         if is_still_deferred {
             // The release was proven, but its deployment may have failed.

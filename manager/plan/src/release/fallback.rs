@@ -89,8 +89,25 @@ pub(crate) fn only_serving_release<'v>(view: &'v View, service: &Service) -> Opt
     if is_untried(view, service) { proven(view, service) } else { stand_in(view, service) }
 }
 
+/// Whether the wanted release has opened the data and has not failed. No stop or restart may give it back to the old version.
+fn owns_data(service: &Service) -> bool {
+    !is_halted(service) && service.releases.as_ref().is_some_and(|releases| releases.wanted.has_opened_data)
+}
+
+/// Whether the task is newer than the proven release, which must not take its place.
+pub(super) fn is_on_converted_data(view: &View, service: &Service, task: &Task) -> bool {
+    if !owns_data(service) || service.proven == service.spec_version {
+        return false;
+    }
+    let specs = view.task_spec(task).zip(proven(view, service));
+    specs.is_some_and(|(own, proven)| !is_same_release(view, own, &proven.spec))
+}
+
 /// The spec version for the first task of a slot.
 pub(crate) fn version_for_new_slot(view: &View, service: &Service) -> u64 {
+    if owns_data(service) {
+        return service.spec_version;
+    }
     let proven = only_serving_release(view, service);
     // A version from before a job's run would count as an earlier run.
     let proven = proven.filter(|it| service.job.is_none_or(|run| it.spec_version >= run.since_spec_version));
@@ -101,6 +118,10 @@ pub(crate) fn version_for_new_slot(view: &View, service: &Service) -> u64 {
 pub(crate) fn version_after(view: &View, service: &Service, task: &Task) -> u64 {
     if service.spec.mode.is_job() {
         return version_for_new_slot(view, service);
+    }
+    if is_on_converted_data(view, service, task) {
+        let is_wanted = view.task_spec(task).is_some_and(|own| is_same_release(view, own, &service.spec));
+        return if is_wanted { service.spec_version } else { task.spec_version };
     }
     let is_behind = task.spec_version != service.spec_version
         && is_updating(view, service)
@@ -118,6 +139,20 @@ pub(crate) fn version_after(view: &View, service: &Service, task: &Task) -> u64 
         }
         proven => proven.map_or(own, |release| release.spec_version),
     }
+}
+
+/// Whether a task of an update has started on the data of the proven release, and is spared for that.
+pub(super) fn may_be_converting_data(view: &View, service: &Service) -> bool {
+    let is_other_release = || serving_release(view, service).is_some();
+    if !service.spec.follows_compose() || !service.has_open_update() || !is_other_release() {
+        return false;
+    }
+    view.wanted_tasks(service.id).any(|task| {
+        task.spec_version == service.spec_version
+            && matches!(task.status.state, TaskState::Starting | TaskState::Running)
+            && has_data(view, task)
+            && waits_for_health(view, task)
+    })
 }
 
 /// Whether a task that has never been healthy is left running, as Compose does: it may be importing data, or waiting for its peers.

@@ -6,7 +6,7 @@
 //! ```text
 //! transition.rs    the only way to change a service's releases, and to compose its spec from them
 //! commands.rs      deployments, updates, rollbacks, restarts and rotations as transitions
-//! judge.rs         what has happened to the wanted release; proof.rs: whether a task has run long enough
+//! judge/           what has happened to the wanted release
 //! planner.rs       stores that, and applies what was deferred until a success
 //! fallback.rs      which release a new task gets; recovery.rs: replaces waiting tasks of a failed one
 //! exposure.rs      the routes and ports that are in force until a release has succeeded
@@ -22,7 +22,6 @@ mod judge;
 mod legacy;
 mod one_time;
 mod planner;
-mod proof;
 mod recovery;
 mod restrictions;
 mod rollback;
@@ -36,12 +35,14 @@ pub(crate) use fallback::{
     is_halted, is_untried, only_serving_release, stand_in, version_after, version_for_new_slot,
 };
 pub use fallback::{is_unproven, reached_spec, serving_release, waits_for_health};
+pub use judge::monitor_time;
+pub(crate) use judge::{
+    SlotResult, all_slots_have_lasted, count_failures, failure_of, has_taken_over, watch_time,
+};
 pub use legacy::{records_proof, release_state, releases_of, stores_releases};
-pub use one_time::runs_once;
-pub(crate) use one_time::{has_finished, is_migration, is_migration_among};
+pub(crate) use one_time::{has_finished, is_migration, lost_run};
+pub use one_time::{is_migration_among, runs_once};
 pub use planner::ReleaseStates;
-pub use proof::monitor_time;
-pub(crate) use proof::{ended_early, has_lasted};
 pub use recovery::Recovery;
 pub(crate) use restrictions::{keep_restrictions, proven_restrictions};
 pub(crate) use rollback::before_update;

@@ -1,13 +1,21 @@
 //! Recognises programs that are meant to run once: migrations, seeds, and jobs without a schedule.
 
+use std::time::Duration;
+
 use skep_model::{
-    DependencyCondition, OneTimeRun, RestartCondition, RunResult, Service, ServiceMode, ServiceSpec,
-    TaskState,
+    DependencyCondition, NodeState, OneTimeRun, RestartCondition, RunResult, Service, ServiceMode,
+    ServiceSpec, Task, TaskError, TaskState,
 };
 use skep_store::View;
 
+use super::legacy::stores_releases;
+use super::rotations::with_rotated_secrets;
 use crate::runs::ending;
-use crate::update::is_possible;
+use crate::slots::in_same_slot;
+use crate::update::{is_interchangeable, is_possible};
+
+/// A program that has been running for longer is taken for a worker, which has to leave a lost node.
+const SCRIPT_TIME_MAX: Duration = Duration::from_secs(3600);
 
 /// Whether it is no job, but is meant to end, and another service of its stack waits for that.
 pub(crate) fn is_migration(view: &View, spec: &ServiceSpec) -> bool {
@@ -15,11 +23,8 @@ pub(crate) fn is_migration(view: &View, spec: &ServiceSpec) -> bool {
     may_end(spec) && is_migration_among(spec, view.stack_services(stack).into_iter().map(|it| &*it.spec))
 }
 
-/// The same for a stack with these specs.
-pub(crate) fn is_migration_among<'s>(
-    spec: &ServiceSpec,
-    stack: impl Iterator<Item = &'s ServiceSpec>,
-) -> bool {
+/// Whether it is a migration of a stack with these specs.
+pub fn is_migration_among<'s>(spec: &ServiceSpec, stack: impl Iterator<Item = &'s ServiceSpec>) -> bool {
     let mut dependencies = stack.flat_map(|it| &it.depends_on);
     may_end(spec)
         && dependencies
@@ -50,6 +55,41 @@ pub(crate) fn has_finished(view: &View, service: &Service) -> bool {
         && view.task_counts(service.id).complete > 0
         && view.wanted_tasks(service.id).all(|task| task.status.state == TaskState::Complete)
         && !is_possible(view, service)
+}
+
+/// Why this task must wait, if it would repeat a script that is not to be restarted and may still be running on a node that
+/// is down. When that node returns, it keeps its task.
+pub(crate) fn lost_run(view: &View, next: &Task) -> Option<TaskError> {
+    let spec = view.task_spec(next)?;
+    if spec.task.restart.condition != RestartCondition::None || !may_end(spec) || !stores_releases(view) {
+        return None;
+    }
+    in_same_slot(view, next).find_map(|old| {
+        let node = view.node(old.node?)?;
+        let may_still_run = node.status.state == NodeState::Down
+            && old.desired == TaskState::Shutdown
+            && matches!(old.status.state, TaskState::Starting | TaskState::Running);
+        if !may_still_run {
+            return None;
+        }
+        let rotated = |spec: &ServiceSpec| with_rotated_secrets(view, spec.clone());
+        let is_repeat = is_interchangeable(&rotated(view.task_spec(old)?), &rotated(spec));
+        let is_young = node.status.since.since(old.status.at) < SCRIPT_TIME_MAX;
+        let is_script = is_migration(view, spec) || (is_young && serves_nobody(view, spec));
+        let host = node.description.hostname.clone();
+        (is_repeat && is_script).then(|| TaskError::RunLost { host, service: spec.name.clone() })
+    })
+}
+
+/// Whether it is a service of `skep up` of which nothing says that it is a server.
+fn serves_nobody(view: &View, spec: &ServiceSpec) -> bool {
+    let is_needed =
+        || view.services().flat_map(|other| &other.spec.depends_on).any(|it| it.service == spec.name);
+    let is_server = !spec.endpoint.ports.is_empty()
+        || !spec.routes.is_empty()
+        || !spec.volume_policies.is_empty()
+        || spec.task.container.health.is_some();
+    spec.follows_compose() && !is_server && !is_needed()
 }
 
 fn may_end(spec: &ServiceSpec) -> bool {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use skep_model::{Change, Kind, Service, StopReason, Task, TaskState, Timestamp};
 use skep_store::View;
 
-use super::fallback::{is_halted, stand_in};
+use super::fallback::{is_halted, is_on_converted_data, stand_in};
 use crate::new_task::{dismiss, replacement};
 use crate::reconciler::{Plan, Reconciler};
 use crate::runs::has_begun;
@@ -52,7 +52,10 @@ fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &m
             TaskState::Failed | TaskState::Rejected => task.spec_version > proven,
             state => !state.is_ended() && (!task.is_given() || task.desired == TaskState::Ready),
         };
-        is_idle && task.spec_version != proven && (is_halted(service) || staleness.is_stale(task))
+        is_idle
+            && task.spec_version != proven
+            && (is_halted(service) || staleness.is_stale(task))
+            && !is_on_converted_data(view, service, task)
     };
     for tasks in wanted_tasks_by_slot(view, service.id).into_values() {
         let (obsolete, others): (Vec<_>, Vec<_>) = tasks.into_iter().partition(is_obsolete);

@@ -10,9 +10,9 @@ use skep_store::View;
 
 use super::exposure::{has_same_exposure, routes_in_force, same_port};
 use super::fallback::{is_halted, is_updating};
+use super::judge::{first_monitor_time, has_lasted};
 use super::legacy::{proven_version, records_proof, releases_of, stores_releases};
 use super::one_time::{has_finished, is_migration, runs_once};
-use super::proof::{first_monitor_time, has_lasted};
 use super::rollback::follows_rollback;
 use super::rotations::is_same_release;
 use crate::reconciler::Plan;
@@ -98,12 +98,22 @@ impl<'v> Transition<'v> {
         let has_unproven_replicas = self.releases.wanted.state != ReleaseState::Proven
             && (self.releases.wanted.adds_replicas || self.next.proven == 0);
         let adds_replicas = has_unproven_replicas || spec.mode.replicas() > old_spec.mode.replicas();
+        let interrupted = &self.releases.wanted;
+        let has_opened_data =
+            interrupted.has_opened_data && interrupted.state.is_open() && cause != ReleaseCause::Rollback;
         self.replace_spec(spec);
         self.advance(ReleaseEvent::Replaced, Redactable::default());
         if has_finished(self.view, self.before) {
             self.releases.wanted.run = OneTimeRun::Finished;
         }
-        let new = Release { number: self.next.spec_version, cause, adds_replicas, run, ..Release::default() };
+        let new = Release {
+            number: self.next.spec_version,
+            cause,
+            adds_replicas,
+            has_opened_data,
+            run,
+            ..Release::default()
+        };
         let old = std::mem::replace(&mut self.releases.wanted, new);
         self.forget_unrecorded(old.number);
         self.releases.earlier.push(old);

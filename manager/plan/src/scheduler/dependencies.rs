@@ -9,6 +9,7 @@ use skep_model::{
 };
 use skep_store::View;
 
+use crate::history::migrating_predecessor;
 use crate::release::{
     awaited_successor, is_halted, is_same_release, is_unproven, records_proof, release_state,
 };
@@ -21,8 +22,11 @@ use crate::update::{Staleness, is_interchangeable, is_possible};
 /// dependent services.
 pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &ServiceSpec) -> Option<TaskError> {
     // Pruning removes a service in the middle of a round, and with it the record of its steps.
-    if view.owner(service).is_none() {
-        return Some(TaskError::ServiceRemoved);
+    let Some(owner) = view.owner(service) else { return Some(TaskError::ServiceRemoved) };
+    if let Some(pruned) = migrating_predecessor(view, owner) {
+        let service = pruned.spec.name.clone();
+        let goal = "finish its pre_start step".into();
+        return Some(TaskError::WaitingForDependency { service, new_release: false, goal });
     }
     if let Some(own) = view.service(service).filter(|own| own.proven != version) {
         // A release that a newer one has replaced while it waited never gets its turn.

@@ -38,4 +38,5 @@ pub(crate) use node_set::NodeSet;
 pub use planner::Scheduler;
 pub use refusal::{Filter, MissingResource, Refusal};
 pub use refusals::Refusals;
+pub(crate) use requirements::fixed_ports;
 pub(crate) use suitable_nodes::SuitableNodes;

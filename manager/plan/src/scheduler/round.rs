@@ -15,9 +15,10 @@ use super::group::Group;
 use super::node_set::{NodeInfo, NodeSet};
 use super::refusals::Refusals;
 use super::shared_network::{owner_of, with_sharers};
-use crate::allocator::{Addresses, static_places};
+use crate::allocator::{Addresses, prepared_node, static_places};
 use crate::reconciler::Plan;
 use crate::reconciler::ROUND_OBJECTS_MAX;
+use crate::release::lost_run;
 use crate::volumes::stopping_writer;
 
 /// One version of a service's spec for which tasks are waiting.
@@ -123,6 +124,12 @@ impl<'v> Round<'v> {
         }
         let view = self.nodes.view;
         let home = bound.map(|bound| self.binder.home(task, bound)).transpose()?.flatten();
+        // With data on that node, it has a better reason to wait.
+        if home.is_none()
+            && let Some(error) = lost_run(view, task)
+        {
+            return Err(error);
+        }
         let owner = owner_of(view, task)?;
         let position = match (task.node, owner, home) {
             (Some(node), _, Some((home, name))) if home != node => {
@@ -174,7 +181,8 @@ impl<'v> Round<'v> {
             (None, Some(bound)) => self.binder.first_position((group, &mut self.nodes), task, &bound.slot)?,
             (None, None) => None,
         };
-        if let Some(position) = fixed {
+        let prepared = prepared_node(self.nodes.view, task);
+        if let Some(position) = fixed.or_else(|| group.check(&mut self.nodes, prepared?).ok()) {
             group.forget_tree();
             return Ok(position);
         }

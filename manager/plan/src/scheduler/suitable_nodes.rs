@@ -1,6 +1,6 @@
 //! Checks whether a task could run on some node if other tasks made room for it.
 
-use skep_model::{ServiceId, ServiceSpec, Task, Timestamp};
+use skep_model::{NodeId, ServiceId, ServiceSpec, Task, Timestamp};
 use skep_store::View;
 
 use super::binding::BoundSlot;
@@ -43,6 +43,12 @@ impl<'v> SuitableNodes<'v> {
         let mut open = self.open.iter().enumerate().filter(|(_, is_open)| **is_open).peekable();
         open.peek().is_some()
             && open.all(|(position, _)| self.group.refusal(&mut self.nodes, position).is_some())
+    }
+
+    /// Whether this node is one of them, and other tasks leave room on it.
+    pub(crate) fn has_room_on(&mut self, node: NodeId) -> bool {
+        let Some(position) = self.nodes.position(node) else { return false };
+        self.open.get(position) == Some(&true) && self.group.refusal(&mut self.nodes, position).is_none()
     }
 
     /// Whether there is a suitable node for this task. The task need not exist yet.

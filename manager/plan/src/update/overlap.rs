@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use skep_model::{Service, Task, TaskState, Timestamp, UpdateConfig};
+use skep_model::{Service, Task, TaskMessageKind, TaskState, Timestamp, UpdateConfig};
 use skep_store::View;
 
 use super::staleness::Staleness;
 use crate::handover::proof_time;
-use crate::release::is_untried;
+use crate::release::{is_unproven, is_untried};
 use crate::scheduler::{has_run, unmet};
 
 /// When an old task is no longer needed.
@@ -17,6 +17,8 @@ pub(super) struct Overlap {
     pub(super) proof: Duration,
     /// Whether old tasks are restarted as if there were no update, because the new spec waits, has no running task or is on trial.
     pub(super) heals: bool,
+    /// Whether clients are sent to tasks whose health check fails, because none has ever passed it.
+    pub(super) serves_unhealthy: bool,
     /// Whether the new tasks are canaries, which take no old task's place.
     pub(super) is_trial: bool,
     /// When this leader took over. Nobody may have heard of a crash before that.
@@ -41,8 +43,13 @@ impl Overlap {
             })
         };
         let is_trial = service.is_on_trial();
+        let serves_unhealthy = service.spec.follows_compose()
+            && view.task_counts(service.id).running == 0
+            && !is_unproven(view, service)
+            && view.wanted_tasks(service.id).any(|task| is_left_unhealthy(task));
         Self {
             proof,
+            serves_unhealthy,
             leading_since,
             is_trial,
             heals: is_trial
@@ -50,4 +57,13 @@ impl Overlap {
                 || (unmet(view, service.id, service.spec_version, &service.spec).is_some() && has_served()),
         }
     }
+
+    /// Whether clients are sent to this task.
+    pub(super) fn has_clients(self, task: &Task) -> bool {
+        task.status.state == TaskState::Running || (self.serves_unhealthy && is_left_unhealthy(task))
+    }
+}
+
+fn is_left_unhealthy(task: &Task) -> bool {
+    task.status.state == TaskState::Starting && task.status.message.kind() == TaskMessageKind::NeverHealthy
 }

@@ -9,9 +9,10 @@ use skep_store::View;
 
 use super::overlap::Overlap;
 use super::staleness::Staleness;
-use crate::handover::{has_taken_over, successor};
+use crate::handover::successor;
 use crate::new_task::{dismiss, goal};
 use crate::reconciler::Plan;
+use crate::release::has_taken_over;
 use crate::slots::{SlotKey, is_reached, takes_tasks, wanted_tasks_by_slot};
 
 /// The wanted tasks of one slot.
@@ -120,8 +121,8 @@ impl<'a> Slot<'a> {
     }
 
     /// How urgent its update is.
-    pub(super) fn urgency(&self) -> Urgency {
-        if self.stale.iter().any(|task| runs(task)) {
+    pub(super) fn urgency(&self, overlap: Overlap) -> Urgency {
+        if self.stale.iter().any(|task| overlap.has_clients(task)) {
             return Urgency::Last;
         }
         let stands_in = |task: &&Arc<Task>| {
@@ -136,6 +137,10 @@ impl<'a> Slot<'a> {
     fn is_served(&self, now: Timestamp, overlap: Overlap, plan: &mut Plan) -> bool {
         if overlap.is_trial && !self.stale.is_empty() {
             return false;
+        }
+        if overlap.serves_unhealthy {
+            // It is no worse than the old one.
+            return self.fresh.iter().any(|task| overlap.has_clients(task));
         }
         let is_needed = !self.stale.iter().any(|task| runs(task));
         let mut running = self.fresh.iter().filter(|task| runs(task));
@@ -167,7 +172,11 @@ impl<'a> Slot<'a> {
     /// Creates a task of the new spec. An old task that runs stays until that can take over.
     pub(super) fn replace(&self, by: &Replacer<'_>, plan: &mut Plan) {
         // If two run, the newer one is of an update that was interrupted before it had proven itself.
-        let running = self.stale.iter().filter(|task| runs(task)).min_by_key(|task| task.spec_version);
+        let running = self
+            .stale
+            .iter()
+            .filter(|task| by.overlap.has_clients(task))
+            .min_by_key(|task| task.spec_version);
         let oldest =
             self.stale.iter().min_by_key(|task| (task.spec_version != by.service.proven, task.spec_version));
         let Some(old) = running.or(oldest) else { return };

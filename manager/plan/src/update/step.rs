@@ -11,18 +11,13 @@ use skep_store::View;
 
 use super::overlap::Overlap;
 use super::slot::{Readiness, Replacer, Slot, Urgency, slots};
-use super::slot_result::SlotResult;
 use super::staleness::{Staleness, is_possible};
-use super::{canary, verdict};
+use super::{canary, failure_action};
 use crate::handover::config_of;
 use crate::reconciler::Plan;
-use crate::release::has_lasted;
-use crate::restart::gave_up;
+use crate::release::{SlotResult, all_slots_have_lasted, count_failures, watch_time};
 use crate::shared_network::awaited_owners;
-
-/// How long a task is watched after the next slot has started, if the delay between slots is longer than the
-/// monitor time.
-const WATCHED_AFTER_DELAY: Duration = Duration::from_secs(1);
+use crate::slots::in_same_slot;
 
 /// Begins, continues or completes the update of a service, depending on its tasks and nodes.
 pub(super) fn plan_service(
@@ -57,15 +52,16 @@ pub(super) fn plan_service(
     let config = config_of(service);
     let results = results(view, service, (&staleness, &slots), watch_time(&config));
     let overlap = Overlap::of(view, service, &config, leading_since);
-    if let Some(failed) = verdict::tally(service, &mut status, &config, &results) {
-        plan.group(verdict::act(view, service, status, &config, failed, now));
+    if let Some(failed) = count_failures(service, &mut status, &config, &results) {
+        plan.group(failure_action::act(view, service, status, &config, failed, now));
         let why = &StopReason::UpdateStopped;
         slots.iter().for_each(|slot| slot.call_off(now, overlap, why, plan));
         return;
     }
     // A stop proves nothing, so the update goes on at the start.
-    if stale == 0 && (service.spec.mode.replicas() != Some(0) || status.state.is_rollback()) {
-        conclude(view, &mut status, &results, watch_time(&config), now, plan);
+    let is_stopped = service.spec.mode.replicas() == Some(0) && !status.state.is_rollback();
+    if stale == 0 && !is_stopped && all_slots_have_lasted(view, &results, watch_time(&config), now, plan) {
+        complete(&mut status, now);
     }
     if service.update.as_deref() != Some(&status) {
         plan.group([Change::Update(Service { update: Some(Box::new(status)), ..service.clone() }.into())]);
@@ -136,8 +132,11 @@ struct Rollout<'r, 'v> {
 /// Replaces as many tasks as the settings allow now.
 fn go_on(view: &View, now: Timestamp, service: &Service, rollout: &Rollout<'_, '_>, plan: &mut Plan) {
     let Rollout { ref config, overlap, slots, results } = *rollout;
-    let workers =
+    let mut workers =
         free_workers(&UpdateConfig { delay: config.delay.max(overlap.proof), ..*config }, results, now, plan);
+    if overlap.serves_unhealthy {
+        workers = workers.min(free_workers_without_health(view, config, slots, now, plan));
+    }
     slots.iter().for_each(|slot| slot.retire(now, overlap, plan));
     // A canary that waits for requests still needs its tasks.
     if service
@@ -148,7 +147,7 @@ fn go_on(view: &View, now: Timestamp, service: &Service, rollout: &Rollout<'_, '
         return;
     }
     let mut due: Vec<(Urgency, &Slot<'_>)> =
-        slots.iter().filter(|slot| slot.is_due()).map(|slot| (slot.urgency(), slot)).collect();
+        slots.iter().filter(|slot| slot.is_due()).map(|slot| (slot.urgency(overlap), slot)).collect();
     let beside = slots.iter().any(|slot| !slot.stale.is_empty() && !slot.fresh.is_empty());
     if due.is_empty() && !beside {
         return;
@@ -181,12 +180,6 @@ pub(crate) fn most_at_once(config: &UpdateConfig) -> usize {
     }
 }
 
-/// How long a task is watched. If the delay between slots is longer than the monitor time, it is watched
-/// until after the next slot has started (Swarm's rule).
-pub(crate) fn watch_time(config: &UpdateConfig) -> Duration {
-    if config.delay >= config.monitor { config.delay + WATCHED_AFTER_DELAY } else { config.monitor }
-}
-
 /// How many more slots can be started now. A slot counts as busy until its task runs or has failed, and
 /// during the delay after that.
 fn free_workers(config: &UpdateConfig, results: &[SlotResult<'_>], now: Timestamp, plan: &mut Plan) -> usize {
@@ -212,27 +205,26 @@ fn free_workers(config: &UpdateConfig, results: &[SlotResult<'_>], now: Timestam
     }
 }
 
-/// Completes the update if all slots have the new spec and the last one has been watched long enough.
-fn conclude(
+/// The same while no task is healthy. A check that may never pass is not waited for: a slot is busy until the program of its
+/// new task has run for a moment.
+fn free_workers_without_health(
     view: &View,
-    status: &mut UpdateStatus,
-    results: &[SlotResult<'_>],
-    monitor: Duration,
+    config: &UpdateConfig,
+    slots: &[Slot<'_>],
     now: Timestamp,
     plan: &mut Plan,
-) {
-    let mut is_over = |result: &SlotResult<'_>| {
-        let Some(settled_at) = result.settled_at else { return false };
-        if result.failure.is_some() {
-            return settled_at.wait_end(monitor, now).inspect(|end| plan.wake(*end)).is_none();
-        }
-        result.tasks(view).any(|task| {
-            task.status.state == TaskState::Complete || has_lasted(view, task, monitor, now, plan)
-        }) || gave_up(view, result.newest)
-    };
-    if !results.iter().all(&mut is_over) {
-        return;
+) -> usize {
+    let pause = config.handover_time().max(config.delay);
+    let mut busy = 0;
+    for task in slots.iter().filter_map(Slot::newest) {
+        let has_had_node = task.is_given() || in_same_slot(view, task).any(|old| old.is_given());
+        let is_done = task.status.state == TaskState::Starting && plan.has_passed(task.status.at, pause, now);
+        busy += usize::from(has_had_node && !is_done);
     }
+    most_at_once(config).saturating_sub(busy)
+}
+
+fn complete(status: &mut UpdateStatus, now: Timestamp) {
     let (state, message) = match status.state.is_rollback() {
         true => (UpdateState::RollbackCompleted, "rollback completed"),
         false => (UpdateState::Completed, "update completed"),

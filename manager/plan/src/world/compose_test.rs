@@ -1,13 +1,16 @@
 //! Tests of services that follow Compose's rules: first health checks and static addresses.
 
+use std::time::Duration;
+
 use skep_model::{
-    ADDRESSES_LABEL, COMPOSE_LABEL, Change, NetworkId, NetworkSpec, NetworkTarget, NodeState, PreStartStep,
-    STACK_LABEL, Service, ServiceSpec, Task, TaskState, UpdateConfig,
+    ADDRESSES_LABEL, COMPOSE_LABEL, Change, NetworkId, NetworkSpec, NetworkTarget, NodeId, NodeState,
+    PreStartStep, RestartCondition, STACK_LABEL, Service, ServiceMode, ServiceSpec, Task, TaskMessage,
+    TaskState, UpdateConfig, UpdateOrder,
 };
 
 use super::fixture::{World, is_to_run, network, spec};
 use super::volumes_test::db;
-use crate::{taken_port, waits_for_health};
+use crate::{dismiss_dead_replicas, taken_back, taken_port, waits_for_health};
 
 #[test]
 fn only_a_release_that_can_be_undone_fails_for_its_first_health_check() {
@@ -50,6 +53,146 @@ fn a_task_that_has_never_been_healthy_outlasts_a_failed_step() {
     assert_eq!(world.count(|task| task.is_wanted() && task.status.state == TaskState::Starting), 1);
 }
 
+fn under_compose(mut spec: ServiceSpec, image: &str) -> ServiceSpec {
+    spec.labels.insert(COMPOSE_LABEL.into(), "true".into());
+    spec.task.container.image = image.into();
+    spec
+}
+
+/// Agents stop what is not wanted, and start programs whose health checks do not pass.
+fn start_unhealthy(world: &mut World) {
+    world.report(TaskState::Shutdown, |task| !task.is_wanted() && !task.status.state.is_ended());
+    world.report(TaskState::Starting, |task| is_to_run(task) && task.status.state < TaskState::Starting);
+}
+
+fn fail_checks(world: &mut World) {
+    for task in world.view().tasks() {
+        let mut task = Task::clone(task);
+        task.status.message = TaskMessage::NeverHealthy { output: "curl: not found".into() };
+        world.write(vec![Change::Update(task.into())]);
+    }
+}
+
+#[test]
+fn replicas_that_serve_without_being_healthy_are_replaced_in_the_usual_order() {
+    for (order, least) in [(UpdateOrder::StopFirst, 2), (UpdateOrder::StartFirst, 3)] {
+        let mut world = World::new(1);
+        let web = ServiceSpec { update: Some(UpdateConfig { order, ..UpdateConfig::default() }), ..spec(3) };
+        world.deploy(under_compose(web.clone(), "web:1"));
+        start_unhealthy(&mut world);
+        fail_checks(&mut world);
+        world.deploy(under_compose(web, "web:2"));
+        for old in [3, 2, 1] {
+            assert_eq!(
+                world.count(|task| task.is_wanted() && task.status.state == TaskState::Starting),
+                least
+            );
+            start_unhealthy(&mut world);
+            assert_eq!(world.count(|task| task.spec_version == 2), 4 - old);
+            assert_eq!(world.count(|task| task.is_wanted() && task.spec_version == 1), old + least - 3);
+            fail_checks(&mut world);
+            world.wait(Duration::from_secs(5));
+        }
+        assert_eq!(world.count(|task| task.is_wanted() && task.spec_version == 1), 0);
+    }
+}
+
+#[test]
+fn no_pause_or_stop_gives_data_that_is_being_converted_to_the_old_version() {
+    for is_paused in [false, true] {
+        let mut world = World::new(1);
+        world.deploy(under_compose(db("rows", 1), "db:1"));
+        world.finish();
+        let next = under_compose(db("rows", 1), "db:2");
+        world.deploy(next.clone());
+        start_unhealthy(&mut world);
+        let mut service = Service::clone(&world.service());
+        service.update.as_mut().unwrap().held = is_paused;
+        world.write(vec![Change::Update(service.into())]);
+        for replicas in [1, 0, 1] {
+            if replicas != world.service().spec.mode.replicas().unwrap() {
+                world.deploy(ServiceSpec { mode: ServiceMode::Replicated { replicas }, ..next.clone() });
+            }
+            start_unhealthy(&mut world);
+            let wanted =
+                |version| world.count(|task| task.is_wanted() && task.spec_version == version) as u64;
+            assert_eq!([wanted(1), wanted(2)], [0, replicas]);
+        }
+        world.write(crate::Transition::restart(&world.view(), &world.service(), world.now).changes());
+        world.finish();
+        let view = world.view();
+        assert!(view.tasks().all(|task| task.spec_version != 3), "that is the old version, restarted");
+        assert_eq!(world.count(|task| task.spec_version == 4 && task.status.state == TaskState::Running), 1);
+    }
+}
+
+#[test]
+fn a_conversion_goes_on_after_a_crash_while_the_next_release_waits() {
+    let mut world = World::new(1);
+    world.deploy(under_compose(db("rows", 1), "db:1"));
+    world.finish();
+    let id = world.deploy(under_compose(db("rows", 1), "db:2"));
+    start_unhealthy(&mut world);
+    world.deploy(ServiceSpec {
+        pre_start: vec![PreStartStep::default()],
+        ..under_compose(db("rows", 1), "db:3")
+    });
+    world.report(TaskState::Failed, |task| task.status.state == TaskState::Starting);
+    let wanted =
+        |version| world.count(|task| task.service == id && task.is_wanted() && task.spec_version == version);
+    assert_eq!([wanted(1), wanted(2)], [0, 1]);
+}
+
+fn without_restart(replicas: u64) -> ServiceSpec {
+    let mut spec = under_compose(spec(replicas), "web:1");
+    spec.task.restart.condition = RestartCondition::None;
+    spec
+}
+
+#[test]
+fn a_script_on_a_lost_node_runs_again_only_on_request() {
+    let lose_node = |spec, hours: u64| {
+        let mut world = World::new(2);
+        world.deploy(spec);
+        world.finish();
+        world.wait(Duration::from_secs(hours * 3600));
+        let since = world.now;
+        world.change_node(1, |node| (node.status.state, node.status.since) = (NodeState::Down, since));
+        world
+    };
+    let moved = |world: &World| world.count(|task| task.node == Some(NodeId::new(2)));
+    let mut world = lose_node(without_restart(1), 0);
+    let mut constrained = without_restart(1);
+    constrained.task.placement.constraints.push("node.role==worker".into());
+    world.deploy(constrained);
+    assert_eq!(
+        (moved(&world), world.count(|task| task.status.error_text().ends_with("skep restart web"))),
+        (0, 1)
+    );
+    let view = world.view();
+    assert!(!taken_back(&view, view.node(NodeId::new(1)).unwrap(), world.now).is_empty());
+    world.write(crate::Transition::restart(&view, &world.service(), world.now).changes());
+    world.settle();
+    assert_eq!(moved(&world), 1);
+
+    let mut server = without_restart(1);
+    server.task.container.health = Some(Default::default());
+    assert_eq!(moved(&lose_node(server, 0)), 1);
+    assert_eq!(moved(&lose_node(without_restart(1), 2)), 1, "it is a worker");
+}
+
+#[test]
+fn only_the_dead_replica_is_started_again() {
+    let mut world = World::new(1);
+    world.deploy(without_restart(3));
+    world.finish();
+    world.report(TaskState::Failed, |task| task.slot == 1);
+    world.report(TaskState::Complete, |task| task.slot == 2);
+    world.write(dismiss_dead_replicas(&world.view(), &world.service(), world.now));
+    world.settle();
+    assert_eq!([1, 2, 3].map(|slot| world.count(|task| task.slot == slot && is_to_run(task))), [1, 0, 0]);
+}
+
 fn on_lan(name: &str, address: Option<&str>) -> ServiceSpec {
     let mut spec = ServiceSpec { name: name.into(), ..spec(if address.is_some() { 1 } else { 8 }) };
     spec.task.networks[0].target = NetworkTarget::Id(NetworkId::new(3));
@@ -81,14 +224,27 @@ fn a_static_address_passes_from_task_to_task() {
     next.task.container.image = "web:2".into();
     world.deploy(next);
     assert_eq!(world.count(has_address), 1, "the old task is still stopping");
+    let prepared_on = world.view().tasks().find(|task| task.spec_version == 2).unwrap().node;
     world.report(TaskState::Shutdown, |task| !task.is_wanted());
-    assert_eq!(holder(&world).spec_version, 2);
+    assert_eq!((holder(&world).spec_version, holder(&world).node), (2, prepared_on));
     world.report(TaskState::Failed, is_to_run);
     world.finish();
     let proven = holder(&world);
     assert_eq!((proven.spec_version, world.count(has_address)), (1, 1));
     world.change_node(proven.node.unwrap().value(), |node| node.status.state = NodeState::Down);
     assert_ne!(holder(&world).node, proven.node);
+}
+
+#[test]
+fn a_task_keeps_its_static_address_if_its_successor_cannot_be_prepared() {
+    let mut world = with_dns();
+    world.prepares = false;
+    let mut next = on_lan("dns", Some("172.20.0.2"));
+    next.task.container.image = "web:typo".into();
+    world.deploy(next);
+    world.report(TaskState::Rejected, |task| task.spec_version == 2);
+    assert!(world.update().state.is_paused());
+    assert_eq!(world.count(|task| has_address(task) && task.is_wanted() && task.restarts.is_none()), 1);
 }
 
 #[test]

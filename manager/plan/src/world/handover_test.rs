@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use skep_model::{
-    Availability, Change, Mount, MountKind, NodeId, NodeState, ServiceId, ServiceMode, ServiceSpec, Task,
-    TaskState, UpdateConfig, UpdateOrder, UpdateState, VolumeMount, deadlines,
+    Availability, Change, Mount, MountKind, NodeId, NodeState, PortConfig, PortMode, Protocol, ServiceId,
+    ServiceMode, ServiceSpec, Task, TaskState, UpdateConfig, UpdateOrder, UpdateState, VolumeMount,
+    deadlines,
 };
 
 use super::fixture::{World, is_to_run, spec};
@@ -224,5 +225,46 @@ fn the_forecast_of_a_drain_names_the_services_that_would_have_no_task() {
         let view = world.view();
         let found = crate::stranded_by_drain(&view, view.node(NodeId::new(1)).unwrap(), world.now);
         assert_eq!(Vec::from_iter(found.keys().map(|id| id.value())), stranded, "{other:?}");
+    }
+}
+
+#[test]
+fn start_first_stops_an_old_task_first_only_if_that_leaves_its_successor_no_node() {
+    let replicated =
+        ServiceSpec { mode: ServiceMode::Replicated { replicas: 2 }, ..web(UpdateOrder::StartFirst, 1) };
+    let mut with_port = replicated.clone();
+    with_port.endpoint.ports = vec![PortConfig {
+        protocol: Protocol::Tcp,
+        target: 80,
+        published: 80,
+        mode: PortMode::Host,
+        address: None,
+    }];
+    let global = ServiceSpec { mode: ServiceMode::Global, ..with_port.clone() };
+    let mut one_per_node = replicated;
+    one_per_node.task.placement.max_replicas_per_node = 1;
+    for (mut spec, nodes, stopped) in
+        [(with_port.clone(), 2, 1), (with_port, 3, 0), (global, 2, 1), (one_per_node, 2, 1)]
+    {
+        let mut world = World::new(nodes);
+        world.deploy(spec.clone());
+        world.finish();
+        let mut neighbour =
+            ServiceSpec { name: "agent".into(), mode: ServiceMode::Global, ..web(UpdateOrder::StopFirst, 1) };
+        neighbour.task.resources.reservations.memory_bytes = 6 << 30;
+        world.deploy_as(78, neighbour);
+        let mut too_large = spec.clone();
+        too_large.task.resources.reservations.memory_bytes = 4 << 30;
+        world.deploy(too_large);
+        assert_eq!(world.count(is_stopping), 0, "it would not fit there either");
+        spec.task.container.image = "web:2".into();
+        let id = world.deploy(spec);
+        assert_eq!(world.count(is_stopping), stopped);
+        for _ in 0..4 {
+            world.work();
+            world.wait(Duration::from_secs(5));
+            assert!(world.count(|task| task.service == id && serves(task)) >= 2 - stopped);
+        }
+        assert_eq!(world.update().state, UpdateState::Completed);
     }
 }

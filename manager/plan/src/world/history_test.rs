@@ -389,3 +389,35 @@ fn a_rollback_to_a_revision_that_never_ran_stands_in_for_nothing() {
     deploy(&mut world, both(4), ReleasePolicy::default());
     assert_eq!(world.view().service(ServiceId::new(2)).unwrap().proven, 1);
 }
+
+#[test]
+fn a_rollback_lets_the_migration_of_an_added_service_finish() {
+    let mut world = first_release();
+    let added = ServiceSpec { pre_start: vec![PreStartStep::default()], ..service(3, 1) };
+    deploy(&mut world, vec![service(1, 1), service(2, 2), added], ALL_OR_NOTHING);
+    crash(&mut world, 2, 2);
+    world.wait(Duration::from_secs(60));
+    assert_eq!(history(&world)[1].2, RevisionOutcome::RolledBack);
+    let id = ServiceId::new(3);
+    assert_eq!(world.count(|task| task.service == id.steps() && task.is_wanted()), 1);
+    world.report(TaskState::Complete, |task| task.service == id.steps());
+    assert!(world.view().service(id).is_none());
+    assert_eq!(world.count(|task| task.service == id && task.is_given()), 0);
+}
+
+#[test]
+fn a_renamed_service_waits_for_the_migration_under_its_old_name() {
+    let mut world = World::new(1);
+    let on_rows = |number| ServiceSpec { task: db("rows", 1).task, ..service(number, 1) };
+    let old = world.deploy_as(1, ServiceSpec { pre_start: vec![PreStartStep::default()], ..on_rows(1) });
+    world.work();
+    let pruned = Service { pruned: Some(world.view().version()), ..Service::clone(&world.service()) };
+    world.write(vec![Change::Update(pruned.into())]);
+    let new = world.deploy_as(2, on_rows(2));
+    world.work();
+    let running = |world: &World| [old.steps(), old, new].map(|id| world.view().task_counts(id).running);
+    assert_eq!(running(&world), [1, 0, 0]);
+    world.report(TaskState::Complete, |task| task.service == old.steps());
+    world.work();
+    assert_eq!(running(&world), [0, 0, 2]);
+}

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use skep_model::{
     Change, Cluster, ContainerStatus, PortConfig, PortMode, Protocol, ReleaseState, RevisionOutcome, Route,
-    STACK_LABEL, ServiceId, ServiceSpec, Task, TaskState,
+    STACK_LABEL, ServiceId, ServiceSpec, Task, TaskState, UpdateConfig, UpdateOrder,
 };
 
 use super::fixture::{World, is_to_run, spec};
@@ -191,4 +191,21 @@ fn a_rollback_that_would_only_open_a_path_is_refused() {
     };
     assert_eq!(target(false), Err(NoRollback::OnlyRestrictions(["https://shop.test/admin".into()].into())));
     assert_eq!(target(true), Ok(routed(1, &["/"])));
+}
+
+#[test]
+fn an_old_task_stops_only_when_the_node_of_its_successor_confirms_that_it_runs() {
+    let monitor = Duration::from_secs(60);
+    let update = Some(UpdateConfig { order: UpdateOrder::StartFirst, monitor, ..UpdateConfig::default() });
+    let mut world = proven(ServiceSpec { update, ..version(1) });
+    world.deploy(ServiceSpec { update, ..version(2) });
+    world.work();
+    for (may_take_over, wanted) in [(false, 2), (true, 1)] {
+        let mut task = Task::clone(world.view().tasks().find(|task| task.spec_version == 2).unwrap());
+        task.status.container =
+            Some(Box::new(ContainerStatus { monitored_ms: Some(0), may_take_over, ..Default::default() }));
+        world.write(vec![Change::Update(task.into())]);
+        world.wait(Duration::from_secs(10));
+        assert_eq!((world.count(Task::is_wanted), state(&world)), (wanted, ReleaseState::RollingOut));
+    }
 }

@@ -30,6 +30,7 @@ pub(crate) async fn check_ports(
         }
     }
     let own = specs.iter().filter_map(warnings::of_service).chain(specs.iter().flat_map(warnings::of_spread));
+    let own = own.chain(specs.iter().filter_map(warnings::of_order));
     let own: Vec<_> = own.chain(specs.iter().flat_map(warnings::of_links)).collect();
     Ok(own.into_iter().chain(firewall_warnings(host, &new).await).collect())
 }

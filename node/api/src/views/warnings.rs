@@ -105,6 +105,22 @@ pub(crate) fn of_service(spec: &ServiceSpec) -> Option<String> {
     ))
 }
 
+/// Warns if `start-first` cannot always keep the old task until the new one runs.
+pub(crate) fn of_order(spec: &ServiceSpec) -> Option<String> {
+    if spec.update?.order != UpdateOrder::StartFirst {
+        return None;
+    }
+    let obstacle = match spec.endpoint.host_ports().find(|port| port.published != 0) {
+        Some(port) => format!("its host port {}", port.published),
+        None if spec.task.placement.max_replicas_per_node > 0 => "max_replicas_per_node".to_owned(),
+        None => return None,
+    };
+    Some(format!(
+        "service {} is updated start-first, but if {obstacle} leaves no node for a new task, the old one stops first",
+        spec.name
+    ))
+}
+
 /// Warns of placement preferences that have no effect: as in Docker, tasks are spread only over labels.
 pub(crate) fn of_spread(spec: &ServiceSpec) -> impl Iterator<Item = String> {
     let is_label = |key: &&String| {

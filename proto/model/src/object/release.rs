@@ -30,6 +30,8 @@ pub struct Release {
     pub cause: ReleaseCause,
     /// Whether it has more replicas than ran before. Then it has to prove itself even if its tasks are the same.
     pub adds_replicas: bool,
+    /// Whether one of its tasks has started on data that it may be converting, and which the proven release may no longer read.
+    pub has_opened_data: bool,
     pub state: ReleaseState,
     /// Why it has failed.
     pub error: Redactable,

@@ -89,6 +89,8 @@ pub struct ContainerStatus {
     /// For how many milliseconds of its monotonic clock the node has seen it run. The node reports 0 when it begins to
     /// monitor the task, and reports again when [`crate::TaskAssignment::monitor`] has passed. None if it does not monitor.
     pub monitored_ms: Option<u64>,
+    /// True once the node has seen it run for [`crate::UpdateConfig::handover_time`], if it monitors it for longer than that.
+    pub may_take_over: bool,
 }
 
 /// The earlier restarts in a task's slot, as far as the restart policy needs them. They are stored so that a

@@ -39,6 +39,8 @@ reasons! {
     DependencyMissing { service: String } = "dependency-missing" => ("waiting for service {service}, which does not exist");
     DependencyRolledBack { service: String } = "dependency-rolled-back"
         => ("waiting for another deployment, because service {service} was rolled back");
+    RunLost { host: String, service: String } = "run-lost"
+        => ("waiting for node {host}, where it may still be running; to run it again elsewhere: skep restart {service}");
     /// `goal` is what the service has to do, such as `be healthy`.
     WaitingForDependency { service: String, new_release: bool, goal: String } = "waiting-for-dependency"
         => ("waiting for {}service {service} to {goal}", if *new_release { "the new release of " } else { "" });
@@ -163,6 +165,7 @@ impl TaskErrorKind {
                     | Self::WaitingForNewerRelease
                     | Self::DependencyMissing
                     | Self::DependencyRolledBack
+                    | Self::RunLost
                     | Self::WaitingForDependency
                     | Self::WaitingForSharedNetwork
                     | Self::WaitingForTurn

@@ -24,6 +24,13 @@ pub struct UpdateConfig {
     pub order: UpdateOrder,
 }
 
+impl UpdateConfig {
+    /// How long a `start-first` task without a health check has to run before its predecessor stops.
+    pub fn handover_time(&self) -> Duration {
+        self.monitor.min(limits::UPDATE_MONITOR_DEFAULT)
+    }
+}
+
 impl Default for UpdateConfig {
     fn default() -> Self {
         Self {

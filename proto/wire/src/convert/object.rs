@@ -58,7 +58,8 @@ message!(ContainerStatus {
     killed_with_host,
     http_port,
     open_ports,
-    monitored_ms
+    monitored_ms,
+    may_take_over
 });
 message!(Attachment { id, node, container, name, places, error } nested { meta });
 message!(AttachedNetwork as AttachedPlace { network, aliases, address });

@@ -25,6 +25,6 @@ defaulted_words!(ReleaseState { Waiting, RollingOut, Idle, Unhealthy, Proven, Fa
 defaulted_words!(OneTimeRun { None, Begun, Finished });
 defaulted_words!(ScaleReset { None, Pending, Applied });
 message!(Releases { earlier, replicas, deferred } nested { wanted, settings });
-message!(Release { number, cause, adds_replicas, state, run } worded { error + error_output_at });
+message!(Release { number, cause, adds_replicas, has_opened_data, state, run } worded { error + error_output_at });
 message!(OperatorSettings { replicas, stopped, suspended, restarts });
 message!(Deferred { awaits_stack, scale_reset, before, routes });

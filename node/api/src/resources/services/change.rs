@@ -44,7 +44,7 @@ pub(crate) async fn create(
 }
 
 /// `POST /services/{id}/update?version=`. `rollback=previous` uses the previous spec instead of the one in
-/// the body, and `restart=1` restarts the release that runs.
+/// the body, and `restart=1` restarts the release that runs: with `dead=1`, only its replicas that are down.
 pub(crate) async fn update(
     SpecChecks { api, registries, daemon }: SpecChecks,
     Path(reference): Path<String>,
@@ -60,6 +60,10 @@ pub(crate) async fn update(
     let service = view.find_service(&reference)?;
     let id = service.id.to_string();
     let warnings = match params.get("rollback") {
+        None if params.flag("restart") && params.flag("dead") => {
+            managing.control.restart_dead_replicas(&id).await?;
+            Vec::new()
+        }
         None if params.flag("restart") => {
             managing.control.restart_service(&id).await?;
             Vec::new()

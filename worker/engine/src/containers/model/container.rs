@@ -235,6 +235,7 @@ impl Container {
             http_port: 0,
             open_ports: Vec::new(),
             monitored_ms: None,
+            may_take_over: false,
         }
     }
 

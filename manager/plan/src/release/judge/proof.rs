@@ -5,15 +5,19 @@
 
 use std::time::Duration;
 
-use skep_model::{ReleaseState, Service, Task, TaskState, Timestamp, limits};
+use skep_model::{ReleaseState, Service, Task, TaskState, Timestamp, UpdateConfig, limits};
 use skep_store::View;
 
+use super::slot_result::running_at;
 use crate::handover::config_of;
 use crate::reconciler::Plan;
-use crate::update::{running_at, watch_time};
 
 /// A program that exits at once is also running for a moment.
 const FIRST_MONITOR_MIN: Duration = Duration::from_millis(600);
+
+/// How long a task is watched after the next slot has started, if the delay between slots is longer than the
+/// monitor time.
+const WATCHED_AFTER_DELAY: Duration = Duration::from_secs(1);
 
 /// For how long the node is to monitor this task. None once its release is proven, so that scaling costs no reports.
 pub fn monitor_time(view: &View, task: &Task) -> Option<Duration> {
@@ -30,8 +34,14 @@ pub fn monitor_time(view: &View, task: &Task) -> Option<Duration> {
     })
 }
 
+/// How long a task is watched. If the delay between slots is longer than the monitor time, it is watched
+/// until after the next slot has started (Swarm's rule).
+pub(crate) fn watch_time(config: &UpdateConfig) -> Duration {
+    if config.delay >= config.monitor { config.delay + WATCHED_AFTER_DELAY } else { config.monitor }
+}
+
 /// For how long tasks are monitored that replace none. Nothing is at stake but the time of whoever waits.
-pub(super) fn first_monitor_time(service: &Service) -> Duration {
+pub(crate) fn first_monitor_time(service: &Service) -> Duration {
     config_of(service).monitor.clamp(FIRST_MONITOR_MIN, limits::FIRST_MONITOR_MAX)
 }
 
@@ -49,12 +59,30 @@ pub(crate) fn has_lasted(
     if task.status.state != TaskState::Running {
         return false;
     }
-    reported(view, task, monitor)
-        .unwrap_or_else(|| task.status.at.wait_end(monitor, now).inspect(|end| plan.wake(*end)).is_none())
+    reported(view, task, monitor).unwrap_or_else(|| plan.has_passed(task.status.at, monitor, now))
+}
+
+/// Whether a successor has run beside its predecessor for this long, so that the predecessor may stop.
+pub(crate) fn has_taken_over(
+    next: &Task,
+    time: Duration,
+    leading_since: Timestamp,
+    now: Timestamp,
+    plan: &mut Plan,
+) -> bool {
+    let is_unconfirmed =
+        next.status.container.as_ref().is_some_and(|it| it.monitored_ms == Some(0) && !it.may_take_over);
+    // A program that exits at once is reported as running first.
+    let has_exited = next.status.container.as_ref().is_some_and(|it| it.exit_code.is_some());
+    if next.status.state != TaskState::Running || has_exited || (is_unconfirmed && !time.is_zero()) {
+        return false;
+    }
+    // Nobody may have heard of a crash before this leader took over.
+    plan.has_passed(next.status.at.max(leading_since), time, now)
 }
 
 /// Whether a task that has ended did so before it had run for this long.
-pub(crate) fn ended_early(view: &View, task: &Task, monitor: Duration) -> bool {
+pub(super) fn ended_early(view: &View, task: &Task, monitor: Duration) -> bool {
     match reported(view, task, monitor) {
         Some(has_lasted) => !has_lasted,
         None => running_at(&task.timeline).is_none_or(|at| task.status.at.since(at) <= monitor),

@@ -11,20 +11,21 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::fallback::{is_unproven, is_updating};
-use super::one_time::is_migration;
 use super::proof::{ended_early, first_monitor_time, has_lasted};
+use super::rollout::failure_of;
 use crate::reconciler::Plan;
+use crate::release::fallback::{is_unproven, is_updating};
+use crate::release::is_migration;
 use crate::restart::gave_up;
 use crate::runs::ending;
 use crate::scheduler::{awaits_other_release, unmet};
-use crate::update::{Staleness, failure_of};
+use crate::update::Staleness;
 
-pub(super) struct Verdict<'v> {
-    pub(super) event: ReleaseEvent,
-    pub(super) error: Redactable,
+pub(crate) struct Verdict<'v> {
+    pub(crate) event: ReleaseEvent,
+    pub(crate) error: Redactable,
     /// The task whose last attempt has failed, if no update has dealt with that.
-    pub(super) task: Option<&'v Task>,
+    pub(crate) task: Option<&'v Task>,
 }
 
 impl Verdict<'_> {
@@ -40,14 +41,14 @@ impl From<ReleaseEvent> for Verdict<'_> {
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Judge<'v> {
-    pub(super) view: &'v View,
-    pub(super) service: &'v Service,
-    pub(super) release: &'v Release,
+pub(crate) struct Judge<'v> {
+    pub(crate) view: &'v View,
+    pub(crate) service: &'v Service,
+    pub(crate) release: &'v Release,
 }
 
 impl<'v> Judge<'v> {
-    pub(super) fn observe(self, now: Timestamp, plan: &mut Plan) -> Verdict<'v> {
+    pub(crate) fn observe(self, now: Timestamp, plan: &mut Plan) -> Verdict<'v> {
         if let Some(verdict) = self.verdict(now, plan) {
             verdict
         } else if self.is_blocked() {
@@ -63,7 +64,7 @@ impl<'v> Judge<'v> {
     }
 
     /// What its own steps and tasks say. None while they have not decided it.
-    pub(super) fn verdict(self, now: Timestamp, plan: &mut Plan) -> Option<Verdict<'v>> {
+    pub(crate) fn verdict(self, now: Timestamp, plan: &mut Plan) -> Option<Verdict<'v>> {
         let Self { view, service, release } = self;
         if let Some(steps) = service.failed_steps() {
             return Some(Verdict::failed(steps.summary()));
@@ -111,7 +112,7 @@ impl<'v> Judge<'v> {
     }
 
     /// Whether something keeps it from starting its tasks, so that the proven release has to stand in.
-    pub(super) fn is_blocked(self) -> bool {
+    pub(crate) fn is_blocked(self) -> bool {
         let Self { view, service, release } = self;
         let is_held = service.update.as_ref().is_some_and(|update| update.held || update.is_trial());
         // A stop proves nothing, so the update goes on at the start.

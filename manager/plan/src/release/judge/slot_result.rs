@@ -6,28 +6,29 @@ use std::time::Duration;
 use skep_model::{RestartCondition, Service, Task, TaskState, TaskStatus, Timestamp};
 use skep_store::View;
 
-use super::staleness::Staleness;
-use crate::release::{ended_early, is_migration};
+use super::proof::ended_early;
+use crate::release::is_migration;
+use crate::update::Staleness;
 
 /// What happened in a slot since an update gave it the new spec. It is derived from the current task and
 /// those that it replaced, so nothing extra has to be stored.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct SlotResult<'a> {
-    pub(super) newest: &'a Arc<Task>,
+pub(crate) struct SlotResult<'a> {
+    pub(crate) newest: &'a Arc<Task>,
     /// The first task with the new spec that ended too early.
-    pub(super) failure: Option<&'a Arc<Task>>,
+    pub(crate) failure: Option<&'a Arc<Task>>,
     /// When its first task started to run, or ended; none until then.
-    pub(super) settled_at: Option<Timestamp>,
+    pub(crate) settled_at: Option<Timestamp>,
     /// Whether the update waits for this slot before it continues with others. It does not if the previous
     /// task was not running either.
-    pub(super) holds_up: bool,
+    pub(crate) holds_up: bool,
     /// The last task with an older spec, if it still exists.
-    pub(super) before: Option<&'a Arc<Task>>,
+    pub(crate) before: Option<&'a Arc<Task>>,
 }
 
 impl<'a> SlotResult<'a> {
     /// The slot's tasks with the new spec, newest first.
-    pub(super) fn tasks(&self, view: &'a View) -> impl Iterator<Item = &'a Arc<Task>> {
+    pub(crate) fn tasks(&self, view: &'a View) -> impl Iterator<Item = &'a Arc<Task>> {
         let all =
             std::iter::successors(Some(self.newest), |task| view.task(task.restarts.as_ref()?.replaces?));
         all.take_while(|task| self.before.is_none_or(|before| before.id != task.id))
@@ -39,7 +40,7 @@ impl<'a> SlotResult<'a> {
     /// A task has failed if it ended before it ran, or within `monitor` after it started to run. Tasks of
     /// earlier updates that already match the current spec also count, but not their failures. An update can
     /// thus continue after a change of its settings.
-    pub(super) fn of(
+    pub(crate) fn of(
         view: &'a View,
         service: &Service,
         staleness: &Staleness<'_>,
@@ -91,7 +92,7 @@ impl<'a> SlotResult<'a> {
 }
 
 /// When the task started to run.
-pub(crate) fn running_at(timeline: &[(TaskState, Timestamp)]) -> Option<Timestamp> {
+pub(super) fn running_at(timeline: &[(TaskState, Timestamp)]) -> Option<Timestamp> {
     timeline.iter().find(|step| step.0 == TaskState::Running).map(|step| step.1)
 }
 
