@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use clap::Parser;
 
+use crate::operator::CommandList;
 use crate::options::Options;
 use crate::plant::Plant;
 use crate::scenario::Scenario;
@@ -46,9 +47,9 @@ pub(crate) struct Arguments {
     /// Add a known bug, to check that it is found.
     #[arg(long)]
     pub(crate) plant: Option<Plant>,
-    /// Give only those commands of the random operator that have these numbers.
-    #[arg(long, value_delimiter = ',')]
-    pub(crate) only: Option<Vec<u64>>,
+    /// Let the random operator give the commands in this file.
+    #[arg(long, value_name = "FILE", value_parser = command_list)]
+    pub(crate) commands: Option<CommandList>,
 }
 
 impl Arguments {
@@ -63,10 +64,14 @@ impl Arguments {
             managers,
             agents: self.nodes.saturating_sub(managers),
             plant: self.plant,
-            only: self.only.clone(),
+            commands: self.commands.clone(),
             keep_all: self.log,
         }
     }
+}
+
+fn command_list(path: &str) -> Result<CommandList, String> {
+    std::fs::read_to_string(path).map_err(|error| error.to_string())?.parse()
 }
 
 fn duration(text: &str) -> Result<Duration, String> {

@@ -1,7 +1,6 @@
 //! Causes random faults in the cluster.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use skep_executor::fake::FakeContainer;
@@ -258,7 +257,6 @@ impl Nemesis {
         self.world.events.note(format_args!("set the clock of {site} by {by} ms, rate {fast} ppm"));
         if let Some(clock) = clock {
             clock.skew(by, fast);
-            self.world.is_skewed.store(true, Ordering::Relaxed);
         }
     }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 
+use crate::operator::CommandList;
 use crate::plant::Plant;
 use crate::scenario::Scenario;
 use crate::tier::Tier;
@@ -27,8 +28,8 @@ pub(crate) struct Options {
     pub(crate) agents: usize,
     /// A known bug to add, if any.
     pub(crate) plant: Option<Plant>,
-    /// The numbers of the commands that the random operator gives; all if none.
-    pub(crate) only: Option<Vec<u64>>,
+    /// What the random operator does in place of drawing its commands.
+    pub(crate) commands: Option<CommandList>,
     /// Whether to keep the whole log instead of its last lines.
     pub(crate) keep_all: bool,
 }
@@ -36,15 +37,14 @@ pub(crate) struct Options {
 impl Options {
     /// The command that repeats this run and prints its log.
     pub(crate) fn command(&self) -> String {
-        let Self { scenario, seed, tier, steps, managers, agents, plant, only, keep_all: _ } = self;
+        let Self { scenario, seed, tier, steps, managers, agents, plant, commands, keep_all: _ } = self;
         let scenario = name(scenario);
         let nodes = managers + agents;
         let wire = if *tier == Tier::Wire { " --wire" } else { "" };
         let plant = plant.map(|plant| format!(" --plant {}", name(&plant))).unwrap_or_default();
-        let only = only.as_ref().map(|all| Vec::from_iter(all.iter().map(u64::to_string)).join(","));
-        let only = only.map(|list| format!(" --only {list}")).unwrap_or_default();
+        let commands = if commands.is_some() { " --commands FILE" } else { "" };
         format!(
-            "cargo sim --scenario {scenario} --seed {seed} --steps {steps} --nodes {nodes}{wire}{plant}{only} --log"
+            "cargo sim --scenario {scenario} --seed {seed} --steps {steps} --nodes {nodes}{wire}{plant}{commands} --log"
         )
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::operator::Overlaps;
+use crate::operator::{CommandList, Overlaps};
 
 /// The result of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,8 +19,8 @@ pub(crate) struct Outcome {
     pub(crate) histories: (u64, u64),
     /// The first violated invariant, if any.
     pub(crate) violation: Option<String>,
-    /// What the random operator did, each command with its number.
-    pub(crate) commands: Vec<(u64, String)>,
+    /// What the random operator did.
+    pub(crate) commands: CommandList,
     pub(crate) overlaps: Overlaps,
     /// The log, or its last lines.
     pub(crate) lines: Vec<String>,

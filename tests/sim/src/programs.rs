@@ -26,17 +26,15 @@ pub(crate) struct Programs {
     pub(crate) events: Vec<(FakeEvent, TaskAssignment)>,
     /// The running containers that have a named volume.
     pub(crate) writers: BTreeMap<TaskId, TaskAssignment>,
-    /// When each container of a bad release crashes, or did so.
-    pub(crate) crashes: BTreeMap<TaskId, Duration>,
     /// When containers end, and with which exit code.
     ends: BTreeMap<TaskId, (Duration, i32)>,
 }
 
 impl Programs {
     pub(crate) fn new(world: &World) -> Self {
-        let (writers, crashes, ends) = Default::default();
+        let (writers, ends) = Default::default();
         let chance = world.stream(Stream::Programs, 0);
-        Self { chance, now: Duration::ZERO, events: Vec::new(), writers, crashes, ends }
+        Self { chance, now: Duration::ZERO, events: Vec::new(), writers, ends }
     }
 
     /// Takes note of what agents have done, and ends the programs whose time has come.
@@ -74,7 +72,6 @@ impl Programs {
                 if spec.task.container.image == BAD_IMAGE || spec.task.container.command == [CRASH] =>
             {
                 let at = self.now + self.chance.millis(50, 1_000);
-                self.crashes.insert(*id, at);
                 self.ends.insert(*id, (at, 1));
             }
             FakeEvent::Started if spec.task.container.command == [FINITE] => {

@@ -59,7 +59,8 @@ async fn live(options: &Options) -> Outcome {
     let (lines, violation) = (world.events.lines(), world.violation());
     world.end();
     let (acknowledged, histories) = (world.ledger.count(), world.histories.counts());
-    let Desk { given: commands, overlaps, .. } = std::mem::take(&mut *world.desk());
+    let commands = world.desk().commands();
+    let Desk { overlaps, .. } = std::mem::take(&mut *world.desk());
     Outcome { hash, events, simulated, acknowledged, histories, violation, commands, overlaps, lines }
 }
 

@@ -110,8 +110,8 @@ impl Search<'_> {
         if let Some(violation) = &outcome.violation {
             self.failed.store(true, Ordering::Relaxed);
             sums.failures.push(seed);
-            for (number, command) in outcome.commands.iter().filter(|_| !self.arguments.keep_going) {
-                println!("{number:3}. {command}");
+            if options.scenario.has_operator() && !self.arguments.keep_going {
+                print!("The commands, to be saved as FILE:\n# {}\n{}", options.command(), outcome.commands);
             }
             println!("seed {seed} FAILS: {violation}");
             println!("again: {}", options.command());

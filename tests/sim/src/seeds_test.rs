@@ -1,4 +1,4 @@
-//! Tests fixed seeds: they always give the same log, and those that once found a bug no longer fail.
+//! Tests fixed seeds: they hold, always give the same log, and find planted bugs. Also repeats the kept failures.
 
 use std::ops::RangeInclusive;
 use std::process::Command;
@@ -21,46 +21,6 @@ use crate::tier::Tier::{self, Messages, Wire};
 const STEPS: u64 = 1_000;
 /// The variable that makes a copy of this program run a command of the simulator.
 const COMMAND: &str = "SIM_TEST_COMMAND";
-/// Seeds that failed before a bug was fixed, with their scenarios and numbers of steps.
-const FOUND: &[(Scenario, u64, u64)] = &[
-    (Services, 12, 2_000),
-    (Services, 18, 2_000),
-    (Services, 20, 2_000),
-    (Services, 25, 2_000),
-    (Services, 83, 2_000),
-    (Services, 95, 2_500),
-    (Services, 96, 2_000),
-    (Services, 124, 1_000),
-    (Operator, 13, 4_000),
-    (Operator, 67, 4_000),
-    (Operator, 2_009, 4_000),
-    (Operator, 3_556, 4_000),
-    (Operator, 3_807, 4_000),
-    (Operator, 3_878, 4_000),
-    (Operator, 3_990, 4_000),
-    (Operator, 20_882, 4_000),
-    (Operator, 20_957, 4_000),
-    (Operator, 30_252, 4_000),
-    (Operator, 30_485, 4_000),
-    (Operator, 42_169, 4_000),
-    (Operator, 42_460, 4_000),
-    (Operator, 42_533, 4_000),
-    (Operator, 42_683, 4_000),
-    (Tokens, 1_795_654_575_349_129, 2_000),
-    (Tokens, 1_795_658_311_935_604, 2_000),
-    (Tokens, 1_795_658_311_936_354, 2_000),
-    (Tokens, 1_798_159_956_661_006, 2_000),
-    (Tokens, 1_798_275_227_465_771, 2_000),
-    (Tokens, 1_798_276_067_527_294, 2_000),
-    (Tokens, 1_798_278_567_975_044, 2_000),
-    (Tokens, 1_798_279_091_015_191, 2_000),
-    (Tokens, 1_798_317_950_836_005, 2_000),
-    (Tokens, 1_798_292_838_915_909, 2_000),
-    (Tokens, 1_798_371_454_846_601, 2_000),
-    (Operator, 48_414, 4_000),
-    (Operator, 50_083, 4_000),
-    (Operator, 51_697, 4_000),
-];
 
 fn parse(command: &str) -> Arguments {
     Arguments::parse_from(command.split(' ').skip(1))
@@ -212,9 +172,10 @@ fn the_operator_finds_a_planted_bug_and_shrinks_its_commands() {
     let planted =
         |seed| Options { steps: 2_000, plant: Some(Plant::NoLastPass), ..options(Commands, Messages, seed) };
     let mut runs = (1..=20).map(|seed| (planted(seed), run(&planted(seed)).unwrap()));
-    let (options, whole) = runs.find(|(_, it)| it.violation.is_some() && it.commands.len() > 8).unwrap();
+    let (options, whole) =
+        runs.find(|(_, it)| it.violation.is_some() && it.commands.commands.len() > 8).unwrap();
     let short = crate::operator::shrink(&options, &whole).unwrap().1;
-    assert!(short.violation.is_some() && short.commands.len() <= 4, "{:#?}", short.commands);
+    assert!(short.violation.is_some() && short.commands.commands.len() <= 2, "{}", short.commands);
 }
 
 #[test]
@@ -236,8 +197,38 @@ fn fixed_seeds_hold_on_the_wire() {
 }
 
 #[test]
-fn seeds_that_found_a_bug_hold() {
-    for &(scenario, seed, steps) in FOUND {
-        holds(&Options { steps, ..options(scenario, Messages, seed) });
+fn fixed_seeds_hold_in_longer_runs() {
+    for (scenario, seeds, steps) in
+        [(Services, 12..20, 2_000), (Tokens, 20..31, 2_000), (Operator, 31..49, 4_000)]
+    {
+        for seed in seeds {
+            holds(&Options { steps, ..options(scenario, Messages, seed) });
+        }
+    }
+}
+
+#[test]
+fn the_printed_list_of_commands_repeats_its_run() {
+    let drawn = Options { steps: 2_000, ..options(Operator, Messages, 1) };
+    let first = holds(&drawn);
+    assert!(first.commands.commands.len() > 10);
+    let commands = Some(first.commands.to_string().parse().unwrap());
+    assert_eq!(holds(&Options { commands, ..drawn }).lines, first.lines);
+}
+
+#[test]
+fn commands_that_found_a_bug_hold() {
+    for entry in std::fs::read_dir("failures").unwrap() {
+        let path = entry.unwrap().path().display().to_string();
+        let text = std::fs::read_to_string(&path).unwrap();
+        let command = text.lines().find_map(|line| line.strip_prefix("# cargo ")).unwrap();
+        let arguments = parse(&format!("cargo {}", command.replace("FILE", &path)));
+        let outcome = run(&arguments.options(arguments.seed.unwrap())).unwrap();
+        assert_eq!(outcome.violation, None, "{path}");
+        assert_eq!(
+            outcome.commands.commands.len(),
+            arguments.commands.unwrap().commands.len(),
+            "{path} is cut short"
+        );
     }
 }

@@ -61,8 +61,8 @@ pub(crate) struct World {
     pub(crate) ledger: Ledger,
     pub(crate) histories: Histories,
     pub(crate) archive: FakeArchive,
-    /// See [`Options::only`].
-    pub(crate) only: Option<Vec<u64>>,
+    /// See [`Options::commands`].
+    pub(crate) commands: Option<crate::operator::CommandList>,
     desk: Mutex<Desk>,
     crashes: Chance,
     violation: Mutex<Option<String>>,
@@ -71,8 +71,6 @@ pub(crate) struct World {
     /// Managers that still have to become other members of Raft, with their new ids.
     owed: Mutex<BTreeMap<usize, u64>>,
     over: AtomicBool,
-    /// Whether a clock has been set.
-    pub(crate) is_skewed: AtomicBool,
 }
 
 impl World {
@@ -93,14 +91,13 @@ impl World {
             ledger: Ledger::default(),
             histories: Histories::default(),
             archive: FakeArchive::default(),
-            only: options.only.clone(),
+            commands: options.commands.clone(),
             desk: Mutex::default(),
             crashes: stream(Stream::Crashes),
             violation: Mutex::default(),
             held: Mutex::default(),
             owed: Mutex::default(),
             over: AtomicBool::new(false),
-            is_skewed: AtomicBool::new(false),
         })
     }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use futures::FutureExt;
 use skep_store::{Commit, View, Watch};
@@ -82,9 +81,8 @@ impl Always {
         self.data.check(&view)?;
         self.releases.check(&view)?;
         self.restarts.check(&view)?;
-        // The leader measures by the clocks how long a new task has run.
-        let before = self.newest.replace(view.clone()).filter(|_| !world.is_skewed.load(Ordering::Relaxed));
-        before.map_or(Ok(()), |before| good_version_stays::check(&before, &view, programs))
+        let before = self.newest.replace(view.clone());
+        before.map_or(Ok(()), |before| good_version_stays::check(&before, &view))
     }
 
     /// The commits that a manager has applied since the last check. Starts again with each of its lives.

@@ -1,19 +1,14 @@
 //! Invariant: a failing update with `start-first` never lowers the number of tasks that serve.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use skep_model::{Availability, NodeState, Task, TaskState};
 use skep_store::View;
 
 use crate::owner::{BAD_IMAGE, SHOP};
-use crate::programs::Programs;
-
-/// Managers that have not heard of a crash for this long, because of a fault, may take the task for a good one.
-const UNHEARD: Duration = Duration::from_secs(1);
 
 /// Checks that no good task was told to stop between two states, other than because of its node.
-pub(crate) fn check(before: &View, after: &View, programs: &Programs) -> Result<(), String> {
+pub(crate) fn check(before: &View, after: &View) -> Result<(), String> {
     let failing = |view: &View| {
         view.service_named(SHOP).filter(|it| it.spec.task.container.image == BAD_IMAGE).cloned()
     };
@@ -21,10 +16,6 @@ pub(crate) fn check(before: &View, after: &View, programs: &Programs) -> Result<
     let is_good =
         |task: &Task| before.task_spec(task).is_some_and(|spec| spec.task.container.image != BAD_IMAGE);
     let serves = |task: &Task| task.is_wanted() && task.status.state == TaskState::Running && is_good(task);
-    let is_unheard = |task: &Arc<Task>| {
-        !task.status.state.is_ended()
-            && programs.crashes.get(&task.id).is_some_and(|at| *at + UNHEARD < programs.now)
-    };
     for task in before.service_tasks(shop.id).filter(|task| serves(task)) {
         let is_stopped = |now: &Arc<Task>| {
             !now.is_wanted() && !matches!(now.status.state, TaskState::Failed | TaskState::Complete)
@@ -38,7 +29,6 @@ pub(crate) fn check(before: &View, after: &View, programs: &Programs) -> Result<
         if after.task(task.id).is_some_and(is_stopped)
             && is_usable(before)
             && is_usable(after)
-            && !before.slot_tasks(shop.id, task.slot).any(is_unheard)
             && !after.slot_tasks(shop.id, task.slot).any(|other| serves(other))
         {
             let why = after.task(task.id).and_then(|task| task.dismissed.clone());

@@ -7,9 +7,9 @@ use std::time::Duration;
 use skep_manager::{ContentKind, ControlApi, ControlError, RevisionRequest, Rotation, Updates};
 use skep_model::{BackupTarget, ConfigId, Content, ContentSpec, Grant, GrantKind, NetworkSpec, SecretId};
 
+use super::choices::Choices;
 use super::file::{JOB, STACK};
 use super::writes::Verb;
-use crate::chance::Chance;
 use crate::mover::view;
 use crate::world::World;
 
@@ -21,7 +21,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 #[derive(Debug)]
 pub(super) struct Command {
     pub(super) world: Arc<World>,
-    pub(super) chance: Chance,
+    pub(super) choices: Arc<Choices>,
     pub(super) number: u64,
 }
 
@@ -31,7 +31,7 @@ impl Command {
         self.world.desk().overlaps.begin(verb, view.as_ref());
         match verb {
             Verb::Deploy => {
-                let change = self.world.desk().file.edit(&self.chance);
+                let change = self.world.desk().file.edit(&self.choices);
                 self.say(format_args!("stack deploy with {change}"));
                 self.deploy().await;
             }
@@ -53,8 +53,6 @@ impl Command {
 
     pub(super) fn say(&self, what: fmt::Arguments<'_>) {
         self.world.events.note(format_args!("operator: {}. {what}", self.number));
-        let line = format!("{:6.1} s  {what}", self.world.events.elapsed().as_secs_f64());
-        self.world.desk().given.push((self.number, line));
     }
 
     /// The leader's answer, if it is a success.
@@ -120,7 +118,7 @@ impl Command {
             Verb::Swarm => &["swarm update", "stack allow"],
             _ => &["target add", "target rm", "target pause", "target resume", "backup now"],
         };
-        let (words, count) = (choices[self.chance.index(choices.len())], self.chance.below(5));
+        let (words, count) = (self.choices.one_of(choices), self.choices.below(5));
         let file = self.world.desk().file.clone();
         self.say(format_args!("{words} ({count})"));
         let name = file.database();

@@ -19,13 +19,13 @@ use crate::{agents, birth, membership};
 impl Command {
     /// A row of `volume ls --swarm`.
     fn any_volume(&self) -> Option<Arc<Volume>> {
-        let (number, view) = (self.chance.index(1 << 20), view(&self.world)?);
+        let (number, view) = (self.choices.index(1 << 20), view(&self.world)?);
         view.volumes().nth(number % view.volumes().count().max(1)).cloned()
     }
 
     /// Usually one that has data.
     fn any_host(&self) -> usize {
-        let (any, has_data) = (self.chance.index(self.world.agents.count()), self.chance.below(3) > 0);
+        let (any, has_data) = (self.choices.index(self.world.agents.count()), self.choices.below(3) > 0);
         self.any_volume()
             .and_then(|it| self.world.agents.of_node(it.node))
             .filter(|_| has_data)
@@ -43,7 +43,7 @@ impl Command {
             (Verb::Drain, _) => {
                 let all =
                     [Availability::Drain, Availability::Active, Availability::Active, Availability::Pause];
-                let availability = all[self.chance.index(all.len())];
+                let availability = self.choices.one_of(&all);
                 self.say(format_args!("node update --availability {availability:?} host{host}"));
                 self.set_availability(host, availability).await;
             }
@@ -60,7 +60,7 @@ impl Command {
                 world.agents.stop(host, true).await;
             }
             _ => {
-                let (is_off, time) = (self.chance.below(2) == 0, self.chance.millis(5_000, 45_000));
+                let (is_off, time) = (self.choices.below(2) == 0, self.choices.millis(5_000, 45_000));
                 self.say(format_args!(
                     "host{host} is {} for {time:.0?}",
                     if is_off { "off" } else { "cut off" }
@@ -128,12 +128,12 @@ impl Command {
 
     pub(super) async fn on_data(&self, verb: Verb) {
         let Some(volume) = self.any_volume() else { return };
-        let host = Some(self.chance.index(2 * self.world.agents.count()))
+        let host = Some(self.choices.index(2 * self.world.agents.count()))
             .filter(|it| *it < self.world.agents.count());
         let to = host.map(|host| self.world.agents.node(host));
         let request = match verb {
             Verb::Move => Request::Move(to),
-            Verb::Failover => Request::Failover { to: None, force: self.chance.below(2) == 0 },
+            Verb::Failover => Request::Failover { to: None, force: self.choices.below(2) == 0 },
             Verb::Backup => Request::Backup(String::new()),
             Verb::Cancel => Request::Cancel,
             _ => match self.restore(&volume) {
@@ -156,7 +156,7 @@ impl Command {
             .iter()
             .filter(|it| it.repository == repository && it.id.history == volume.data.history)
             .collect();
-        let at = self.chance.pick(&own)?.time;
+        let at = own.get(self.choices.index(own.len()))?.time;
         let place = BackupPlace {
             volume: volume.name.clone(),
             target: TARGET.into(),
@@ -169,7 +169,7 @@ impl Command {
     }
 
     pub(super) async fn on_volume(&self) {
-        let (host, name) = (self.chance.index(self.world.agents.count()), VOLUMES[self.chance.index(2)]);
+        let (host, name) = (self.choices.index(self.world.agents.count()), VOLUMES[self.choices.index(2)]);
         let down = |it: &Arc<Volume>| {
             view(&self.world).is_some_and(|view| view.node(it.node).is_none_or(|it| !it.may_be_there()))
         };
@@ -180,7 +180,7 @@ impl Command {
                 control.work_on_volume(lost.node, &lost.name, Request::GiveUp).await
             })
             .await;
-        } else if self.chance.below(2) == 0 {
+        } else if self.choices.below(2) == 0 {
             self.say(format_args!("volume create {name} on host{host}"));
             self.world.agents.machines()[host].1.create_volume(name);
         } else {
@@ -207,7 +207,7 @@ impl Command {
         self.say(format_args!("volume rename {} {new} on host{host}, and back", volume.name));
         if machine.rename_volume(&volume.name, &new) {
             self.world.desk().ledger.given_up(volume.node, &volume.name);
-            tokio::time::sleep(self.chance.millis(100, 3_000)).await;
+            tokio::time::sleep(self.choices.millis(100, 3_000)).await;
             machine.rename_volume(&new, &volume.name);
         }
     }

@@ -7,7 +7,7 @@ use skep_model::{
     StackSpec, UpdateConfig, VolumePolicy,
 };
 
-use crate::chance::Chance;
+use super::choices::Choices;
 use crate::owner::{service, volume};
 use crate::releaser::FINITE;
 
@@ -39,45 +39,53 @@ pub(super) struct File {
 }
 
 impl File {
-    pub(super) fn random(chance: &Chance) -> Self {
-        let mut file =
-            Self { policies: [(); 3].map(|()| POLICIES[chance.index(POLICIES.len())]), ..Self::default() };
-        (0..chance.below(4)).for_each(|_| drop(file.edit(chance)));
+    pub(super) fn random(choices: &Choices) -> Self {
+        let mut file = Self { policies: [(); 3].map(|()| choices.one_of(&POLICIES)), ..Self::default() };
+        (0..choices.below(4)).for_each(|_| drop(file.edit(choices)));
         file
     }
 
     /// Changes one thing, and says what.
-    pub(super) fn edit(&mut self, chance: &Chance) -> String {
+    pub(super) fn edit(&mut self, choices: &Choices) -> String {
         let names = |mounts: usize| Vec::from_iter(MOUNTS[mounts].iter().map(|it| VOLUMES[*it]));
-        match chance.below(8) {
-            0 => {
+        match choices.one_of(&[
+            "release",
+            "rename",
+            "constraint",
+            "mounts",
+            "sidecar",
+            "split",
+            "policy",
+            "policy",
+        ]) {
+            "release" => {
                 self.release += 1;
                 "a release".into()
             }
-            1 => {
+            "rename" => {
                 self.is_renamed ^= true;
                 format!("the name {}", self.database())
             }
-            2 => {
-                let sign = ["==", "!="].get(chance.index(3));
-                self.constraint = sign.map(|sign| format!("node.hostname{sign}host{}", chance.below(4)));
+            "constraint" => {
+                let sign = ["==", "!="].get(choices.index(3));
+                self.constraint = sign.map(|sign| format!("node.hostname{sign}host{}", choices.below(4)));
                 format!("the constraint {:?}", self.constraint)
             }
-            3 => {
-                self.mounts[0] = chance.index(3);
+            "mounts" => {
+                self.mounts[0] = choices.index(3);
                 format!("the mounts {:?}", names(self.mounts[0]))
             }
-            4 => {
-                (self.has_sidecar, self.mounts[1]) = (true, chance.index(4));
+            "sidecar" => {
+                (self.has_sidecar, self.mounts[1]) = (true, choices.index(4));
                 format!("a sidecar on {:?}", names(self.mounts[1]))
             }
-            5 => {
+            "split" => {
                 self.has_split ^= true;
                 format!("split: {}", self.has_split)
             }
             _ => {
-                let volume = chance.index(3);
-                self.policies[volume] = POLICIES[chance.index(POLICIES.len())];
+                let volume = choices.index(3);
+                self.policies[volume] = choices.one_of(&POLICIES);
                 format!("x-skep of {}: {}", VOLUMES[volume], self.policies[volume])
             }
         }

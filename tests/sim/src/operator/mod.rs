@@ -3,6 +3,7 @@
 //! ```text
 //! writes.rs     the writes of the API, and why some are not drawn
 //! script.rs     draws the commands of a run, and gives them
+//! list.rs       the commands of a run as text, to repeat them; choices.rs: the details of one
 //! file.rs       the stack file that the operator edits
 //! commands.rs   what each command does; data.rs: those about volumes and hosts
 //! ledger.rs     the promises of the manual
@@ -12,10 +13,12 @@
 //! shrink.rs     leaves out the commands that a failure does not need
 //! ```
 
+mod choices;
 mod commands;
 mod data;
 mod file;
 mod ledger;
+mod list;
 mod listing;
 mod overlaps;
 mod script;
@@ -24,6 +27,7 @@ mod shrink;
 mod writes;
 
 pub(crate) use file::first_name;
+pub(crate) use list::CommandList;
 pub(crate) use overlaps::Overlaps;
 pub(crate) use script::{Desk, operate};
 pub(crate) use shrink::shrink;

@@ -7,9 +7,11 @@ use skep_model::{NodeState, TaskState};
 use skep_runtime::sim::spawn_outside;
 use skep_store::View;
 
+use super::choices::Choices;
 use super::commands::Command;
 use super::file::{File, JOB, STACK};
 use super::ledger::DataLedger;
+use super::list::{CommandList, ListedCommand};
 use super::overlaps::Overlaps;
 use super::shop::{ReleaseLedger, ShopFile};
 use super::writes::{Verb, WEIGHTS};
@@ -31,11 +33,30 @@ pub(crate) struct Desk {
     pub(super) shop: ShopFile,
     pub(super) releases: ReleaseLedger,
     pub(crate) overlaps: Overlaps,
-    /// The commands so far, each with its number.
-    pub(crate) given: Vec<(u64, String)>,
+    /// The choices for the first files.
+    first_files: CommandList,
+    /// The commands so far.
+    given: Vec<TimedCommand>,
+}
+
+#[derive(Debug)]
+struct TimedCommand {
+    at: Duration,
+    verb: Verb,
+    choices: Arc<Choices>,
 }
 
 impl Desk {
+    /// The list that repeats what the operator has done.
+    pub(crate) fn commands(&self) -> CommandList {
+        let listed = |given: &TimedCommand| ListedCommand {
+            at: given.at,
+            verb: given.verb,
+            choices: given.choices.made(),
+        };
+        CommandList { commands: self.given.iter().map(listed).collect(), ..self.first_files.clone() }
+    }
+
     /// `view` is the newest state of any manager.
     pub(crate) fn check(&mut self, world: &World, programs: &Programs, view: &View) -> Result<(), String> {
         self.ledger.check(world, programs, view)?;
@@ -45,40 +66,72 @@ impl Desk {
 
 /// Gives commands until this time of the run. Then the stacks must run again, and are removed.
 pub(crate) async fn operate(world: Arc<World>, limit: Duration) {
-    let chance = world.stream(Stream::Operator, 0);
-    let own = Command { world: Arc::clone(&world), chance: chance.clone(), number: 0 };
-    let file = File::random(&chance);
+    let (app, shop, commands) = match &world.commands {
+        Some(list) => {
+            let timed = |listed: &ListedCommand| TimedCommand {
+                at: listed.at,
+                verb: listed.verb,
+                choices: Arc::new(Choices::listed(&listed.choices)),
+            };
+            (
+                Choices::listed(&list.app),
+                Choices::listed(&list.shop),
+                list.commands.iter().map(timed).collect(),
+            )
+        }
+        None => {
+            let [app, shop] = [Stream::Operator, Stream::Shop].map(|stream| world.stream(stream, 0));
+            let mut commands = draw(&app, limit, |verb| verb < Verb::Release);
+            commands.extend(draw(&shop, limit, |verb| verb >= Verb::Release));
+            commands.sort_by_key(|command| command.at);
+            (Choices::drawn(app), Choices::drawn(shop), commands)
+        }
+    };
+    let own = Command { world: Arc::clone(&world), choices: Arc::new(Choices::listed(&[])), number: 0 };
+    let file = File::random(&app);
     own.say(format_args!("stack deploy {file:?}"));
     world.desk().file = file;
+    let shop_file = ShopFile::random(&shop);
+    world.desk().first_files = CommandList { app: app.made(), shop: shop.made(), commands: Vec::new() };
     own.add_target().await;
     own.deploy().await;
-    let shop = Command { world: Arc::clone(&world), chance: world.stream(Stream::Shop, 0), number: 0 };
-    shop.open_shop().await;
-    let of_data = draw(&world, &chance, limit, 1, |verb| verb < Verb::Release);
-    let of_shop = draw(&world, &shop.chance, limit, 501, |verb| verb >= Verb::Release);
-    futures::future::join(of_data, of_shop).await;
+    own.open_shop(shop_file).await;
+    give_all(&world, commands, limit).await;
     world.network.heal();
     tokio::time::sleep(LAST_WORDS).await;
     own.finish().await;
-    shop.close_shop().await;
+    own.close_shop().await;
 }
 
-/// Gives some of the commands, numbered from `first`, and waits for their ends.
-async fn draw(world: &Arc<World>, chance: &Chance, limit: Duration, first: u64, is_own: fn(Verb) -> bool) {
+/// Draws commands with some of the verbs, enough for this time.
+fn draw(chance: &Chance, limit: Duration, is_own: fn(Verb) -> bool) -> Vec<TimedCommand> {
     let own = WEIGHTS.iter().filter(|(verb, _)| is_own(*verb));
     let verbs: Vec<Verb> = own.flat_map(|(verb, weight)| [*verb].repeat(*weight)).collect();
-    let mut running = Vec::new();
-    for number in first.. {
-        tokio::time::sleep(chance.millis(0, [0, 600, 3_000, 6_000][chance.index(4)])).await;
-        let (verb, seed) = (verbs[chance.index(verbs.len())], chance.number());
-        if world.events.elapsed() >= limit {
-            break;
-        }
-        if world.only.as_ref().is_none_or(|only| only.contains(&number)) {
-            let command = Command { world: Arc::clone(world), chance: Chance::new(seed, 0), number };
-            running.push(spawn_outside(command.give(verb)));
-        }
+    let mut commands = Vec::new();
+    let mut at = Duration::ZERO;
+    while at < limit {
+        at += Duration::from_millis(chance.below([0, 600, 3_000, 6_000][chance.index(4)]));
+        let verb = verbs[chance.index(verbs.len())];
+        commands.push(TimedCommand {
+            at,
+            verb,
+            choices: Arc::new(Choices::drawn(Chance::new(chance.number(), 0))),
+        });
     }
+    commands
+}
+
+/// Gives the commands that are due before this time of the run, and waits for that time and their ends.
+async fn give_all(world: &Arc<World>, commands: Vec<TimedCommand>, limit: Duration) {
+    let start = world.events.elapsed();
+    let mut running = Vec::new();
+    for (number, timed) in (1..).zip(commands).take_while(|(_, timed)| start + timed.at < limit) {
+        tokio::time::sleep((start + timed.at).saturating_sub(world.events.elapsed())).await;
+        let command = Command { world: Arc::clone(world), choices: Arc::clone(&timed.choices), number };
+        running.push(spawn_outside(command.give(timed.verb)));
+        world.desk().given.push(timed);
+    }
+    tokio::time::sleep(limit.saturating_sub(world.events.elapsed())).await;
     futures::future::join_all(running).await;
 }
 

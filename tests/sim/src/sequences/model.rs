@@ -45,6 +45,10 @@ pub(super) struct Model {
     pub(super) is_scaled: bool,
     /// A replica that is added while a release rolls out gets that release, and keeps it until something replaces the task.
     pub(super) added_task: Option<Version>,
+    /// The same for the task of a worker that is started in the middle of its update.
+    pub(super) started_worker: Option<Version>,
+    /// The version whose tasks a rollback has not replaced yet. Going back to it is done at once.
+    leaving_web: Option<Version>,
     pub(super) is_stopped: bool,
     pub(super) rotations: u64,
     /// The migrations that may still start.
@@ -54,6 +58,7 @@ pub(super) struct Model {
 impl Model {
     /// Returns false if the command has to be refused.
     pub(super) fn give(&mut self, command: Command, project: Project) -> bool {
+        let leaving_web = self.leaving_web.take();
         match command {
             Command::Deploy(quality) => self.deploy(quality),
             Command::StackRollback => {
@@ -65,9 +70,19 @@ impl Model {
                 let Some(web) = self.previous_web else { return false };
                 self.leave_for(Versions { web: web.0, ..self.wanted });
                 self.return_web_to(web);
+                if leaving_web == Some(web.0) {
+                    self.leaving_web = None;
+                    self.record_success();
+                }
             }
-            Command::StopWorker => self.is_stopped = true,
+            Command::StopWorker => {
+                self.is_stopped = true;
+                self.started_worker = None;
+            }
             Command::StartWorker => {
+                if self.is_stopped && self.deployment.is_some() && self.proven.web == self.wanted.others {
+                    self.started_worker = Some(self.wanted.others);
+                }
                 self.is_stopped = false;
                 if let Some(deployment) = &mut self.deployment {
                     deployment.resets_stop = false;
@@ -104,6 +119,11 @@ impl Model {
                 }
             }
         }
+        self.leaving_web = None;
+        self.record_success();
+    }
+
+    fn record_success(&mut self) {
         let revision = (self.wanted, self.has_proven_password);
         if !self.is_unfinished && self.targets.last() != Some(&revision) {
             self.targets.push(revision);
@@ -111,6 +131,8 @@ impl Model {
     }
 
     fn deploy(&mut self, quality: Quality) {
+        // The web service may be proven although its deployment is not over.
+        self.has_proven_password |= self.has_new_password && self.proven.web == self.wanted.web;
         self.last_version += 1;
         let version = self.last_version;
         self.wanted = Versions { web: version, others: version };
@@ -131,6 +153,7 @@ impl Model {
             return;
         }
         self.proven = self.wanted;
+        self.started_worker = None;
         self.exposed = self.wanted;
         self.has_proven_password = std::mem::take(&mut self.has_new_password);
         self.is_scaled &= !deployment.resets_scale;
@@ -160,6 +183,7 @@ impl Model {
         }
         self.wanted = target;
         self.proven = target;
+        self.started_worker = None;
         self.exposed = target;
         self.report = target.others;
         self.is_unfinished = false;
@@ -167,9 +191,13 @@ impl Model {
 
     fn return_web_to(&mut self, (version, password): (Version, bool)) {
         self.previous_web = (self.proven.web != version).then_some(self.proven_web());
+        // Otherwise what its deployment has deferred stays so.
+        if self.proven.web != version {
+            self.leaving_web = Some(self.proven.web);
+            self.exposed.web = version;
+        }
         self.wanted.web = version;
         self.proven.web = version;
-        self.exposed.web = version;
         self.has_proven_password |= password;
         self.added_task = None;
         self.has_new_password = false;

@@ -85,7 +85,14 @@ impl State {
             Command::Deploy(Quality::BadMigration) => 1,
             Command::Deploy(_) => 3,
             _ => 0,
-        }))
+        }))?;
+        // Its migration may have had to wait for an earlier one.
+        let has_new_task =
+            running(&self.swarm.view(), WEB).any(|spec| version_of(spec) == self.model.last_version);
+        if command == Command::Deploy(Quality::Good) && !has_new_task {
+            self.run(Duration::from_secs(2))?;
+        }
+        Ok(())
     }
 
     /// Checks what has to hold at every moment.
@@ -141,7 +148,10 @@ impl State {
         expect(
             "worker",
             tasks(WORKER),
-            vec![(model.proven.others, model.rotations); (!model.is_stopped).into()],
+            vec![
+                (model.started_worker.unwrap_or(model.proven.others), model.rotations);
+                (!model.is_stopped).into()
+            ],
         )?;
         expect("password", asks_for_password(&view), model.has_proven_password || model.has_new_password)?;
 
@@ -255,6 +265,35 @@ async fn every_sequence_after_skep_up_ends_as_the_manual_says() {
 #[tokio::test]
 async fn every_sequence_after_stack_deploy_ends_as_the_manual_says() {
     check_all_sequences(Project::StackDeploy).await;
+}
+
+/// Each command with whether it settles before the next.
+#[tokio::test]
+async fn longer_sequences_that_found_a_bug_hold() {
+    use Command::{Deploy, RollbackWeb, Rotate, StackRollback, StopWorker};
+    let failure = (Deploy(Quality::Crashing), true);
+    for sequence in [
+        // The automatic rollback skipped the revision that served.
+        [(Deploy(Quality::Good), true), (StackRollback, false), (RollbackWeb, true), failure],
+        // The history called a rotation a success before it had replaced a task.
+        [(RollbackWeb, false), (Rotate, false), (Rotate, false), failure],
+        [(StackRollback, false), (Rotate, false), (Deploy(Quality::Good), true), (StackRollback, true)],
+        // A rollback closed a port although no deployment without it had succeeded.
+        [
+            (Deploy(Quality::Good), false),
+            (StopWorker, true),
+            (Deploy(Quality::Good), false),
+            (RollbackWeb, true),
+        ],
+    ] {
+        let mut state = State::first(Project::StackDeploy, None).await.unwrap();
+        for (command, settles) in sequence {
+            state.give(command).await.unwrap();
+            if settles {
+                assert_eq!(state.settle().await, Ok(()), "{}", state.commands);
+            }
+        }
+    }
 }
 
 #[tokio::test]

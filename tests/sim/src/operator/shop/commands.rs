@@ -20,8 +20,7 @@ const SECOND: Duration = Duration::from_secs(1);
 
 impl Command {
     /// Deploys the first release, and gives it some time to succeed.
-    pub(in crate::operator) async fn open_shop(&self) {
-        let file = ShopFile::random(&self.chance);
+    pub(in crate::operator) async fn open_shop(&self, file: ShopFile) {
         self.say(format_args!("stack deploy {file:?}"));
         self.world.desk().shop = file;
         let secret = ContentSpec { name: SECRET.into(), ..ContentSpec::default() };
@@ -72,24 +71,24 @@ impl Command {
     pub(in crate::operator) async fn on_shop(&self, verb: Verb) {
         let choices: &[&str] = match verb {
             Verb::Release => {
-                let release = self.world.desk().shop.edit(&self.chance);
+                let release = self.world.desk().shop.edit(&self.choices);
                 self.say(format_args!("stack deploy {release}"));
                 self.release().await;
                 return;
             }
             Verb::Undo => &["service rollback", "stack rollback", "follow advice"],
             Verb::Resize => &["scale", "stop and start"],
-            Verb::Renew => &["restart"],
+            Verb::Renew => &["restart", "restart", "start"],
             Verb::Rotate => &["secret update"],
             Verb::Steer => &["pause", "resume", "promote", "service run", "job run", "job stop", "step stop"],
             _ => &["job suspend", "job resume", "route pause", "route resume"],
         };
-        let words = choices[self.chance.index(choices.len())];
-        let count = 1 + self.chance.below(5);
+        let words = self.choices.one_of(choices);
+        let count = self.choices.between(1, 5);
         let Some(web) = view(&self.world).and_then(|view| Some(webs(&view).pop()?.spec.name.clone())) else {
             return;
         };
-        let is_worker = matches!(verb, Verb::Resize | Verb::Renew) && self.chance.below(3) == 0;
+        let is_worker = matches!(verb, Verb::Resize | Verb::Renew) && self.choices.sometimes("worker", 3);
         let name = if is_worker { WORKER.to_owned() } else { web };
         self.say(format_args!("{words} {name} ({count})"));
         let effect = match verb {
@@ -100,7 +99,7 @@ impl Command {
         };
         if words == "stop and start" {
             self.request(effect, |control| call(control, words, name.clone(), 0)).await;
-            tokio::time::sleep(self.chance.millis(100, 4_000)).await;
+            tokio::time::sleep(self.choices.millis(100, 4_000)).await;
         }
         let views = self.request(effect, |control| call(control, words, name.clone(), count)).await;
         if let Some((before, after)) = views.filter(|_| verb == Verb::Undo) {
@@ -238,6 +237,7 @@ async fn call(
         "stack rollback" => control.rollback_stack(SHOP, None, &RevisionRequest::default()).await.map(drop),
         "scale" | "stop and start" => control.scale_service(&name, count).await,
         "restart" => control.restart_service(&name).await,
+        "start" => control.restart_dead_replicas(&name).await,
         "secret update" => control
             .rotate_content::<SecretId>(SECRET, None, Content(count.to_string().into()), Default::default())
             .await

@@ -8,7 +8,7 @@ use skep_executor::fake::NEVER_READY;
 use skep_model::{FailureAction, Service, ServiceSpec, StackSpec, UpdateConfig, UpdateOrder};
 use skep_store::View;
 
-use crate::chance::Chance;
+use crate::operator::choices::Choices;
 use crate::programs::{CRASH, SLOW};
 
 pub(in crate::operator) const SHOP: &str = "shop";
@@ -50,31 +50,31 @@ pub(super) fn webs(view: &View) -> Vec<&Arc<Service>> {
 }
 
 impl ShopFile {
-    pub(super) fn random(chance: &Chance) -> Self {
+    pub(in crate::operator) fn random(choices: &Choices) -> Self {
         let update = UpdateConfig {
-            order: [UpdateOrder::StopFirst, UpdateOrder::StartFirst][chance.index(2)],
-            failure_action: [FailureAction::Pause, FailureAction::Rollback][chance.index(2)],
-            parallelism: 1 + chance.below(2),
+            order: choices.one_of(&[UpdateOrder::StopFirst, UpdateOrder::StartFirst]),
+            failure_action: choices.one_of(&[FailureAction::Pause, FailureAction::Rollback]),
+            parallelism: choices.between(1, 2),
             monitor: Duration::from_secs(2),
             ..UpdateConfig::default()
         };
-        let has_canary = update.order == UpdateOrder::StartFirst && chance.below(3) == 0;
+        let has_canary = update.order == UpdateOrder::StartFirst && choices.sometimes("canary", 3);
         Self {
             release: 1,
             kind: GOOD,
             renames: 0,
             update,
             has_canary,
-            is_all_or_nothing: chance.below(3) == 0,
-            is_compose: chance.below(2) == 0,
+            is_all_or_nothing: choices.sometimes("on-failure", 3),
+            is_compose: choices.one_of(&["stack deploy", "up"]) == "up",
         }
     }
 
     /// Makes the next release, and describes it.
-    pub(super) fn edit(&mut self, chance: &Chance) -> String {
+    pub(super) fn edit(&mut self, choices: &Choices) -> String {
         self.release += 1;
-        self.kind = [GOOD, GOOD, CRASH, NEVER_READY, BAD_MIGRATION][chance.index(5)];
-        self.renames += u64::from(chance.below(15) == 0);
+        self.kind = choices.one_of(&[GOOD, GOOD, CRASH, NEVER_READY, BAD_MIGRATION]);
+        self.renames += u64::from(choices.sometimes("rename", 15));
         format!("{} as {}", self.image(), self.web())
     }
 

@@ -226,7 +226,7 @@ impl ReleaseLedger {
         Ok(())
     }
 
-    /// A service that serves is pruned only when another has taken over.
+    /// A service that serves or has served is pruned only when another has taken over, even if it is stopped.
     fn check_pruned(&self, before: &View, after: &View, web: &Service, now: Duration) -> Result<(), String> {
         let is_up = |view: &View, web: &Service| {
             view.wanted_tasks(web.id)
@@ -234,9 +234,7 @@ impl ReleaseLedger {
         };
         let is_renamed = webs(after).iter().any(|other| other.spec.name > web.spec.name);
         let is_replaced = webs(after).iter().any(|other| is_up(before, other) || is_up(after, other));
-        let is_stopped = web.spec.mode.replicas() == Some(0);
-        match is_up(before, web)
-            && !is_stopped
+        match (is_up(before, web) || self.have_served.contains(&web.id))
             && is_renamed
             && !is_replaced
             && !self.requests.allow(Effect::Rollback, now)
