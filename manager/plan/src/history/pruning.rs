@@ -32,7 +32,12 @@ impl Reconciler for Pruning {
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
         let mut plan = Plan::default();
         for service in view.services().filter(|service| service.pruned.is_some()) {
-            let is_unneeded = || has_nothing_to_keep(view, service) || is_replaced(view, service);
+            // One that has had tasks is not given up because their nodes are lost.
+            let only_waited_for_step = || {
+                has_nothing_to_keep(view, service)
+                    && !view.service_tasks(service.id).any(|task| task.is_given())
+            };
+            let is_unneeded = || only_waited_for_step() || is_replaced(view, service);
             if must_go(view, service, now) || (!runs_step(view, service) && is_unneeded()) {
                 plan.group([Change::Remove {
                     key: ObjectKey::Service(service.id),

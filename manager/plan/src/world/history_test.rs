@@ -421,3 +421,15 @@ fn a_renamed_service_waits_for_the_migration_under_its_old_name() {
     world.work();
     assert_eq!(running(&world), [0, 0, 2]);
 }
+
+#[test]
+fn a_pruned_service_outlasts_the_loss_of_its_node_before_it_is_proven() {
+    let mut world = World::new(1);
+    let old = world.deploy_as(1, service(1, 1));
+    world.work();
+    let pruned = Service { pruned: Some(world.view().version()), ..Service::clone(&world.service()) };
+    world.write(vec![Change::Update(pruned.into())]);
+    world.deploy_as(2, service(2, 1));
+    world.change_node(1, |node| node.status.state = skep_model::NodeState::Down);
+    assert!(world.view().service(old).is_some());
+}
