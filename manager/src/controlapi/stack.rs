@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, ConfigId, Meta, Network, NetworkId, NetworkTarget, ObjectKey, PreviousStackSpec, ReleaseState,
-    RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service, ServiceId, ServiceSpec, Stack, StackId,
-    StackSpec, Timestamp, Transaction, limits, validate_stack,
+    Change, ConfigId, Dependency, DependencyCondition, Meta, Network, NetworkId, NetworkTarget, ObjectKey,
+    PreviousStackSpec, ReleaseState, RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service,
+    ServiceId, ServiceSpec, Stack, StackId, StackSpec, Timestamp, Transaction, limits, validate_stack,
 };
 use skep_plan::{
     DeployKind, NewRevision, Transition, current_revision, defer_taken_routes, failed_for_good,
-    inherited_pauses, is_migration_among, is_pruned_at_once, is_same_release, is_unproven, keeps_history,
-    record, records_proof, release_state, service_changes, stores_releases,
+    inherited_pauses, is_pruned_at_once, is_same_release, is_unproven, keeps_history, record, records_proof,
+    release_state, service_changes, stores_releases,
 };
 use skep_store::{Scratch, View};
 
@@ -375,8 +375,11 @@ impl<'a> Deploy<'a> {
 
     /// Whether the service is a job, a step that another one waits for, or one that Compose would start again now.
     fn is_started_again(&self, spec: &ServiceSpec) -> bool {
-        let is_migration = || is_migration_among(spec, self.spec.services.iter());
-        spec.schedule.is_none() && (spec.mode.is_job() || spec.follows_compose() || is_migration())
+        let awaits = |it: &Dependency| {
+            it.service == spec.name && it.condition == DependencyCondition::CompletedSuccessfully
+        };
+        let is_awaited = || self.spec.services.iter().flat_map(|other| &other.depends_on).any(awaits);
+        spec.schedule.is_none() && (spec.mode.is_job() || spec.follows_compose() || is_awaited())
     }
 
     /// Makes a new revision, unless the deployment changes nothing.
