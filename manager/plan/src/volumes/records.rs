@@ -1,5 +1,6 @@
 //! The planner that keeps the records of volumes up to date with what nodes report.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use skep_model::{
@@ -10,7 +11,7 @@ use skep_store::View;
 
 use super::home::{binds, is_kept};
 use super::locator::{LastSeen, VolumeLocator, is_aside};
-use super::slot::{Slot, new_record, ties, user_of};
+use super::slot::{Slot, may_run_beside, new_record, ties, user_of};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
 
 /// Lets records follow their data, and deletes those that say nothing any more. Adds those that the scheduler could not
@@ -163,11 +164,16 @@ fn revised(view: &View, record: &Volume, now: Timestamp, plan: &mut Plan) -> Opt
 }
 
 /// Whether the data of a removed service is lost, or has a later record that leads to it.
+///
+/// A service that only waits for the data has a copy of the record. That is no later one: the data still belongs to the removed
+/// service if that comes back first.
 fn is_needless(view: &View, record: &Volume) -> bool {
     let is_later = |other: &Arc<Volume>| {
+        let order = |it: &Volume| (it.since, Reverse(it.meta.created_at), it.id);
+        let is_in_use =
+            view.service_named(&other.service).is_some_and(|it| may_run_beside(view, &it.spec, other));
         (other.node, &other.name) == (record.node, &record.name)
-            && (view.service_named(&other.service).is_some()
-                || (other.since, other.id) > (record.since, record.id))
+            && (is_in_use || order(other) > order(record))
     };
     (view.node(record.node).is_none() && !is_kept(view, record))
         || (record.target.is_empty()

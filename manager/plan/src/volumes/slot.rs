@@ -104,13 +104,10 @@ impl<'v> Slot<'v> {
             Some(other) => other.id != self.service && Slot::of_service(view, other, it.slot).leads(name),
             None => it.name == name,
         };
-        let fits = |it: &Volume| {
-            view.node(it.node).is_some_and(|node| NodeMatcher::new(&self.current.task.placement).node(node))
-        };
         let others = view
             .volumes_mounted(name, slot)
             .filter(|it| counts(it) && is_offered(it) && !self.is_apart_from(it));
-        others.max_by_key(|it| (fits(it), Reverse(it.slot), it.since))
+        others.max_by_key(|it| (may_run_beside(view, self.current, it), Reverse(it.slot), it.since))
     }
 
     /// Whether no lower slot of the service mounts this name.
@@ -143,9 +140,14 @@ impl<'v> Slot<'v> {
 
     /// Services whose constraints exclude each other have a volume each, as in Docker Swarm.
     fn is_apart_from(&self, record: &Volume) -> bool {
-        user_of(self.view, record).is_some_and(|other| {
-            fit_together(self.view, &[&other.spec]) && !fit_together(self.view, &[&other.spec, self.current])
-        })
+        let view = self.view;
+        if let Some(other) = user_of(view, record).filter(|other| fit_together(view, &[&other.spec])) {
+            return !fit_together(view, &[&other.spec, self.current]);
+        }
+        // The other service is gone, or its nodes are. A slot that has had data of its own is not that service under a new name.
+        let had_other_data =
+            self.record(record.mounted_name()).is_some_and(|own| own.data.history != record.data.history);
+        had_other_data && !may_run_beside(view, self.current, record)
     }
 
     fn as_own(&self, name: &str, record: Volume) -> Volume {
@@ -254,6 +256,11 @@ pub(super) fn new_record(
         directory: String::new(),
         target: String::new(),
     }
+}
+
+/// Whether the record's node meets the constraints of the service.
+pub(super) fn may_run_beside(view: &View, spec: &ServiceSpec, record: &Volume) -> bool {
+    view.node(record.node).is_some_and(|node| NodeMatcher::new(&spec.task.placement).node(node))
 }
 
 /// Whether some node meets the constraints of all. One that has not described itself yet would meet every `!=`.

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use skep_model::{
     Availability, BackupPlace, BackupTarget, Change, Cluster, DataId, GroupVolume, KEEP_DATA_LABEL, Mount,
-    MountKind, Node, NodeData, NodeId, NodeState, NodeVolume, Service, ServiceId, ServiceMode, ServiceSpec,
-    SlotPath, TaskState, VolumeGroup, VolumeGroupId, VolumeOrder, VolumePolicy, VolumeStep,
+    MountKind, Node, NodeData, NodeId, NodeState, NodeVolume, ObjectKey, Service, ServiceId, ServiceMode,
+    ServiceSpec, SlotPath, TaskState, VolumeGroup, VolumeGroupId, VolumeOrder, VolumePolicy, VolumeStep,
 };
 
 use super::fixture::{World, spec};
@@ -216,16 +216,56 @@ fn services_that_a_third_connects_get_one_node_that_fits_all() {
     assert_eq!(world.homes(), [3, 3, 3]);
 }
 
-#[test]
-fn services_whose_constraints_exclude_each_other_have_a_volume_each() {
+fn etcd(number: u64) -> ServiceSpec {
+    let mut spec = mounting(&format!("etcd{number}"), &["data"], None);
+    spec.task.placement.constraints = vec![format!("node.hostname==host{number}")];
+    spec
+}
+
+fn two_pinned_services() -> World {
     let mut world = World::identified();
     for id in 1..=2 {
-        let mut spec = mounting(&format!("etcd{id}"), &["data"], None);
-        spec.task.placement.constraints = vec![format!("node.hostname==host{id}")];
-        world.deploy_as(id.into(), spec);
+        world.deploy_as(id.into(), etcd(id));
         world.reports(id.into(), volume("data", id));
     }
-    assert_eq!(world.homes(), [1, 2]);
+    world
+}
+
+fn remove(world: &mut World, name: &str) {
+    let view = world.view();
+    let service = view.service_named(name).unwrap();
+    world.write(vec![Change::Remove { key: ObjectKey::Service(service.id), version: service.meta.version }]);
+    world.finish();
+}
+
+/// The history of the data to which the service's first slot is bound.
+fn data_of(world: &World, service: &str) -> Option<u64> {
+    world.view().slot_volume(service, 1, "data").map(|record| record.data.history)
+}
+
+#[test]
+fn services_whose_constraints_exclude_each_other_have_a_volume_each() {
+    assert_eq!(two_pinned_services().homes(), [1, 2]);
+}
+
+#[test]
+fn a_service_that_has_lost_its_volume_does_not_take_that_of_a_removed_sibling() {
+    let mut world = two_pinned_services();
+    let node = Node::clone(world.view().node(NodeId::new(2)).unwrap());
+    world.write(vec![Change::Remove { key: ObjectKey::Node(node.id), version: node.meta.version }]);
+    world.finish();
+    remove(&mut world, "etcd1");
+    assert_eq!([data_of(&world, "etcd1"), data_of(&world, "etcd2")], [Some(1), Some(2)]);
+}
+
+#[test]
+fn a_removed_service_keeps_its_volume_if_another_has_only_waited_for_it() {
+    let mut world = two_pinned_services();
+    remove(&mut world, "etcd2");
+    world.deploy_as(9, etcd(9));
+    remove(&mut world, "etcd1");
+    remove(&mut world, "etcd9");
+    assert_eq!(["etcd1", "etcd2", "etcd9"].map(|name| data_of(&world, name)), [Some(1), Some(2), None]);
 }
 
 #[test]
