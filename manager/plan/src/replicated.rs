@@ -11,7 +11,7 @@ use skep_store::View;
 
 use crate::new_task::{dismiss, new_task};
 use crate::reconciler::{Plan, Reconciler};
-use crate::release::version_for_new_slot;
+use crate::release::{version_for_new_slot, version_in_slot};
 use crate::slots::{SlotKey, free_slots};
 use crate::volumes::Slot;
 
@@ -56,8 +56,9 @@ fn plan_service(view: &View, now: Timestamp, service: &Service, replicas: usize,
     let slots = view.task_counts(service.id).slots as usize;
     let count = slots.abs_diff(replicas).min(plan.room());
     if slots < replicas {
-        let spec_version = version_for_new_slot(view, service);
+        let version = version_for_new_slot(view, service);
         for slot in free_slots(view, service.id).take(count) {
+            let spec_version = version_in_slot(view, service, slot, version);
             let task = Task { spec_version, ..new_task(view, now, service, SlotKey::slot(slot)) };
             plan.group([Change::Create(task.into())]);
         }

@@ -169,10 +169,11 @@ fn rotation<I: ContentKind>(
     let repoint = |spec: &ServiceSpec| repointed(spec, held.id, done.version);
     for service in view.services() {
         let wanted = repoint(&service.spec);
-        // After a failed rotation, or beside a release that has dropped it, only the proven release has the old content.
-        let proven = view.release(service.id, service.proven).map(|it| &it.spec);
-        let is_served =
-            || proven.into_iter().chain(service.spec_before()).any(|spec| repoint(spec).is_some());
+        // After a failed rotation, or beside a release that has dropped it, only an older release has the old content.
+        let is_served = || {
+            let older = view.service_releases(service.id).filter(|it| service.may_stand_in(it.spec_version));
+            older.map(|it| &it.spec).chain(service.spec_before()).any(|spec| repoint(spec).is_some())
+        };
         let edit = |spec: &mut ServiceSpec| {
             if let Some(new) = repoint(spec) {
                 *spec = new;

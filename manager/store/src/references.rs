@@ -71,7 +71,9 @@ impl View {
                     Hold::Running
                 }
                 Some(service)
-                    if (service.id, service.proven) == (id, version) && may_run_proven_release(service) =>
+                    if service.id == id
+                        && service.may_stand_in(version)
+                        && may_run_proven_release(service) =>
                 {
                     Hold::Fallback
                 }

@@ -91,12 +91,12 @@ pub use object::{
     ContainerStatus, Content, ContentObject, ContentVersion, Credential, CredentialKind, Deferred, Dismissal,
     EarlierAccount, GroupVolume, HttpKeys, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus,
     MergedGroup, Meta, Network, Node, NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus,
-    Object, ObjectKey, OneTimeRun, OperationKind, Period, PreStart, PreviousStackSpec, RecordedNetwork,
-    RecordedService, Release, ReleaseCause, ReleaseEvent, ReleaseState, Releases, RestartHistory,
-    RevisionCause, RevisionOutcome, RootCa, RootRotation, RunRecord, RunResult, ScaleReset, Secret, Service,
-    ServiceEndpoint, ServiceRelease, Stack, StackAccess, StackRevision, Task, TaskNetwork, TaskRecord,
-    TaskStatus, UnlockKey, UpdateFailure, UpdateState, UpdateStatus, Volume, VolumeCopy, VolumeGroup,
-    VolumeOperation,
+    Object, ObjectKey, OneTimeRun, OpenedData, OperationKind, Period, PreStart, PreviousStackSpec,
+    RecordedNetwork, RecordedService, Release, ReleaseCause, ReleaseEvent, ReleaseState, Releases,
+    RestartHistory, RevisionCause, RevisionOutcome, RootCa, RootRotation, RunRecord, RunResult, ScaleReset,
+    Secret, Service, ServiceEndpoint, ServiceRelease, Stack, StackAccess, StackRevision, Task, TaskNetwork,
+    TaskRecord, TaskStatus, UnlockKey, UpdateFailure, UpdateState, UpdateStatus, Volume, VolumeCopy,
+    VolumeGroup, VolumeOperation,
 };
 pub use object::{Alert, AlertHistory, Alerting, Channel, Delivery, Notice, Receiver, Silence};
 pub use pattern::{Pattern, PatternError, clean_path};

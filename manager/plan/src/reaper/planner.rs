@@ -59,7 +59,8 @@ fn reap_revisions(view: &View, settled: u64, plan: &mut Plan) {
     };
     for revision in revisions {
         let (service, version) = (revision.service, revision.spec_version);
-        let current = view.service(service).is_some_and(|it| [it.spec_version, it.proven].contains(&version));
+        let current =
+            view.service(service).is_some_and(|it| it.spec_version == version || it.may_stand_in(version));
         if !current && !view.names_version(service, version) && !view.is_recorded(service, version) {
             let key = ObjectKey::ServiceRelease((service, version));
             plan.group([Change::Remove { key, version: revision.meta.version }]);

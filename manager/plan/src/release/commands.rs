@@ -300,6 +300,7 @@ impl<'v> Transition<'v> {
         {
             // Two releases are in play, and each gets the change.
             self.next.proven = self.add_version(Arc::new(edited(&proven.spec, edit)));
+            self.edit_data_owners(edit);
             self.next.spec = Arc::new(wanted);
             self.add_version(Arc::clone(&self.next.spec));
             self.next.update.take_if(|_| !old.has_open_update());

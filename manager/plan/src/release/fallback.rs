@@ -6,6 +6,7 @@ use skep_model::{ScaleReset, Service, ServiceRelease, ServiceSpec, Task, TaskSta
 use skep_store::View;
 
 use super::legacy::{is_waiting, proven_version};
+use super::opened_data::data_owner;
 use super::rotations::is_same_release;
 use crate::handover::has_data;
 use crate::obstacles::missing;
@@ -78,7 +79,7 @@ pub(crate) fn is_untried(view: &View, service: &Service) -> bool {
         && !has_new_task(view, service)
 }
 
-pub(super) fn has_new_task(view: &View, service: &Service) -> bool {
+pub(crate) fn has_new_task(view: &View, service: &Service) -> bool {
     let staleness = Staleness::new(view, service);
     view.wanted_tasks(service.id)
         .any(|task| task.status.state == TaskState::Running && !staleness.is_stale(task))
@@ -89,25 +90,8 @@ pub(crate) fn only_serving_release<'v>(view: &'v View, service: &Service) -> Opt
     if is_untried(view, service) { proven(view, service) } else { stand_in(view, service) }
 }
 
-/// Whether the wanted release has opened the data and has not failed. No stop or restart may give it back to the old version.
-fn owns_data(service: &Service) -> bool {
-    !is_halted(service) && service.releases.as_ref().is_some_and(|releases| releases.wanted.has_opened_data)
-}
-
-/// Whether the task is newer than the proven release, which must not take its place.
-pub(super) fn is_on_converted_data(view: &View, service: &Service, task: &Task) -> bool {
-    if !owns_data(service) || service.proven == service.spec_version {
-        return false;
-    }
-    let specs = view.task_spec(task).zip(proven(view, service));
-    specs.is_some_and(|(own, proven)| !is_same_release(view, own, &proven.spec))
-}
-
-/// The spec version for the first task of a slot.
+/// The spec version for the first task of a slot. One that may have data needs [`version_in_slot`] too.
 pub(crate) fn version_for_new_slot(view: &View, service: &Service) -> u64 {
-    if owns_data(service) {
-        return service.spec_version;
-    }
     let proven = only_serving_release(view, service);
     // A version from before a job's run would count as an earlier run.
     let proven = proven.filter(|it| service.job.is_none_or(|run| it.spec_version >= run.since_spec_version));
@@ -119,16 +103,12 @@ pub(crate) fn version_after(view: &View, service: &Service, task: &Task) -> u64 
     if service.spec.mode.is_job() {
         return version_for_new_slot(view, service);
     }
-    if is_on_converted_data(view, service, task) {
-        let is_wanted = view.task_spec(task).is_some_and(|own| is_same_release(view, own, &service.spec));
-        return if is_wanted { service.spec_version } else { task.spec_version };
-    }
     let is_behind = task.spec_version != service.spec_version
         && is_updating(view, service)
         && Staleness::new(view, service).is_stale(task);
     let own = if is_behind { task.spec_version } else { service.spec_version };
     let proven = (is_behind || is_halted(service)).then(|| proven(view, service)).flatten();
-    match proven {
+    let version = match proven {
         // A rollback judges the tasks of its own version.
         Some(proven)
             if !is_halted(service)
@@ -138,21 +118,16 @@ pub(crate) fn version_after(view: &View, service: &Service, task: &Task) -> u64 
             service.spec_version
         }
         proven => proven.map_or(own, |release| release.spec_version),
-    }
+    };
+    version_in_slot(view, service, task.slot, version)
 }
 
-/// Whether a task of an update has started on the data of the proven release, and is spared for that.
-pub(super) fn may_be_converting_data(view: &View, service: &Service) -> bool {
-    let is_other_release = || serving_release(view, service).is_some();
-    if !service.spec.follows_compose() || !service.has_open_update() || !is_other_release() {
-        return false;
+/// This version, unless it is an older one and a newer release may have converted the slot's data.
+pub(crate) fn version_in_slot(view: &View, service: &Service, slot: u32, version: u64) -> u64 {
+    if version == service.spec_version {
+        return version;
     }
-    view.wanted_tasks(service.id).any(|task| {
-        task.spec_version == service.spec_version
-            && matches!(task.status.state, TaskState::Starting | TaskState::Running)
-            && has_data(view, task)
-            && waits_for_health(view, task)
-    })
+    data_owner(view, service, slot).map_or(version, |release| release.spec_version)
 }
 
 /// Whether a task that has never been healthy is left running, as Compose does: it may be importing data, or waiting for its peers.

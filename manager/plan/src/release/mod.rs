@@ -9,6 +9,7 @@
 //! judge/           what has happened to the wanted release
 //! planner.rs       stores that, and applies what was deferred until a success
 //! fallback.rs      which release a new task gets; recovery.rs: replaces waiting tasks of a failed one
+//! opened_data.rs   the slots whose data the proven release must not get back
 //! exposure.rs      the routes and ports that are in force until a release has succeeded
 //! rollback.rs      where a rollback leads; restrictions.rs and rotations.rs: what it keeps
 //! one_time.rs      migrations and seeds
@@ -21,6 +22,7 @@ mod fallback;
 mod judge;
 mod legacy;
 mod one_time;
+mod opened_data;
 mod planner;
 mod recovery;
 mod restrictions;
@@ -32,7 +34,8 @@ pub use commands::{DeployKind, PreStartSteps};
 pub(crate) use exposure::{PortsInForce, awaited_successor, kept_after_failure};
 pub use exposure::{defer_taken_routes, depends_on, inherited_pauses};
 pub(crate) use fallback::{
-    is_halted, is_untried, only_serving_release, stand_in, version_after, version_for_new_slot,
+    has_new_task, is_halted, is_untried, only_serving_release, stand_in, version_after, version_for_new_slot,
+    version_in_slot,
 };
 pub use fallback::{is_unproven, reached_spec, serving_release, waits_for_health};
 pub use judge::monitor_time;

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use skep_model::{FailureAction, Kind, ReleaseState, RevisionOutcome, ScaleReset, Service, Task, Timestamp};
 use skep_store::View;
 
-use super::fallback::{is_unproven, may_be_converting_data};
+use super::fallback::is_unproven;
 use super::judge::Judge;
 use super::legacy::stores_releases;
 use super::transition::Transition;
@@ -78,7 +78,7 @@ fn plan_service(view: &View, service: &Service, now: Timestamp, plan: &mut Plan)
             return plan.group(halt(view, service, task, now));
         }
         change.advance(verdict.event, verdict.error);
-        change.releases.wanted.has_opened_data |= may_be_converting_data(view, service);
+        change.note_opened_data();
     }
     settle_deferred(&mut change);
     plan.group(change.changes());

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use skep_model::{Change, Kind, Service, StopReason, Task, TaskState, Timestamp};
 use skep_store::View;
 
-use super::fallback::{is_halted, is_on_converted_data, stand_in};
+use super::fallback::{is_halted, stand_in};
+use super::opened_data::data_owner;
+use super::rotations::is_same_release;
 use crate::new_task::{dismiss, replacement};
 use crate::reconciler::{Plan, Reconciler};
 use crate::runs::has_begun;
@@ -47,22 +49,28 @@ impl Reconciler for Recovery {
 
 fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &mut Plan) {
     let staleness = Staleness::new(view, service);
-    let is_obsolete = |task: &&Arc<Task>| {
-        let is_idle = match task.status.state {
-            TaskState::Failed | TaskState::Rejected => task.spec_version > proven,
-            state => !state.is_ended() && (!task.is_given() || task.desired == TaskState::Ready),
+    for (key, tasks) in wanted_tasks_by_slot(view, service.id) {
+        let owner = data_owner(view, service, key.slot);
+        let version = owner.map_or(proven, |release| release.spec_version);
+        let is_obsolete = |task: &&Arc<Task>| {
+            let is_idle = match task.status.state {
+                TaskState::Failed | TaskState::Rejected => task.spec_version > proven,
+                state => !state.is_ended() && (!task.is_given() || task.desired == TaskState::Ready),
+            };
+            let owns_data = || {
+                let specs = view.task_spec(task).zip(owner);
+                specs.is_some_and(|(own, owner)| is_same_release(view, own, &owner.spec))
+            };
+            is_idle
+                && task.spec_version != version
+                && (is_halted(service) || staleness.is_stale(task))
+                && !owns_data()
         };
-        is_idle
-            && task.spec_version != proven
-            && (is_halted(service) || staleness.is_stale(task))
-            && !is_on_converted_data(view, service, task)
-    };
-    for tasks in wanted_tasks_by_slot(view, service.id).into_values() {
         let (obsolete, others): (Vec<_>, Vec<_>) = tasks.into_iter().partition(is_obsolete);
         let Some(last) = obsolete.last().filter(|_| !plan.is_full()) else { continue };
-        let is_filled = others.iter().any(|task| task.is_given() || task.spec_version == proven);
+        let is_filled = others.iter().any(|task| task.is_given() || task.spec_version == version);
         let next =
-            (!is_filled).then(|| Change::Create(replacement(view, now, service, last, proven, now).into()));
+            (!is_filled).then(|| Change::Create(replacement(view, now, service, last, version, now).into()));
         let why = &StopReason::BackToProvenRelease;
         plan.group(
             obsolete.iter().filter_map(|task| dismiss(task, TaskState::Shutdown, now, why)).chain(next),

@@ -84,6 +84,8 @@ impl<'v> Transition<'v> {
         if event == ReleaseEvent::Passed {
             // A program that is meant to end serves nobody, and standing in would run it again.
             self.next.proven = if runs_once(self.view, self.before) { 0 } else { self.next.spec_version };
+            self.releases.wanted.opened_slots.clear();
+            self.releases.interrupted.clear();
         }
     }
 
@@ -98,22 +100,13 @@ impl<'v> Transition<'v> {
         let has_unproven_replicas = self.releases.wanted.state != ReleaseState::Proven
             && (self.releases.wanted.adds_replicas || self.next.proven == 0);
         let adds_replicas = has_unproven_replicas || spec.mode.replicas() > old_spec.mode.replicas();
-        let interrupted = &self.releases.wanted;
-        let has_opened_data =
-            interrupted.has_opened_data && interrupted.state.is_open() && cause != ReleaseCause::Rollback;
+        self.pass_on_opened_data(cause);
         self.replace_spec(spec);
         self.advance(ReleaseEvent::Replaced, Redactable::default());
         if has_finished(self.view, self.before) {
             self.releases.wanted.run = OneTimeRun::Finished;
         }
-        let new = Release {
-            number: self.next.spec_version,
-            cause,
-            adds_replicas,
-            has_opened_data,
-            run,
-            ..Release::default()
-        };
+        let new = Release { number: self.next.spec_version, cause, adds_replicas, run, ..Release::default() };
         let old = std::mem::replace(&mut self.releases.wanted, new);
         self.forget_unrecorded(old.number);
         self.releases.earlier.push(old);

@@ -23,12 +23,13 @@ use crate::update::{Staleness, is_interchangeable, is_possible};
 pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &ServiceSpec) -> Option<TaskError> {
     // Pruning removes a service in the middle of a round, and with it the record of its steps.
     let Some(owner) = view.owner(service) else { return Some(TaskError::ServiceRemoved) };
-    if let Some(pruned) = migrating_predecessor(view, owner) {
+    let stands_in = owner.id == service && owner.may_stand_in(version);
+    if !stands_in && let Some(pruned) = migrating_predecessor(view, owner) {
         let service = pruned.spec.name.clone();
         let goal = "finish its pre_start step".into();
         return Some(TaskError::WaitingForDependency { service, new_release: false, goal });
     }
-    if let Some(own) = view.service(service).filter(|own| own.proven != version) {
+    if !stands_in && let Some(own) = view.service(service) {
         // A release that a newer one has replaced while it waited never gets its turn.
         let was_held = version != own.spec_version
             && !(spec.pre_start.is_empty() && spec.depends_on.is_empty())
@@ -68,7 +69,7 @@ pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &Servic
     if view.service_tasks(service).any(|task| restarted.contains(&task.spec_version) && has_served(task)) {
         return None;
     }
-    let updated_at = updated_at(view, service, spec);
+    let updated_at = if stands_in { None } else { updated_at(view, service, spec) };
     spec.depends_on.iter().find_map(|dependency| missing(view, service, dependency, updated_at))
 }
 

@@ -143,6 +143,75 @@ fn a_conversion_goes_on_after_a_crash_while_the_next_release_waits() {
     assert_eq!([wanted(1), wanted(2)], [0, 1]);
 }
 
+/// The images of the service's wanted tasks, by slot.
+fn images(world: &World) -> Vec<String> {
+    let view = world.view();
+    let mut tasks: Vec<_> = view.wanted_tasks(world.service().id).collect();
+    tasks.sort_by_key(|task| task.slot);
+    tasks.iter().map(|task| view.task_spec(task).unwrap().task.container.image.clone()).collect()
+}
+
+fn stop_and_start(world: &mut World) {
+    let spec = ServiceSpec::clone(&world.service().spec);
+    world.deploy(ServiceSpec { mode: ServiceMode::Replicated { replicas: 0 }, ..spec.clone() });
+    start_unhealthy(world);
+    world.deploy(spec);
+    start_unhealthy(world);
+}
+
+fn converting(replicas: u64) -> World {
+    let mut world = World::new(1);
+    world.deploy(under_compose(db("rows{{.Task.Slot}}", replicas), "db:1"));
+    world.finish();
+    world.deploy(under_compose(db("rows{{.Task.Slot}}", replicas), "db:2"));
+    start_unhealthy(&mut world);
+    world
+}
+
+#[test]
+fn a_failed_release_leaves_the_data_with_the_one_that_it_has_interrupted() {
+    let is_starting = |task: &Task| task.status.state == TaskState::Starting;
+    for pre_start in [vec![PreStartStep::default()], Vec::new()] {
+        let mut world = converting(1);
+        world.deploy(ServiceSpec { pre_start, ..under_compose(db("rows{{.Task.Slot}}", 1), "db:3") });
+        start_unhealthy(&mut world);
+        world.report(TaskState::Failed, |task| is_starting(task) && task.spec_version != 2);
+        start_unhealthy(&mut world);
+        assert_eq!(images(&world), ["db:2"]);
+
+        world.report(TaskState::Failed, is_starting);
+        assert_eq!(images(&world), ["db:2"], "after a crash");
+        stop_and_start(&mut world);
+        assert_eq!((images(&world), world.count(is_starting)), (vec!["db:2".to_owned()], 1), "after a stop");
+
+        world.finish();
+        world.write(crate::Transition::restart(&world.view(), &world.service(), world.now).changes());
+        world.finish();
+        let view = world.view();
+        let running: Vec<_> = view.tasks().filter(|task| task.status.state == TaskState::Running).collect();
+        assert_eq!(view.task_spec(running[0]).unwrap().task.force_update, 1);
+        assert_eq!(images(&world), ["db:2"], "after a restart");
+
+        let target = world.rollback_target().unwrap();
+        world.write(
+            crate::Transition::back(&view, &world.service(), target, Default::default(), world.now).changes(),
+        );
+        world.finish();
+        stop_and_start(&mut world);
+        assert_eq!(images(&world), ["db:1"], "after a rollback");
+    }
+}
+
+#[test]
+fn a_stop_does_not_spread_a_paused_release_to_data_that_it_has_not_opened() {
+    let mut world = converting(3);
+    let mut service = Service::clone(&world.service());
+    service.update.as_mut().unwrap().held = true;
+    world.write(vec![Change::Update(service.into())]);
+    stop_and_start(&mut world);
+    assert_eq!(images(&world), ["db:2", "db:1", "db:1"]);
+}
+
 fn without_restart(replicas: u64) -> ServiceSpec {
     let mut spec = under_compose(spec(replicas), "web:1");
     spec.task.restart.condition = RestartCondition::None;

@@ -50,7 +50,7 @@ pub use node::{ClonedHost, ManagerStatus, Node, NodeDescription, NodeRole, NodeS
 pub use pre_start::PreStart;
 pub use quota::Quota;
 pub use release::{
-    Deferred, OneTimeRun, Release, ReleaseCause, ReleaseEvent, ReleaseState, Releases, ScaleReset,
+    Deferred, OneTimeRun, OpenedData, Release, ReleaseCause, ReleaseEvent, ReleaseState, Releases, ScaleReset,
 };
 pub use route_certificate::{
     AcmeOrder, Certificate, CertificateRequest, ChallengeRecord, EarlierAccount, HttpKeys,

@@ -18,6 +18,16 @@ pub struct Releases {
     pub settings: OperatorSettings,
     /// What the wanted release changes only when it has succeeded.
     pub deferred: Option<Deferred>,
+    /// The slots whose data a release has opened that was superseded before its verdict.
+    pub interrupted: Vec<OpenedData>,
+}
+
+/// The data of one slot, and the release that may have converted it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct OpenedData {
+    pub slot: u32,
+    pub spec_version: u64,
 }
 
 /// One attempt to give a service other tasks or settings.
@@ -30,8 +40,8 @@ pub struct Release {
     pub cause: ReleaseCause,
     /// Whether it has more replicas than ran before. Then it has to prove itself even if its tasks are the same.
     pub adds_replicas: bool,
-    /// Whether one of its tasks has started on data that it may be converting, and which the proven release may no longer read.
-    pub has_opened_data: bool,
+    /// The slots in which it has started on data that it may be converting, and which the proven release may no longer read.
+    pub opened_slots: Vec<u32>,
     pub state: ReleaseState,
     /// Why it has failed.
     pub error: Redactable,

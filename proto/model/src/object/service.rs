@@ -134,6 +134,12 @@ impl Service {
         self.releases.as_ref().is_some_and(|releases| releases.wanted.run == OneTimeRun::Finished)
     }
 
+    /// Whether this spec version may take the place of the wanted one: it is proven, or a slot's data needs it.
+    pub fn may_stand_in(&self, spec_version: u64) -> bool {
+        let mut interrupted = self.releases.iter().flat_map(|releases| &releases.interrupted);
+        spec_version == self.proven || interrupted.any(|opened| opened.spec_version == spec_version)
+    }
+
     /// Whether an update or rollback is running or paused.
     pub fn has_open_update(&self) -> bool {
         self.update.as_ref().is_some_and(|update| update.state.is_running() || update.state.is_paused())
