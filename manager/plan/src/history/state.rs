@@ -6,7 +6,7 @@ use std::sync::Arc;
 use skep_model::{ReleaseState, RevisionCause, RevisionOutcome, STOPPED_LABEL, Service};
 use skep_store::View;
 
-use crate::release::{release_state, runs_once, stand_in};
+use crate::release::{has_new_task, release_state, runs_once, stand_in};
 
 /// How a stack stands with its last deployment.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,7 +36,9 @@ pub fn stack_state(view: &View, name: &str) -> StackState {
     };
     let stuck = names(&|it| it.update.as_ref().is_some_and(|update| update.state.is_paused()));
     if !stuck.is_empty() {
-        return StackState::Mixed(format!("the update of {stuck} has failed and is paused"));
+        let reason = format!("the update of {stuck} has failed and is paused");
+        let is_partly_done = services.iter().any(|service| runs_new_version(view, name, service));
+        return if is_partly_done { StackState::Mixed(reason) } else { StackState::Failed(reason) };
     }
     if !names(&|it| it.update.as_ref().is_some_and(|update| update.held)).is_empty() {
         return StackState::Paused;
@@ -81,6 +83,20 @@ pub fn stack_state(view: &View, name: &str) -> StackState {
         _ if is_stopped(view, &services) => StackState::Stopped,
         _ => StackState::Deployed,
     }
+}
+
+/// Whether it has tasks of a failed update, or has been updated by a deployment that has failed.
+fn runs_new_version(view: &View, stack: &str, service: &Service) -> bool {
+    if service.update.as_ref().is_some_and(|update| update.state.is_paused()) {
+        return has_new_task(view, service);
+    }
+    let deployment = view.stack_revisions(stack).rfind(|it| it.cause.is_whole());
+    let is_changed = deployment.is_some_and(|record| {
+        record.outcome != RevisionOutcome::Succeeded
+            && record.service(&service.spec.name).is_some_and(|recorded| recorded.watched)
+    });
+    let went_back = service.update.as_ref().is_some_and(|update| update.state.is_rollback());
+    is_changed && !went_back && stand_in(view, service).is_none()
 }
 
 fn is_stopped(view: &View, services: &[&Arc<Service>]) -> bool {

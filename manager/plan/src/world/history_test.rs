@@ -117,6 +117,16 @@ fn a_new_service_that_keeps_crashing_or_finds_no_node_fails_the_release() {
 }
 
 #[test]
+fn a_stack_in_which_only_the_old_version_runs_is_not_mixed() {
+    let mut world = first_release();
+    deploy(&mut world, vec![service(1, 2)], ReleasePolicy::default());
+    crash(&mut world, 1, 2);
+    world.finish();
+    assert_eq!(images(&world), ["web:1"; 4]);
+    assert!(matches!(stack_state(&world.view(), "shop"), StackState::Failed(why) if why.contains("shop_1")));
+}
+
+#[test]
 fn without_that_policy_the_stack_is_mixed() {
     for failure_action in [FailureAction::Pause, FailureAction::Rollback] {
         let mut world = first_release();
