@@ -42,7 +42,9 @@ impl Reconciler for Steps {
         };
         for service in owners.into_iter().filter_map(|id| view.service(id)) {
             crate::one_offs::watch(view, now, service, &mut plan);
-            let steps = service.pre_start.as_deref().filter(|steps| steps.is_running());
+            // A service that is on its way out only finishes the step that has begun.
+            let steps =
+                service.pre_start.as_deref().filter(|steps| steps.is_running() && service.pruned.is_none());
             match (view.wanted_tasks(service.id.steps()).next(), steps) {
                 (Some(task), _) => watch(view, now, service, task, &mut plan),
                 (None, Some(steps)) => begin(view, now, service, steps, &mut plan),

@@ -37,8 +37,10 @@ impl Reconciler for Pruning {
                 has_nothing_to_keep(view, service)
                     && !view.service_tasks(service.id).any(|task| task.is_given())
             };
-            let is_unneeded = || only_waited_for_step() || is_replaced(view, service);
-            if must_go(view, service, now) || (!runs_step(view, service) && is_unneeded()) {
+            if runs_step(view, service) {
+                continue;
+            }
+            if must_go(view, service, now) || only_waited_for_step() || is_replaced(view, service) {
                 plan.group([Change::Remove {
                     key: ObjectKey::Service(service.id),
                     version: service.meta.version,
@@ -52,8 +54,8 @@ impl Reconciler for Pruning {
 /// Whether a pruned service has nothing to wait for. `view` is the state after its deployment.
 pub fn is_pruned_at_once(view: &View, service: &Service, now: Timestamp) -> bool {
     let is_only_change = !service.spec.mode.is_job() && changed(view, service).next().is_none();
-    let is_unneeded = is_only_change || has_nothing_to_keep(view, service);
-    must_go(view, service, now) || (is_unneeded && !runs_step(view, service))
+    !runs_step(view, service)
+        && (is_only_change || has_nothing_to_keep(view, service) || must_go(view, service, now))
 }
 
 /// Whether one of its `pre_start` steps is at work. Half a migration is worse than a whole one.
@@ -61,13 +63,15 @@ pub(super) fn runs_step(view: &View, service: &Service) -> bool {
     view.wanted_tasks(service.id.steps()).any(|task| has_begun(view, task))
 }
 
-/// The pruned service whose step a new service has to wait for, because it takes over its data, ports or addresses.
+/// The pruned service whose step another one's wanted release has to wait for, because it takes over its data, ports or addresses.
 pub(crate) fn migrating_predecessor<'v>(view: &'v View, new: &Service) -> Option<&'v Arc<Service>> {
-    if new.proven != 0 || new.pruned.is_some() {
+    if new.proven == new.spec_version || new.pruned.is_some() {
         return None;
     }
+    let proven = view.release(new.id, new.proven);
     let is_taken_over = |old: &ServiceSpec| {
-        written(old).any(|place| written(&new.spec).any(|own| own == place))
+        let is_shared = |place| proven.is_some_and(|proven| written(&proven.spec).any(|own| own == place));
+        written(old).any(|place| written(&new.spec).any(|own| own == place) && !is_shared(place))
             || has_same_port(old, &new.spec)
             || has_same_address(old, &new.spec)
     };

@@ -135,11 +135,7 @@ impl Rollback<'_> {
         let added =
             view.stack_services(name).into_iter().filter(|it| target.service(&it.spec.name).is_none());
         for service in added.filter(|it| is_undone(&it.spec.name)) {
-            self.scratch.apply([if runs_step(view, service) && records_proof(view) {
-                Change::Update(Service { pruned: Some(view.version()), ..Service::clone(service) }.into())
-            } else {
-                Change::Remove { key: ObjectKey::Service(service.id), version: service.meta.version }
-            }]);
+            self.remove(service);
         }
         let undone: Vec<&RecordedService> = target.services.iter().filter(|it| is_undone(&it.name)).collect();
         let mut specs = Vec::new();
@@ -160,6 +156,18 @@ impl Rollback<'_> {
             }
         }
         Ok(still_restricted)
+    }
+
+    /// Removes a service that was added since. One whose step is at work only stops serving, and is pruned afterwards.
+    fn remove(&mut self, service: &Service) {
+        let view = self.view;
+        if !runs_step(view, service) || !records_proof(view) {
+            let key = ObjectKey::Service(service.id);
+            return self.scratch.apply([Change::Remove { key, version: service.meta.version }]);
+        }
+        let mut change = Transition::new(view, service, self.new.at);
+        change.withdraw();
+        self.scratch.apply(change.changes());
     }
 
     /// Returns the id that each network of the revision has now.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use skep_model::{
     JobHistory, OneTimeRun, OperatorSettings, Redactable, Release, ReleaseCause, ReleaseEvent, ReleaseState,
-    Releases, RunResult, ScaleReset, Service, ServiceId, ServiceRelease, ServiceSpec, Timestamp,
+    Releases, RunResult, ScaleReset, Service, ServiceId, ServiceMode, ServiceRelease, ServiceSpec, Timestamp,
     UpdateFailure, UpdateState, UpdateStatus,
 };
 use skep_store::View;
@@ -244,6 +244,20 @@ impl<'v> Transition<'v> {
             let rollback = UpdateStatus { state, started_at: self.now, message, ..UpdateStatus::default() };
             self.next.update = Some(Box::new(rollback));
         }
+    }
+
+    /// Prunes the service, and takes its replicas, routes and ports at once. A step that is at work goes on.
+    pub(crate) fn withdraw(&mut self) {
+        let mut spec = ServiceSpec::clone(&self.before.spec);
+        spec.routes.clear();
+        spec.endpoint.ports.clear();
+        if let ServiceMode::Replicated { replicas } = &mut spec.mode {
+            *replicas = 0;
+            self.releases.replicas = Some(0);
+        }
+        self.roll_back(spec, "the service is removed when its pre_start step has ended".into());
+        self.next.pre_start.clone_from(&self.before.pre_start);
+        self.next.pruned = self.before.pruned.or(Some(self.view.version()));
     }
 
     /// Keeps a rollback from running a migration or seed again.

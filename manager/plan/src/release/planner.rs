@@ -47,7 +47,11 @@ impl Reconciler for ReleaseStates {
         let can_store = stores_releases(view);
         for service in view.services() {
             let may_have_moved = || {
+                // What a release waits for may happen in another service.
+                let is_waiting =
+                    service.releases.as_ref().is_some_and(|it| it.wanted.state == ReleaseState::Waiting);
                 changed.as_ref().is_none_or(|ids| ids.contains(&service.id))
+                    || is_waiting
                     || (!service.spec.depends_on.is_empty() && service.proven != service.spec_version)
             };
             let is_due = match &service.releases {

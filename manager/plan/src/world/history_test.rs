@@ -10,15 +10,14 @@ use skep_model::{
 use skep_store::Scratch;
 
 use super::fixture::{World, spec};
-use super::volumes_test::db;
 use crate::{
     NewRevision, StackState, Transition, current_revision, last_good, original, record, roll_back,
     service_changes, stack_state, unplaceable,
 };
 
-const ALL_OR_NOTHING: ReleasePolicy = ReleasePolicy { rolls_back: true, timeout: None };
+pub(super) const ALL_OR_NOTHING: ReleasePolicy = ReleasePolicy { rolls_back: true, timeout: None };
 
-fn service(number: u128, tag: u32) -> ServiceSpec {
+pub(super) fn service(number: u128, tag: u32) -> ServiceSpec {
     let mut spec = ServiceSpec {
         name: format!("shop_{number}"),
         labels: [(STACK_LABEL.into(), "shop".into())].into(),
@@ -30,7 +29,7 @@ fn service(number: u128, tag: u32) -> ServiceSpec {
 }
 
 /// Deploys services, whose ids are their positions from 1.
-fn deploy(world: &mut World, specs: Vec<ServiceSpec>, policy: ReleasePolicy) {
+pub(super) fn deploy(world: &mut World, specs: Vec<ServiceSpec>, policy: ReleasePolicy) {
     let (view, at) = (world.view(), world.now);
     let mut scratch = Scratch::new(view.clone());
     for (spec, id) in specs.into_iter().zip((1..).map(ServiceId::new)) {
@@ -49,24 +48,24 @@ fn deploy(world: &mut World, specs: Vec<ServiceSpec>, policy: ReleasePolicy) {
     world.work();
 }
 
-fn first_release() -> World {
+pub(super) fn first_release() -> World {
     let mut world = World::new(2);
     deploy(&mut world, vec![service(1, 1), service(2, 1)], ALL_OR_NOTHING);
     world.finish();
     world
 }
 
-fn history(world: &World) -> Vec<(u64, RevisionCause, RevisionOutcome)> {
+pub(super) fn history(world: &World) -> Vec<(u64, RevisionCause, RevisionOutcome)> {
     world.view().stack_revisions("shop").map(|it| (it.revision, it.cause, it.outcome)).collect()
 }
 
-fn images(world: &World) -> Vec<String> {
+pub(super) fn images(world: &World) -> Vec<String> {
     let view = world.view();
     let running = view.tasks().filter(|task| task.status.state == TaskState::Running);
     running.map(|task| view.task_spec(task).unwrap().task.container.image.clone()).collect()
 }
 
-fn crash(world: &mut World, service: u128, version: u64) {
+pub(super) fn crash(world: &mut World, service: u128, version: u64) {
     let fits = |task: &Task| {
         (task.service.value(), task.spec_version, task.status.state) == (service, version, TaskState::Running)
     };
@@ -253,7 +252,7 @@ fn failed_releases_change_neither_the_way_back_nor_the_releases_that_are_kept() 
     assert!(history(&world).len() <= 14, "{:?}", history(&world));
 }
 
-fn roll_back_first_service(world: &mut World) {
+pub(super) fn roll_back_first_service(world: &mut World) {
     let back = world.rollback_target().unwrap();
     world.write(
         Transition::back(&world.view(), &world.service(), back, Default::default(), world.now).changes(),
@@ -261,7 +260,7 @@ fn roll_back_first_service(world: &mut World) {
     world.finish();
 }
 
-fn with_step(spec: ServiceSpec) -> ServiceSpec {
+pub(super) fn with_step(spec: ServiceSpec) -> ServiceSpec {
     ServiceSpec {
         pre_start: vec![PreStartStep { command: vec!["migrate".into()], ..PreStartStep::default() }],
         ..spec
@@ -294,68 +293,6 @@ fn a_dependant_still_waits_when_the_service_that_went_back_is_scaled() {
         world.finish();
         assert_eq!(images(&world), ["web:1"; 5], "nor does an update of another setting end the wait");
     }
-}
-
-#[test]
-fn a_pruned_service_goes_after_the_release_or_when_its_volume_is_needed() {
-    let cases = [
-        (false, TaskState::Complete, [true, false]),
-        (true, TaskState::Complete, [false, false]),
-        (true, TaskState::Failed, [true, true]),
-    ];
-    for (has_volume, step, wanted) in cases {
-        let with_data = |mut spec: ServiceSpec| {
-            spec.task
-                .container
-                .mounts
-                .extend(db("data", 1).task.container.mounts.into_iter().filter(|_| has_volume));
-            spec
-        };
-        let mut world = World::new(1);
-        deploy(&mut world, vec![service(1, 1), with_data(service(2, 1))], ReleasePolicy::default());
-        world.finish();
-        let old = |world: &World| world.view().service(ServiceId::new(2)).cloned();
-        let pruned =
-            Service { pruned: Some(world.view().version()), ..Service::clone(&old(&world).unwrap()) };
-        world.write(vec![Change::Update(pruned.into())]);
-        deploy(&mut world, vec![with_step(with_data(service(1, 2)))], ReleasePolicy::default());
-        assert!(old(&world).is_some());
-        world.report(step, |task| task.desired == TaskState::Complete);
-        let after_step = old(&world).is_some();
-        if step == TaskState::Failed {
-            roll_back_first_service(&mut world);
-        }
-        world.finish();
-        assert_eq!([after_step, old(&world).is_some()], wanted);
-    }
-}
-
-#[test]
-fn a_pruned_service_stays_while_a_successor_has_crashed_since_its_update() {
-    let mut world = World::new(1);
-    deploy(&mut world, vec![service(1, 1), service(2, 1), service(3, 1)], ReleasePolicy::default());
-    world.finish();
-    let old = |world: &World| world.view().service(ServiceId::new(3)).cloned();
-    let pruned = Service { pruned: Some(world.view().version()), ..Service::clone(&old(&world).unwrap()) };
-    world.write(vec![Change::Update(pruned.into())]);
-    deploy(&mut world, vec![service(1, 2), with_step(service(2, 2))], ReleasePolicy::default());
-    let first = ServiceId::new(1);
-    let run = |world: &mut World, is_down: bool| {
-        for _ in 0..8 {
-            world.report(TaskState::Shutdown, |task| !task.is_wanted() && !task.status.state.is_ended());
-            world.report(TaskState::Running, |task| {
-                super::fixture::is_to_run(task) && !(is_down && task.service == first)
-            });
-            world.wait(std::time::Duration::from_secs(10));
-        }
-    };
-    run(&mut world, false);
-    world.report(TaskState::Failed, |task| task.service == first && task.status.state == TaskState::Running);
-    world.report(TaskState::Complete, |task| task.desired == TaskState::Complete);
-    run(&mut world, true);
-    assert!(old(&world).is_some());
-    run(&mut world, false);
-    assert!(old(&world).is_none());
 }
 
 #[test]
@@ -398,48 +335,4 @@ fn a_rollback_to_a_revision_that_never_ran_stands_in_for_nothing() {
     );
     deploy(&mut world, both(4), ReleasePolicy::default());
     assert_eq!(world.view().service(ServiceId::new(2)).unwrap().proven, 1);
-}
-
-#[test]
-fn a_rollback_lets_the_migration_of_an_added_service_finish() {
-    let mut world = first_release();
-    let added = ServiceSpec { pre_start: vec![PreStartStep::default()], ..service(3, 1) };
-    deploy(&mut world, vec![service(1, 1), service(2, 2), added], ALL_OR_NOTHING);
-    crash(&mut world, 2, 2);
-    world.wait(Duration::from_secs(60));
-    assert_eq!(history(&world)[1].2, RevisionOutcome::RolledBack);
-    let id = ServiceId::new(3);
-    assert_eq!(world.count(|task| task.service == id.steps() && task.is_wanted()), 1);
-    world.report(TaskState::Complete, |task| task.service == id.steps());
-    assert!(world.view().service(id).is_none());
-    assert_eq!(world.count(|task| task.service == id && task.is_given()), 0);
-}
-
-#[test]
-fn a_renamed_service_waits_for_the_migration_under_its_old_name() {
-    let mut world = World::new(1);
-    let on_rows = |number| ServiceSpec { task: db("rows", 1).task, ..service(number, 1) };
-    let old = world.deploy_as(1, ServiceSpec { pre_start: vec![PreStartStep::default()], ..on_rows(1) });
-    world.work();
-    let pruned = Service { pruned: Some(world.view().version()), ..Service::clone(&world.service()) };
-    world.write(vec![Change::Update(pruned.into())]);
-    let new = world.deploy_as(2, on_rows(2));
-    world.work();
-    let running = |world: &World| [old.steps(), old, new].map(|id| world.view().task_counts(id).running);
-    assert_eq!(running(&world), [1, 0, 0]);
-    world.report(TaskState::Complete, |task| task.service == old.steps());
-    world.work();
-    assert_eq!(running(&world), [0, 0, 2]);
-}
-
-#[test]
-fn a_pruned_service_outlasts_the_loss_of_its_node_before_it_is_proven() {
-    let mut world = World::new(1);
-    let old = world.deploy_as(1, service(1, 1));
-    world.work();
-    let pruned = Service { pruned: Some(world.view().version()), ..Service::clone(&world.service()) };
-    world.write(vec![Change::Update(pruned.into())]);
-    world.deploy_as(2, service(2, 1));
-    world.change_node(1, |node| node.status.state = skep_model::NodeState::Down);
-    assert!(world.view().service(old).is_some());
 }

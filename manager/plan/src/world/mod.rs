@@ -17,6 +17,7 @@ mod migration_test;
 mod one_off_test;
 mod property_test;
 mod proven_test;
+mod pruning_test;
 mod reaper_test;
 mod rebalance_test;
 mod release_state_test;
