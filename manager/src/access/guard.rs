@@ -180,6 +180,11 @@ pub fn check_inside(view: &View, task: &Task, caller: &Caller) -> Result<(), Str
     check_specs(view, stack, others.chain([&**spec]))
 }
 
+/// Whether the stack's services are within its grants. Those with the role deploy can then get into all of them.
+pub fn is_within_grants(view: &View, stack: &str) -> bool {
+    check_specs(view, stack, view.stack_services(stack).into_iter().map(|service| &*service.spec)).is_ok()
+}
+
 fn check_one_off(view: &View, spec: &ServiceSpec, caller: &Caller) -> Result<(), String> {
     let what = format!("running a command of service {}", spec.name);
     let stack = spec.stack().ok_or_else(|| caller.lacks(&what, Role::Admin, None))?;

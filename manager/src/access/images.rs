@@ -7,7 +7,7 @@ use skep_model::{Grant, GrantKind, ImageName, ServiceSpec, StackAccess};
 use skep_store::View;
 
 use super::Call;
-use super::guard::{check_specs, holds_names};
+use super::guard::{check_specs, holds_names, is_within_grants};
 
 /// One spelling for all names of an image.
 pub(super) fn key(image: &str) -> String {
@@ -54,6 +54,13 @@ pub fn needs_proof<'s>(view: &View, stack: &str, spec: &'s ServiceSpec) -> Vec<&
 pub(super) fn needed(view: &View, stack: &str, spec: &ServiceSpec, call: &Call) -> Vec<Grant> {
     let unproven = needs_proof(view, stack, spec).into_iter().filter(|image| !call.has_proven(stack, image));
     unproven.map(|image| Grant::new(GrantKind::Image, image)).collect()
+}
+
+/// Whether a build may keep the images that the stack's services run. A user or token may have made those, with other contents than
+/// their source says, so they must not be given more than the stack's grants.
+pub fn may_reuse_images(view: &View, stack: &str) -> bool {
+    let has_deployers = view.stack_access(stack).is_some_and(|access| access.delegated);
+    !has_deployers || is_within_grants(view, stack)
 }
 
 /// Whether the name was granted, or begins with the stack's as those do that Compose makes up, and not with a longer one.

@@ -143,7 +143,7 @@ async fn attempt(
     if let Some(directory) = &deployment.project_directory {
         Box::pin(project_files::send(client, directory, &deployment.selection.declared, &mut spec)).await?;
     }
-    let pins = images::build(client, deployment).await?;
+    let pins = images::build(client, deployment, &spec).await?;
     images::pin(client, pins, &mut spec, resolve_image).await?;
     deployed::keep_order(client, &mut spec).await?;
     let request = request_for(deployment, &spec, ticket)?;

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::{ImageReference, ServiceSpec, StackAccess, StackSpec};
-use skep_rest::AuthConfig;
+use skep_rest::{AuthConfig, StackDeploy, StackPlan};
 
 use super::deployed;
 use super::deployment::{Deployment, ResolveImage};
+use crate::commands::stack_services::stack_path;
 use crate::commands::{Pins, image, login_for};
 use crate::output;
 
@@ -18,17 +19,22 @@ const IMAGE_LABEL: &str = "com.docker.stack.image";
 const BASES_MAX: usize = 200;
 
 /// Builds the images. Those of a plan get no names, so its later builds are told what the names would stand for.
-pub(super) async fn build<'c>(client: &'c Client, deployment: &Deployment) -> Result<Pins<'c>, Failure> {
-    let Deployment { spec, builds, release, quiet, .. } = deployment;
+pub(super) async fn build<'c>(
+    client: &'c Client,
+    deployment: &Deployment,
+    spec: &StackSpec,
+) -> Result<Pins<'c>, Failure> {
+    let Deployment { builds, release, quiet, .. } = deployment;
     let mut pins = Pins::new(client);
     let mut bases = Vec::new();
+    let reuses = may_reuse_images(client, deployment, spec).await;
     for mut build in builds.iter().cloned() {
         if client.is_confined().await {
             build.labels.insert(StackAccess::IMAGE_LABEL.into(), spec.name.clone());
         }
         let mut parameters: Vec<_> = bases.iter().rev().take(BASES_MAX).cloned().collect();
         parameters.push(("stack", spec.name.clone()));
-        if deployment.resolve_image != ResolveImage::Never {
+        if reuses {
             parameters.push(("reuse", "1".to_owned()));
         }
         parameters.extend(release.dry_run.then(|| ("dryrun", "1".to_owned())));
@@ -42,6 +48,21 @@ pub(super) async fn build<'c>(client: &'c Client, deployment: &Deployment) -> Re
         }
     }
     Ok(pins)
+}
+
+/// Whether the builds may keep the images that run. An admin's file may give them more than the token had that has built them.
+async fn may_reuse_images(client: &Client, deployment: &Deployment, spec: &StackSpec) -> bool {
+    let Deployment { builds, prune, resolve_image, .. } = deployment;
+    if builds.is_empty() || *resolve_image == ResolveImage::Never {
+        return false;
+    }
+    if client.is_confined().await {
+        return true;
+    }
+    let path = format!("{}/plan", stack_path(&spec.name));
+    // What is wrong with the file, the deployment itself will say.
+    let plan = client.post::<StackPlan>(&path, &StackDeploy::new(spec, *prune)).await;
+    plan.is_ok_and(|plan| plan.may_reuse_images)
 }
 
 /// Replaces the services' image tags with digests.

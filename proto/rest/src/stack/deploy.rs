@@ -114,6 +114,8 @@ pub struct StackPlan {
     pub base_revision: u64,
     /// All of it in the words of stack files, dangerous steps first.
     pub steps: Vec<crate::PlanStep>,
+    /// Whether the builds of this deployment may keep the images that run, if their source is unchanged.
+    pub may_reuse_images: bool,
 }
 
 /// An entry of `GET /stacks`.

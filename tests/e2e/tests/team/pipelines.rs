@@ -56,6 +56,33 @@ fn the_same_source_restarts_nothing_whoever_builds_it() {
 }
 
 #[test]
+fn no_image_passes_between_a_token_and_a_stack_that_exceeds_its_grants() {
+    let cluster = Cluster::new(1, 0);
+    let admin = cluster.host(0);
+    let ci = Remote::with(&cluster, token(admin, "ci --role deploy --stack shop"));
+    let web = |settings: &str| {
+        let services = format!("web: {{build: ., deploy: {{replicas: 0}}{settings}}}");
+        project(&ci, "shop", "cat /proc/sys/kernel/random/uuid >/build", &services)
+    };
+    let format = "{{.Spec.TaskTemplate.ContainerSpec.Image}}";
+    let image = || admin.skep(&["service", "inspect", "-f", format, "shop_web"]).ok();
+    ci.skep(&["up", &web("")]).ok();
+    let of_token = image();
+    admin.skep(&["up", &web(", environment: {A: b}")]).ok();
+    assert_eq!(image(), of_token);
+    admin.skep(&["up", &web(", cap_add: [SYS_ADMIN]")]).ok();
+    assert_ne!(image(), of_token);
+
+    let reader = ci.host.path("reader");
+    fs::create_dir_all(&reader).unwrap();
+    fs::write(reader.join("Dockerfile"), "FROM shop-web\n").unwrap();
+    let build = || ci.skep(&["build", "-t", "shop-reader", reader.to_str().unwrap()]);
+    assert!(build().failed().contains("permission denied"));
+    admin.skep(&["stack", "allow", "shop", "--capability", "SYS_ADMIN"]).ok();
+    build().ok();
+}
+
+#[test]
 fn a_pipeline_that_is_overtaken_during_its_build_exits_with_3() {
     let cluster = Cluster::new(1, 0);
     let admin = cluster.host(0);

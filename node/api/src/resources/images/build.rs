@@ -8,8 +8,10 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use futures::{StreamExt, stream};
 use serde::de::DeserializeOwned;
+use skep_manager::access::is_within_grants;
 use skep_model::{ImageReference, ReleaseState, Service};
 use skep_rest::BuildPruned;
+use skep_store::View;
 
 use super::build_keys::SentKeys;
 use super::build_lines::ProgressFormat;
@@ -75,13 +77,9 @@ async fn start(
     {
         let view = managing.control.view();
         build.quota = view.quota_of(&stack).cloned();
-        let services = view.stack_services(&stack);
-        let specs = services.iter().flat_map(|service| service.previous_spec.iter().chain([&service.spec]));
-        let images = specs.filter(|spec| spec.stack() == Some(&stack)).map(|spec| &spec.task.container.image);
-        build.stack_images = images.filter(|image| image.contains('@')).cloned().collect();
-        if params.flag("reuse") {
-            build.deployed =
-                services.iter().find_map(|service| reusable_image(service, &build.names)).cloned();
+        // Whoever cannot get into the stack's tasks must not read their images either.
+        if build.confined.is_none() || is_within_grants(&view, &stack) {
+            offer_deployed_images(&view, &stack, params.flag("reuse"), &mut build);
         }
     }
     // A plan is refused for the same names as its deployment, but moves none.
@@ -114,6 +112,16 @@ async fn start(
         }
     };
     Ok((lines, events))
+}
+
+fn offer_deployed_images(view: &View, stack: &str, reuse: bool, build: &mut ImageBuild) {
+    let services = view.stack_services(stack);
+    let specs = services.iter().flat_map(|service| service.previous_spec.iter().chain([&service.spec]));
+    let images = specs.filter(|spec| spec.stack() == Some(stack)).map(|spec| &spec.task.container.image);
+    build.stack_images = images.filter(|image| image.contains('@')).cloned().collect();
+    if reuse {
+        build.deployed = services.iter().find_map(|service| reusable_image(service, &build.names)).cloned();
+    }
 }
 
 /// The service's image if it has one of these names. That of a failed release may be what is wrong.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::Path;
+use skep_manager::access::may_reuse_images;
 use skep_manager::controlapi::Ticket;
 use skep_manager::{RevisionRequest, StackRequest, current_revision, stack_state};
 use skep_model::Timestamp;
@@ -114,6 +115,7 @@ pub(crate) async fn plan(
         changes: done.updated.iter().filter_map(changed).collect(),
         base_revision: current_revision(&before, &name),
         steps,
+        may_reuse_images: may_reuse_images(&after, &name),
         result: StackDeployed { recorded: false, ..deployed(done, warnings) },
     }))
 }
