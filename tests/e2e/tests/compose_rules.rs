@@ -83,6 +83,29 @@ mod tests {
     }
 
     #[test]
+    fn start_brings_back_a_dead_replica_and_a_dead_global_task() {
+        let host = host();
+        let server = "image: skep/whoami, restart: 'no'";
+        let quick = "update_config: {monitor: 1ms}";
+        let file = format!(
+            "services: {{web: {{{server}, deploy: {{replicas: 2, {quick}}}}}, agent: {{{server}, deploy: {{mode: global, {quick}}}}}}}"
+        );
+        let skep = |line: &str| host.skep(&Vec::from_iter(line.split(' '))).ok();
+        up(&host, &[], &file).ok();
+        for service in ["app_web", "app_agent"] {
+            let containers = skep(&format!("ps -q -f name={service}"));
+            skep(&format!("kill {}", containers.lines().next().unwrap()));
+            until("the task has failed", || {
+                skep(&format!("service ps {service}")).contains("Failed").then_some(())
+            });
+        }
+        let survivor = skep("ps -q");
+        skep("start app");
+        let all = skep("ps -q");
+        assert!(all.lines().count() == 3 && all.contains(survivor.trim()), "{all}");
+    }
+
+    #[test]
     fn start_brings_back_a_server_but_repeats_no_migration() {
         let host = host();
         let file = |migration: &str| {

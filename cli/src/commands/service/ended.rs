@@ -32,7 +32,7 @@ impl ServiceExit {
 /// Whether one of its replicas is down and is not replaced. A server that has ended is down, whatever its exit code.
 pub(super) async fn has_dead_replica(client: &Client, service: &Service) -> Result<bool, Failure> {
     let Ok(spec) = skep_model::ServiceSpec::try_from(service.spec.clone()) else { return Ok(false) };
-    if spec.mode.is_job() || spec.mode.is_global() || spec.mode.replicas() == Some(0) {
+    if spec.mode.is_job() || spec.mode.replicas() == Some(0) {
         return Ok(false);
     }
     Ok(wanted_tasks(client, &service.id).await?.iter().any(|task| match task.status.known_state() {

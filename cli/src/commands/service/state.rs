@@ -57,8 +57,16 @@ pub(crate) async fn change(
     // Services that start may wait for each other, so all are changed before any is waited for.
     let waiting = WaitFlags { detach: false, quiet: true, timeout: TIMEOUT };
     let mut goals = Vec::new();
+    let mut first_failure = None;
     for service in services {
-        goals.extend(Box::pin(begin(client, service, change, &waiting)).await?);
+        match Box::pin(begin(client, service, change, &waiting)).await {
+            Ok(goal) => goals.extend(goal),
+            // The others are started all the same.
+            Err(failure) if change == Change::Start => {
+                first_failure.get_or_insert(failure);
+            }
+            Err(failure) => return Err(failure),
+        }
         if let Some(goal) = goals.pop_if(|_| change == Change::Restart) {
             converge(client, &goal).await?;
         }
@@ -66,7 +74,10 @@ pub(crate) async fn change(
     for goal in goals {
         converge(client, &goal).await?;
     }
-    output::line(name)
+    match first_failure {
+        Some(failure) => Err(failure),
+        None => output::line(name),
+    }
 }
 
 /// Changes one service, and waits for it as the flags say.
@@ -95,9 +106,12 @@ async fn begin(
     let only_dead = change == Change::Start && !has_ended && has_dead_replica(client, &service).await?;
     if only_dead && service.release_status.is_none() {
         let name = &service.spec.name;
-        output::warning(&format!(
-            "WARNING: a replica of {name} stays down, because older managers can only restart all: skep restart {name}"
-        ));
+        return Err(Failure::NotConverged(format!(
+            "A replica of {name} stays down, because older managers can only restart all: skep restart {name}"
+        )));
+    }
+    let is_global = service.spec.mode.as_ref().is_some_and(|mode| mode.global.is_some());
+    if change == Change::Start && is_global && !only_dead {
         return Ok(None);
     }
     let change = if has_ended || only_dead { Change::Restart } else { change };
@@ -129,14 +143,19 @@ async fn begin(
     Ok(Some(goal.operating().allowing_unhealthy()).filter(|_| !is_schedule))
 }
 
-/// Whether a service is changed with its stack. A job is not run again, and a global service has no replicas.
+/// Whether a service is changed with its stack. A job is not run again, and a global service cannot be stopped.
 fn takes_part(service: &Service, change: Change) -> bool {
     let mode = service.spec.mode.clone().unwrap_or_default();
     if mode.global.is_some() && change == Change::Stop {
         output::warning(&format!("WARNING: service {} is global, so it keeps running", service.spec.name));
     }
+    let is_scheduled = service.spec.schedule.is_some();
     mode.replicated.is_some()
-        || if change == Change::Restart { mode.global.is_some() } else { service.spec.schedule.is_some() }
+        || match change {
+            Change::Restart => mode.global.is_some(),
+            Change::Stop => is_scheduled,
+            Change::Start => mode.global.is_some() || is_scheduled,
+        }
 }
 
 /// Changes the spec; returns false if the service is already as it should be.

@@ -41,6 +41,13 @@ impl Command {
         let world = &self.world;
         let has_healed =
             |view: &View| view.stack_services(SHOP).iter().all(|service| self.has_healed(view, service));
+        let needs_manual_start = world.desk().shop.needs_manual_start;
+        if needs_manual_start {
+            self.say(format_args!("start {WORKER}"));
+            while self.request(None, |control| call(control, "start", WORKER.to_owned(), 0)).await.is_none() {
+                tokio::time::sleep(SECOND).await;
+            }
+        }
         if !until(world, RECOVERY, has_healed).await {
             return world.violate(&format!("not healed: {}", self.shop_state()));
         }

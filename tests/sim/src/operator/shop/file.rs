@@ -31,6 +31,8 @@ pub(in crate::operator) struct ShopFile {
     is_all_or_nothing: bool,
     /// Whether `skep up` deploys it, and not `stack deploy`.
     is_compose: bool,
+    /// Whether the worker stays down after a crash, until somebody starts it.
+    pub(super) needs_manual_start: bool,
 }
 
 pub(super) fn image(spec: &ServiceSpec) -> &str {
@@ -67,6 +69,7 @@ impl ShopFile {
             has_canary,
             is_all_or_nothing: choices.sometimes("on-failure", 3),
             is_compose: choices.one_of(&["stack deploy", "up"]) == "up",
+            needs_manual_start: choices.sometimes("manual-start", 4),
         }
     }
 
@@ -99,8 +102,9 @@ impl ShopFile {
         let pace = format!("order: {order}, parallelism: {parallelism}, monitor: {monitor:?}");
         let action = if *failure_action == FailureAction::Rollback { "rollback" } else { "pause" };
         let server = format!(
-            "{placement}, restart_policy: {{delay: 1s}}, update_config: {{{pace}, failure_action: {action}}}, rollback_config: {{{pace}}}"
+            "{placement}, update_config: {{{pace}, failure_action: {action}}}, rollback_config: {{{pace}}}"
         );
+        let restart = if self.needs_manual_start { "condition: none" } else { "delay: 1s" };
         let job = format!(
             r#"image: "{image}", command: [{SLOW}], deploy: {{mode: replicated-job, restart_policy: {{condition: none}}, {placement}}}"#
         );
@@ -117,13 +121,13 @@ services:
     command: ["{program}"]
     pre_start: [{{command: [{migration}]}}]
     secrets: [{SECRET}]
-    deploy: {{replicas: 3, {server}}}
+    deploy: {{replicas: 3, restart_policy: {{delay: 1s}}, {server}}}
     x-skep: {{http: {{url: "http://shop.internal", port: 80}}{canary}}}
   worker:
     image: "{image}"
     command: [{GOOD}]
     depends_on: {{{web}: {{condition: service_healthy}}}}
-    deploy: {{{server}}}
+    deploy: {{restart_policy: {{{restart}}}, {server}}}
 "#
         );
         crate::compose::convert(SHOP, if self.is_compose { Dialect::Compose } else { Dialect::Stack }, &text)
