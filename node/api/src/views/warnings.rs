@@ -115,10 +115,17 @@ pub(crate) fn of_order(spec: &ServiceSpec) -> Option<String> {
         None if spec.task.placement.max_replicas_per_node > 0 => "max_replicas_per_node".to_owned(),
         None => return None,
     };
-    Some(format!(
-        "service {} is updated start-first, but if {obstacle} leaves no node for a new task, the old one stops first",
-        spec.name
-    ))
+    let name = &spec.name;
+    Some(if spec.canary.is_some() {
+        format!(
+            "the canary of service {name} waits if {obstacle} leaves no node for it. To update without it then: skep service \
+             promote {name}"
+        )
+    } else {
+        format!(
+            "service {name} is updated start-first, but if {obstacle} leaves no node for a new task, the old one stops first"
+        )
+    })
 }
 
 /// Warns of placement preferences that have no effect: as in Docker, tasks are spread only over labels.
@@ -172,6 +179,10 @@ fn even(managers: usize) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
+    use skep_model::{Canary, PortConfig, PortMode, Protocol, UpdateConfig};
+
     use super::*;
 
     #[test]
@@ -179,6 +190,34 @@ mod tests {
         // An address reserved for documentation, which no host has.
         assert!(of_address("192.0.2.1").unwrap().contains("192.0.2.1, which is no address of this host"));
         assert_eq!((of_address("127.0.0.1"), of_address("")), (None, None));
+    }
+
+    #[test]
+    fn start_first_warns_of_what_can_leave_no_node_for_the_new_task() {
+        let update = Some(UpdateConfig { order: UpdateOrder::StartFirst, ..UpdateConfig::default() });
+        let mut spec = ServiceSpec { name: "web".into(), update, ..ServiceSpec::default() };
+        assert_eq!(of_order(&spec), None);
+        spec.task.placement.max_replicas_per_node = 1;
+        assert!(
+            of_order(&spec)
+                .unwrap()
+                .ends_with("max_replicas_per_node leaves no node for a new task, the old one stops first")
+        );
+        spec.endpoint.ports.push(PortConfig {
+            protocol: Protocol::Tcp,
+            target: 80,
+            published: 8080,
+            mode: PortMode::Host,
+            address: None,
+        });
+        spec.canary = Some(Canary { share_ppm: 100_000, period: Duration::from_secs(60) });
+        let warning = of_order(&spec).unwrap();
+        assert!(
+            warning.contains("host port 8080") && warning.ends_with("skep service promote web"),
+            "{warning}"
+        );
+        spec.update = None;
+        assert_eq!(of_order(&spec), None);
     }
 
     #[test]
