@@ -1,12 +1,14 @@
 //! The API's call that builds images.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::{StreamExt, TryStreamExt, stream};
 use skep_api::{BuildEvent, BuildEvents, BuildHost, BuildKeys, HostError, HostErrorKind, ImageBuild, Upload};
 use skep_build::{
-    BuildRequest, Channel, Keyring, Network, Output, Platform, Progress, Secret, decode_file, read_dockerfile,
+    Base, BuildRequest, Channel, Keyring, Network, Output, Platform, Progress, Secret, decode_file,
+    read_dockerfile,
 };
 use skep_engine::BuildMachine;
 use skep_image::UnpackedDirectory;
@@ -22,6 +24,8 @@ use crate::api::registries::calls::NodeRegistries;
 
 /// How many lines of progress may wait for a slow client. Beyond that, the build waits.
 const LINES_WAITING: usize = 64;
+/// For how long a build waits for the deployed image before it says so.
+const SILENT_WAIT: Duration = Duration::from_secs(3);
 
 /// Builds images on this node.
 #[derive(Debug)]
@@ -66,6 +70,7 @@ impl BuildHost for NodeBuilds {
         let (sender, receiver) = channel(LINES_WAITING);
         let lines = ProgressSender(sender.clone());
         let (images, registries) = (Arc::clone(&self.images), Arc::clone(&self.registries));
+        let env = self.env.clone();
         let building = async move {
             let names = request.names.clone();
             let confined = access.map(|access| ConfinedBuild {
@@ -80,7 +85,7 @@ impl BuildHost for NodeBuilds {
                 if let Some(image) = &deployed
                     && !request.no_cache
                 {
-                    request.deployed = machine.deployed_image(image).await;
+                    request.deployed = deployed_image(&env, &machine, image, &lines).await;
                 }
                 skep_build::build(request, host, &lines).await
             };
@@ -110,6 +115,34 @@ impl BuildHost for NodeBuilds {
     async fn builds_prune(&self) -> Result<(Vec<String>, u64), HostError> {
         self.engine.started().await?.prune_builds().await.map_err(refused)
     }
+}
+
+/// Gets the image that runs, and says so if that holds up the build.
+async fn deployed_image(
+    env: &Env,
+    machine: &BuildMachine,
+    image: &str,
+    lines: &ProgressSender,
+) -> Option<Base> {
+    let name = image.split('@').next().unwrap_or(image);
+    let mut fetching = std::pin::pin!(machine.deployed_image(image));
+    let fetched = match env.timeout(SILENT_WAIT, &mut fetching).await {
+        Ok(fetched) => fetched,
+        Err(_) => {
+            let waiting = format!(
+                "waiting for another node to send the deployed {name}, to keep it if its source is unchanged"
+            );
+            lines.report(Progress::Warning(&waiting)).await;
+            fetching.await
+        }
+    };
+    if fetched.is_none() {
+        let missing = format!(
+            "cannot get the deployed {name}, so the new image replaces it even if its source is unchanged"
+        );
+        lines.report(Progress::Warning(&missing)).await;
+    }
+    fetched
 }
 
 /// Blocks.
