@@ -142,6 +142,7 @@ async fn a_plan_changes_nothing_and_is_what_the_deployment_then_does() {
         [(Some("web:1"), Some("web:2")), (Some("web:1"), None), (None, Some("web:2"))]
     );
     assert_eq!(plan.as_object_mut().unwrap().remove("BaseRevision"), Some(json!(1)));
+    assert_eq!(plan.as_object_mut().unwrap().remove("MayReuseImages"), Some(json!(true)));
     let steps = plan.as_object_mut().unwrap().remove("Steps").unwrap();
     assert_eq!(steps[0]["Action"], "remove", "danger comes first: {steps}");
     assert_eq!(plan, bench.ask("PUT", "/stacks/s", next).await.json());
