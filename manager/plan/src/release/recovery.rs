@@ -12,7 +12,7 @@ use crate::new_task::{dismiss, replacement};
 use crate::reconciler::{Plan, Reconciler};
 use crate::runs::has_begun;
 use crate::slots::{is_stopped, wanted_tasks_by_slot};
-use crate::update::Staleness;
+use crate::update::{Staleness, is_interchangeable};
 
 /// Acts at once and whatever the restart policy says: the release has failed, and not the slot.
 #[derive(Clone, Copy, Debug, Default)]
@@ -61,20 +61,39 @@ fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &m
                 let specs = view.task_spec(task).zip(owner);
                 specs.is_some_and(|(own, owner)| is_same_release(view, own, &owner.spec))
             };
-            is_idle
-                && task.spec_version != version
+            let is_of_other_release = task.spec_version != version
                 && (is_halted(service) || staleness.is_stale(task))
-                && !owns_data()
+                && !owns_data();
+            (is_idle && is_of_other_release) || has_ended_before_restart(view, task, version)
         };
         let (obsolete, others): (Vec<_>, Vec<_>) = tasks.into_iter().partition(is_obsolete);
         let Some(last) = obsolete.last().filter(|_| !plan.is_full()) else { continue };
         let is_filled = others.iter().any(|task| task.is_given() || task.spec_version == version);
         let next =
             (!is_filled).then(|| Change::Create(replacement(view, now, service, last, version, now).into()));
-        let why = &StopReason::BackToProvenRelease;
+        let why = if has_ended_before_restart(view, last, version) {
+            StopReason::ServiceRestarted
+        } else {
+            StopReason::BackToProvenRelease
+        };
         plan.group(
-            obsolete.iter().filter_map(|task| dismiss(task, TaskState::Shutdown, now, why)).chain(next),
+            obsolete.iter().filter_map(|task| dismiss(task, TaskState::Shutdown, now, &why)).chain(next),
         );
+    }
+}
+
+/// Whether the task has ended, and the slot's release was restarted or given another secret since. Handovers replace only
+/// the tasks that run. A rotation does not repeat a program that has completed.
+fn has_ended_before_restart(view: &View, task: &Task, version: u64) -> bool {
+    if !task.status.state.is_ended() || task.spec_version >= version {
+        return false;
+    }
+    let Some((own, release)) = view.task_spec(task).zip(view.release(task.service, version)) else {
+        return false;
+    };
+    match task.status.state {
+        TaskState::Complete => own.task.force_update != release.spec.task.force_update,
+        _ => !is_interchangeable(own, &release.spec),
     }
 }
 

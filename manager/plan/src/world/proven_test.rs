@@ -1,8 +1,8 @@
 //! Tests that healing and an operator's commands act on the release that has served.
 
 use skep_model::{
-    Change, Dependency, DependencyCondition, PreStartStep, Service, ServiceId, ServiceSpec, TaskState,
-    UpdateState,
+    Change, Dependency, DependencyCondition, PreStartStep, RestartCondition, Service, ServiceId, ServiceSpec,
+    TaskState, UpdateState,
 };
 
 use super::fixture::{World, is_to_run, spec};
@@ -221,4 +221,27 @@ fn a_restart_goes_on_when_a_release_interrupts_it_and_fails() {
     world.report(TaskState::Failed, |task| task.desired == TaskState::Complete);
     world.finish();
     assert_eq!(running(&world, 77), ["web:1/1"; 2]);
+}
+
+#[test]
+fn a_restart_brings_back_a_dead_task_while_the_newest_release_has_failed() {
+    let without_restart = |mut spec: ServiceSpec| {
+        spec.task.restart.condition = RestartCondition::None;
+        spec
+    };
+    for next in [version(2, 2), migrating(2)] {
+        let mut world = World::new(2);
+        world.deploy(without_restart(version(1, 2)));
+        world.finish();
+        world.deploy(without_restart(next));
+        world.report(TaskState::Shutdown, |task| !task.is_wanted());
+        world.report(TaskState::Failed, is_to_run);
+        world.finish();
+        world.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
+        world.finish();
+        assert_eq!(world.running(), 0);
+        world.write(Transition::restart(&world.view(), &world.service(), world.now).changes());
+        world.finish();
+        assert_eq!(running(&world, 77), ["web:1/1"; 2]);
+    }
 }
