@@ -14,7 +14,7 @@ use skep_store::View;
 
 use crate::new_task::{dismiss, new_task};
 use crate::reconciler::Plan;
-use crate::release::stand_in;
+use crate::release::{data_owner, stand_in};
 use crate::slots::{SlotKey, emptied_because, may_run, node_lost};
 
 /// Time between two looks at a command: neither a lost node nor a lost client changes its task.
@@ -30,7 +30,9 @@ pub fn created(
     one_off: &OneOff,
     now: Timestamp,
 ) -> Result<(Vec<Change>, TaskId), Invalid> {
-    let release = stand_in(view, service).map_or(&service.spec, |proven| &proven.spec);
+    // The command works on the data of the first slot.
+    let older = stand_in(view, service).map(|proven| data_owner(view, service, 1).unwrap_or(proven));
+    let release = older.map_or(&service.spec, |release| &release.spec);
     let mut spec = release.of_one_off(service.id, one_off);
     spec.validate_one_off()?;
     spec.task.placement.constraints.extend(node_with_files(view, service).map(|id| format!("node.id=={id}")));

@@ -45,6 +45,7 @@ pub(crate) use judge::{
 pub use legacy::{records_proof, release_state, releases_of, stores_releases};
 pub(crate) use one_time::{has_finished, is_migration, lost_run};
 pub use one_time::{is_migration_among, runs_once};
+pub(crate) use opened_data::data_owner;
 pub use planner::ReleaseStates;
 pub use recovery::Recovery;
 pub(crate) use restrictions::{keep_restrictions, proven_restrictions};

@@ -14,19 +14,31 @@ use super::rotations::is_same_release;
 use super::transition::Transition;
 use crate::handover::has_data;
 use crate::obstacles::missing;
+use crate::volumes::Slot;
 
 /// The release that takes the proven one's place in this slot.
-pub(super) fn data_owner<'v>(
+pub(crate) fn data_owner<'v>(
     view: &'v View,
     service: &Service,
     slot: u32,
 ) -> Option<&'v Arc<ServiceRelease>> {
     let releases = service.releases.as_ref()?;
-    if releases.wanted.opened_slots.contains(&slot) && !is_halted(service) {
+    let has_same_data = |opened: u32| opened == slot || may_share_data(view, service, slot, opened);
+    if !is_halted(service) && releases.wanted.opened_slots.iter().copied().any(has_same_data) {
         return view.release(service.id, service.spec_version);
     }
-    let opened = releases.interrupted.iter().find(|opened| opened.slot == slot)?;
-    view.release(service.id, opened.spec_version).filter(|release| missing(view, &release.spec).is_none())
+    let same_data = releases.interrupted.iter().filter(|opened| has_same_data(opened.slot));
+    let newest = same_data.map(|opened| opened.spec_version).max()?;
+    view.release(service.id, newest).filter(|release| missing(view, &release.spec).is_none())
+}
+
+/// Whether the slot uses a volume of the other one, or would if it were placed on the same node.
+fn may_share_data(view: &View, service: &Service, slot: u32, other: u32) -> bool {
+    let slot = Slot::of_service(view, service, slot);
+    Slot::of_service(view, service, other).records().any(|theirs| {
+        let name = theirs.mounted_name();
+        slot.mount(name).is_some() && slot.record(name).is_none_or(|own| own.node == theirs.node)
+    })
 }
 
 impl Transition<'_> {

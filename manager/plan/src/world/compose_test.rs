@@ -53,14 +53,14 @@ fn a_task_that_has_never_been_healthy_outlasts_a_failed_step() {
     assert_eq!(world.count(|task| task.is_wanted() && task.status.state == TaskState::Starting), 1);
 }
 
-fn under_compose(mut spec: ServiceSpec, image: &str) -> ServiceSpec {
+pub(super) fn under_compose(mut spec: ServiceSpec, image: &str) -> ServiceSpec {
     spec.labels.insert(COMPOSE_LABEL.into(), "true".into());
     spec.task.container.image = image.into();
     spec
 }
 
 /// Agents stop what is not wanted, and start programs whose health checks do not pass.
-fn start_unhealthy(world: &mut World) {
+pub(super) fn start_unhealthy(world: &mut World) {
     world.report(TaskState::Shutdown, |task| !task.is_wanted() && !task.status.state.is_ended());
     world.report(TaskState::Starting, |task| is_to_run(task) && task.status.state < TaskState::Starting);
 }
@@ -199,6 +199,20 @@ fn a_failed_release_leaves_the_data_with_the_one_that_it_has_interrupted() {
         world.finish();
         stop_and_start(&mut world);
         assert_eq!(images(&world), ["db:1"], "after a rollback");
+    }
+}
+
+#[test]
+fn an_added_replica_does_not_bring_the_old_version_to_data_that_is_being_converted() {
+    for (volume, added) in [("rows", "db:2"), ("rows{{.Task.Slot}}", "db:1")] {
+        let mut world = World::new(1);
+        world.deploy(under_compose(db(volume, 1), "db:1"));
+        world.finish();
+        for replicas in [1, 2] {
+            world.deploy(under_compose(db(volume, replicas), "db:2"));
+            start_unhealthy(&mut world);
+        }
+        assert_eq!(images(&world), ["db:2", added]);
     }
 }
 
