@@ -50,7 +50,12 @@ impl<'a> Pins<'a> {
         self.built.extend(names.map(|name| (name.canonical(), id.to_owned())));
     }
 
-    /// The same for an image that a plan has built, which did not get the names.
+    /// Whether this command has built the image of this name.
+    pub(crate) fn is_built(&self, name: &str) -> bool {
+        name.parse::<ImageReference>().is_ok_and(|image| self.built.contains_key(&image.canonical()))
+    }
+
+    /// Like [`Self::add_built`], for an image that a plan has built, which did not get the names.
     pub(crate) async fn add_planned(&mut self, names: &[String], id: &str) {
         self.add_built(names, id);
         for image in names.iter().filter_map(|name| name.parse::<ImageReference>().ok()) {

@@ -52,8 +52,8 @@ pub(super) async fn build<'c>(
 
 /// Whether the builds may keep the images that run. An admin's file may give them more than the token had that has built them.
 async fn may_reuse_images(client: &Client, deployment: &Deployment, spec: &StackSpec) -> bool {
-    let Deployment { builds, prune, resolve_image, .. } = deployment;
-    if builds.is_empty() || *resolve_image == ResolveImage::Never {
+    let Deployment { builds, prune, .. } = deployment;
+    if builds.is_empty() {
         return false;
     }
     if client.is_confined().await {
@@ -65,7 +65,7 @@ async fn may_reuse_images(client: &Client, deployment: &Deployment, spec: &Stack
     plan.is_ok_and(|plan| plan.may_reuse_images)
 }
 
-/// Replaces the services' image tags with digests.
+/// Replaces the services' image tags with digests. What was just built is always pinned, or it would not be deployed.
 ///
 /// # Errors
 /// If the stack's current services or the user's login cannot be read.
@@ -75,16 +75,17 @@ pub(crate) async fn pin(
     stack: &mut StackSpec,
     when: ResolveImage,
 ) -> Result<(), Failure> {
-    if when == ResolveImage::Never {
-        return Ok(());
-    }
     let present = deployed::specs(client, &stack.name).await?;
     for spec in &mut stack.services {
+        pin_steps(&mut pins, spec, present.get(&spec.name), when).await?;
+        let is_built = pins.is_built(&spec.task.container.image);
+        if when == ResolveImage::Never && !is_built {
+            continue;
+        }
         let same = present
             .get(&spec.name)
             .filter(|before| before.labels.get(IMAGE_LABEL) == spec.labels.get(IMAGE_LABEL));
-        pin_steps(&mut pins, spec, present.get(&spec.name), when).await?;
-        let asked = same.is_none() || when == ResolveImage::Always;
+        let asked = is_built || same.is_none() || when == ResolveImage::Always;
         let current = present.get(&spec.name).map(|before| before.task.container.image.as_str());
         if asked && pins.pin(spec, current).await? {
             continue;
@@ -112,6 +113,10 @@ async fn pin_steps(
             .map(|name| name.canonical())
     };
     for step in spec.pre_start.iter_mut().filter(|step| !step.image.is_empty() && !step.image.contains('@')) {
+        let is_built = pins.is_built(&step.image);
+        if when == ResolveImage::Never && !is_built {
+            continue;
+        }
         let known = before
             .into_iter()
             .flat_map(|before| &before.pre_start)
@@ -119,7 +124,9 @@ async fn pin_steps(
         let mut own = ServiceSpec { name: format!("a step of {}", spec.name), ..ServiceSpec::default() };
         let current = known.map(|known| known.image.as_str());
         own.task.container.image.clone_from(&step.image);
-        if (known.is_none() || when == ResolveImage::Always) && pins.pin(&mut own, current).await? {
+        if (is_built || known.is_none() || when == ResolveImage::Always)
+            && pins.pin(&mut own, current).await?
+        {
             step.image = own.task.container.image;
         } else if let Some(known) = known {
             step.image.clone_from(&known.image);

@@ -56,6 +56,19 @@ fn the_same_source_restarts_nothing_whoever_builds_it() {
 }
 
 #[test]
+fn what_a_deployment_builds_is_deployed_even_if_no_registry_is_asked() {
+    let cluster = Cluster::new(1, 0);
+    let ci = Remote::with(&cluster, token(cluster.host(0), "ci --role deploy --stack shop"));
+    for (version, when) in ["never", "never", "changed"].into_iter().enumerate() {
+        let command = format!("echo {version} >/version");
+        let file = project(&ci, "shop", &command, "web: {build: ., deploy: {replicas: 0}}");
+        let deploy = || ci.skep(&["stack", "deploy", "--resolve-image", when, "-c", &file, "shop"]).ok();
+        assert!(!deploy().contains("is unchanged"), "version {version}");
+        assert!(deploy().contains("is unchanged"), "version {version}");
+    }
+}
+
+#[test]
 fn no_image_passes_between_a_token_and_a_stack_that_exceeds_its_grants() {
     let cluster = Cluster::new(1, 0);
     let admin = cluster.host(0);
