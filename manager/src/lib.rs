@@ -64,7 +64,7 @@ pub use skep_plan::{
     Delays, PreStartSteps, Refusal, RollbackOptions, StackState, Staleness, Verdict, current_revision,
     current_run, depends_on, explain, fit_together, gave_up, groups, health, recorded_spec, rollback_advice,
     rollback_target, runs_once, serving_release, stack_state, stores_releases, stranded_by_drain,
-    unfinished_tasks, unplaceable, user_of,
+    unfinished_tasks, unplaceable, user_of, way_back,
 };
 pub use skep_raft::{Metrics as RaftMetrics, ReadError, RekeyError};
 pub use skep_store::{ProposeError, Store, View};

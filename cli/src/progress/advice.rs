@@ -20,11 +20,13 @@ pub(super) fn fix(service: &Service, error: Option<TaskErrorKind>) -> String {
     }
 }
 
-/// The command that ends a failed release. Those that wait for a migration have to go back with it.
+/// The command that ends a failed release. Those that wait for a migration have to go back with it, and a service
+/// that is new in its stack has no release of its own to return to.
 pub(super) fn way_back(service: &Service) -> String {
     let runs_once = service.release_status.as_ref().is_some_and(|release| release.runs_once);
+    let is_new = service.previous_spec.is_none() && service.proven_spec.is_none();
     match service.spec.labels.as_ref().and_then(|labels| labels.get(STACK_LABEL)) {
-        Some(stack) if runs_once || is_rotation(service) => format!("skep stack rollback {stack}"),
+        Some(stack) if is_new || runs_once || is_rotation(service) => format!("skep stack rollback {stack}"),
         _ => format!("skep service rollback {}", service.spec.name),
     }
 }

@@ -103,6 +103,7 @@ pub use release::{
     Transition, defer_taken_routes, depends_on, follows_rollback, inherited_pauses, is_migration_among,
     is_same_release, is_unproven, monitor_time, reached_spec, records_proof, release_state, releases_of,
     rollback_advice, rollback_target, runs_once, serving_release, stores_releases, waits_for_health,
+    way_back,
 };
 pub use removed_services::RemovedServices;
 pub use replicated::Replicated;

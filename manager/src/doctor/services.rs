@@ -19,9 +19,9 @@ fn of_service(view: &View, service: &Service, now: Timestamp) -> Vec<Finding> {
     let finding = |problem: Problem| match problem {
         Problem::Blocked { .. } => {
             let lost = view.service_tasks(service.id).filter_map(|task| lost_node(view, task));
-            problem.finding(service).on(lost.map(|node| node.id).collect::<BTreeSet<_>>())
+            problem.finding(view, service).on(lost.map(|node| node.id).collect::<BTreeSet<_>>())
         }
-        _ => problem.finding(service),
+        _ => problem.finding(view, service),
     };
     problems(view, service, now).into_iter().map(finding).collect()
 }

@@ -3,6 +3,9 @@
 use std::fmt;
 
 use skep_model::{Check, Finding, ReleaseCause, RunRecord, Service, TaskError, TaskStatus};
+use skep_store::View;
+
+use crate::release::way_back;
 
 /// Something about a service that needs an operator's attention. It is shown as its cause.
 #[derive(Clone, Debug, PartialEq)]
@@ -82,12 +85,12 @@ impl Problem {
     }
 
     /// The problem as `skep doctor` lists it. Only a failed scheduled run is a fault: no command has reported that.
-    pub fn finding(&self, service: &Service) -> Finding {
+    pub fn finding(&self, view: &View, service: &Service) -> Finding {
         let name = &service.spec.name;
         let is_fault = matches!(self, Self::RunFailed { .. }) && service.spec.schedule.is_some();
         let finding = if is_fault { Finding::fault } else { Finding::warning };
         let finding = finding(Check::Services, self.headline(name)).about(self.code());
-        finding.cause(self.to_string()).fix(self.fix(service)).at(name)
+        finding.cause(self.to_string()).fix(self.fix(view, service)).at(name)
     }
 
     fn headline(&self, name: &str) -> String {
@@ -113,7 +116,7 @@ impl Problem {
         }
     }
 
-    fn fix(&self, service: &Service) -> String {
+    fn fix(&self, view: &View, service: &Service) -> String {
         let name = &service.spec.name;
         let cause = service.releases.as_ref().map(|releases| releases.wanted.cause).unwrap_or_default();
         match self {
@@ -134,7 +137,7 @@ impl Problem {
                 format!("see \"skep job history {name}\"; raise its catch_up, or give it a timeout")
             }
             Self::UpdatePaused { .. } => {
-                format!("deploy a corrected version, or run \"skep service rollback {name}\"")
+                format!("deploy a corrected version, or run \"{}\"", way_back(view, service))
             }
             Self::Crashing { .. } | Self::RestartLoop => {
                 format!("read \"skep why {name}\" and \"skep service logs {name}\"")
@@ -143,7 +146,8 @@ impl Problem {
                 format!("run \"skep start {name}\"; if it is a server, give it restart: always")
             }
             Self::NeverHealthy { is_outage: true, .. } => format!(
-                "read \"skep service logs {name}\"; unless it is converting data, run \"skep service rollback {name}\""
+                "read \"skep service logs {name}\"; unless it is converting data, run \"{}\"",
+                way_back(view, service)
             ),
             Self::NeverHealthy { .. } => {
                 format!(

@@ -143,9 +143,12 @@ pub fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
         let has_same_release = releases.zip(last.service(&own.name)).is_some_and(|(releases, before)| {
             before.id == own.id && releases.wanted.number <= before.spec_version
         });
-        // A rotation does not succeed or fail with a deployment beside it. It does with a rollback or rotation that it joins.
-        let joins_release =
-            releases.is_some_and(|it| it.wanted.state.is_open() && it.wanted.cause != ReleaseCause::Update);
+        // A rotation does not succeed or fail with a deployment beside it. It does with a rollback or rotation that it joins,
+        // and with a release that has taken over the data, because no other one runs there.
+        let joins_release = releases.map(|it| &it.wanted).is_some_and(|wanted| {
+            wanted.state.is_open()
+                && (wanted.cause != ReleaseCause::Update || !wanted.opened_slots.is_empty())
+        });
         let is_changed = names.contains(own.name.as_str());
         let is_released = (is_changed && !has_same_release) || (joined.is_some() && was_changed(&own.name));
         own.watched = is_released || (is_changed && joins_release);

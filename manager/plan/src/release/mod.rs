@@ -51,8 +51,8 @@ pub use recovery::Recovery;
 pub(crate) use restrictions::{keep_restrictions, proven_restrictions};
 pub(crate) use rollback::before_update;
 pub use rollback::{
-    NoRollback, RollbackOptions, RollbackTarget, follows_rollback, rollback_advice, rollback_target,
+    NoRollback, RollbackOptions, RollbackTarget, follows_rollback, rollback_advice, rollback_target, way_back,
 };
 pub use rotations::is_same_release;
-pub(crate) use rotations::{keep_rotations, with_rotated_configs, with_rotated_secrets};
+pub(crate) use rotations::{keep_rotations, keep_route_secrets, with_rotated_configs, with_rotated_secrets};
 pub use transition::Transition;

@@ -120,6 +120,15 @@ pub fn rollback_advice(view: &View, service: &Service) -> Option<String> {
         .then(|| format!("skep service rollback {name}"))
 }
 
+/// The command that ends a failed update. A service that is new in its stack has no release of its own to return to.
+pub fn way_back(view: &View, service: &Service) -> String {
+    let has_target = rollback_target(view, service, RollbackOptions::default()).is_ok();
+    match rollback_advice(view, service) {
+        Some(command) if !has_target => command,
+        _ => format!("skep service rollback {}", service.spec.name),
+    }
+}
+
 /// A restricted route stays as it is if its URL would fall to a more open route of another service.
 fn keep_service_restrictions(view: &View, service: &Service, spec: &mut ServiceSpec) -> BTreeSet<String> {
     let proven = proven_restrictions(service);

@@ -10,7 +10,9 @@ use crate::health::{ServiceHealth, ServiceState};
 fn health(world: &World) -> (ServiceState, Vec<&'static str>) {
     let service = world.service();
     let health = ServiceHealth::of(&world.view(), &service, world.now);
-    assert!(health.problems.iter().all(|it| it.finding(&service).severity == Severity::Warning));
+    assert!(
+        health.problems.iter().all(|it| it.finding(&world.view(), &service).severity == Severity::Warning)
+    );
     (health.state, health.problems.iter().map(|it| it.code()).collect())
 }
 

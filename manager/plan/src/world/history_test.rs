@@ -9,7 +9,9 @@ use skep_model::{
 };
 use skep_store::Scratch;
 
+use super::compose_test::{start_unhealthy, under_compose};
 use super::fixture::{World, spec};
+use super::volumes_test::db;
 use crate::{
     NewRevision, StackState, Transition, current_revision, last_good, original, record, roll_back,
     service_changes, stack_state, unplaceable,
@@ -30,6 +32,12 @@ pub(super) fn service(number: u128, tag: u32) -> ServiceSpec {
 
 /// Deploys services, whose ids are their positions from 1.
 pub(super) fn deploy(world: &mut World, specs: Vec<ServiceSpec>, policy: ReleasePolicy) {
+    record_deployment(world, specs, policy);
+    world.work();
+}
+
+/// The same, but no task starts yet.
+fn record_deployment(world: &mut World, specs: Vec<ServiceSpec>, policy: ReleasePolicy) {
     let (view, at) = (world.view(), world.now);
     let mut scratch = Scratch::new(view.clone());
     for (spec, id) in specs.into_iter().zip((1..).map(ServiceId::new)) {
@@ -45,7 +53,6 @@ pub(super) fn deploy(world: &mut World, specs: Vec<ServiceSpec>, policy: Release
     scratch.apply(record(&scratch.view(), "shop", current_revision(&view, "shop") + 1, new));
     world.write(scratch.into_transaction().changes);
     world.wait(Duration::from_millis(1));
-    world.work();
 }
 
 pub(super) fn first_release() -> World {
@@ -335,4 +342,34 @@ fn a_rollback_to_a_revision_that_never_ran_stands_in_for_nothing() {
     );
     deploy(&mut world, both(4), ReleasePolicy::default());
     assert_eq!(world.view().service(ServiceId::new(2)).unwrap().proven, 1);
+}
+
+#[test]
+fn a_rotation_during_a_conversion_succeeds_only_with_that() {
+    let on_rows = |tag| {
+        let spec =
+            ServiceSpec { task: db("rows", 1).task, update: None, mode: spec(1).mode, ..service(1, 1) };
+        vec![under_compose(spec, tag)]
+    };
+    let mut world = World::new(1);
+    deploy(&mut world, on_rows("db:1"), ReleasePolicy::default());
+    world.finish();
+    record_deployment(&mut world, on_rows("db:2"), ReleasePolicy::default());
+    start_unhealthy(&mut world);
+    let (view, service) = (world.view(), world.service());
+    let edit = |spec: &mut ServiceSpec| spec.task.container.hostname = "rotated".into();
+    world.write(Transition::rotate(&view, &service, &edit, Default::default(), world.now).changes());
+    start_unhealthy(&mut world);
+    assert_eq!(history(&world)[2], (3, RevisionCause::ServiceChange, RevisionOutcome::InProgress));
+    world.finish();
+    assert_eq!(history(&world)[2].2, RevisionOutcome::Succeeded);
+}
+
+#[test]
+fn a_service_without_an_earlier_release_goes_back_with_its_stack() {
+    let mut world = first_release();
+    deploy(&mut world, vec![service(1, 2), service(2, 1), service(3, 1)], ReleasePolicy::default());
+    let view = world.view();
+    let advice = [1, 3].map(|id| crate::way_back(&view, view.service(ServiceId::new(id)).unwrap()));
+    assert_eq!(advice, ["skep service rollback shop_1", "skep stack rollback shop"]);
 }

@@ -1,7 +1,7 @@
 //! Explains the state of a service.
 
-use skep_manager::Verdict;
 use skep_manager::health::{Problem, ServiceHealth, abandoned_volumes, lost_node, troubled_tasks};
+use skep_manager::{Verdict, way_back};
 use skep_model::{ReleaseCause, Service, ServiceId, TaskState, Timestamp, UpdateFailure, UpdateState};
 use skep_rest::{Why, WhyLink, WhyNode, rfc3339};
 use skep_store::View;
@@ -46,7 +46,7 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
         chain: chain(service).into_iter().chain(moves).collect(),
         nodes: if waits || has_unreachable { verdicts(view, service.id, now) } else { Vec::new() },
         log_tail: first_failure(service).map(|failure| failure.log_tail.clone()).unwrap_or_default(),
-        next: volumes::way_out(view, service).unwrap_or_else(|| next(service)),
+        next: volumes::way_out(view, service).unwrap_or_else(|| next(view, service)),
         parts: parts.collect(),
     }
 }
@@ -164,7 +164,7 @@ fn first_failure(service: &Service) -> Option<&UpdateFailure> {
     service.failed_steps().and_then(|steps| steps.failure.as_deref()).or_else(of_update)
 }
 
-fn next(service: &Service) -> String {
+fn next(view: &View, service: &Service) -> String {
     let name = &service.spec.name;
     let is_rotation = service.releases.as_ref().is_some_and(|it| it.wanted.cause == ReleaseCause::Rotation);
     let fix = match service.spec.labels.contains_key(skep_model::KEEP_DATA_LABEL) {
@@ -181,8 +181,8 @@ fn next(service: &Service) -> String {
             format!("continue (skep service resume {name}) or roll back (skep service rollback {name})")
         }
         Some(UpdateState::Paused) => format!(
-            "roll back (skep service rollback {name}) or {fix}; an update without changes \
-             retries the failed tasks"
+            "roll back ({}) or {fix}; an update without changes retries the failed tasks",
+            way_back(view, service)
         ),
         Some(UpdateState::RollbackPaused) => {
             format!("{fix}; an update without changes continues the rollback")
