@@ -1,8 +1,8 @@
 //! Tests what the rollback of a stack brings back, and what is refused.
 
 use skep_model::{
-    Content, ContentSpec, FileTarget, NetworkSpec, NetworkTarget, STACK_LABEL, SecretId, SecretReference,
-    ServiceNetwork, ServiceSpec, StackContent, StackSpec,
+    Content, ContentSpec, FileTarget, NetworkSpec, NetworkTarget, Route, STACK_LABEL, SecretId,
+    SecretReference, ServiceNetwork, ServiceSpec, StackContent, StackSpec,
 };
 use skep_runtime::Env;
 use skep_store::testing::DirectProposer;
@@ -195,6 +195,32 @@ async fn a_rollback_keeps_a_rotated_secret_unless_it_is_told_otherwise() {
         let image = api.view().service_named("app_web").unwrap().spec.task.container.image.clone();
         assert_eq!((image.as_str(), password(&api)), wanted, "{command}");
     }
+}
+
+#[tokio::test]
+async fn no_rollback_claims_to_restore_the_password_of_a_route() {
+    let users = |name: &str| Content(format!("{name}:$apr1$saltsalt$0123456789abcdefghijkl").into_bytes());
+    let api = ControlApi::new(Env::real(), DirectProposer::writer(Env::real()));
+    for number in 1..=2 {
+        let mut stack = release(number);
+        stack.secrets[0].content = users("ann");
+        stack.services.remove(0);
+        let web = &mut stack.services[0];
+        let basic_auth = web.task.container.secrets.pop();
+        web.routes = vec![Route { port: 80, basic_auth, ..Route::at("http://shop.test").unwrap() }];
+        api.deploy_stack(stack, true).await.unwrap();
+    }
+    api.rotate_content::<SecretId>("app_key", None, users("bob"), Default::default()).await.unwrap();
+    let request = |restore_secrets| RevisionRequest {
+        options: crate::RollbackOptions { restore_secrets, ..Default::default() },
+        ..RevisionRequest::default()
+    };
+    for restore_secrets in [false, true] {
+        let refusal = api.rollback_stack("app", Some(2), &request(restore_secrets)).await.unwrap_err();
+        assert!(refusal.to_string().ends_with("use skep secret update"), "{refusal}");
+    }
+    let done = api.rollback_stack("app", Some(1), &request(true)).await.unwrap();
+    assert!(done.warnings.iter().any(|it| it.contains("current content of secret app_key")), "{done:?}");
 }
 
 #[tokio::test]

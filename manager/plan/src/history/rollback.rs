@@ -17,8 +17,8 @@ use crate::new_task::derived;
 use crate::obstacles::taken_port;
 use crate::release::{
     NoRollback, RollbackOptions, Transition, has_finished, inherited_pauses, is_migration_among,
-    keep_restrictions, keep_rotations, proven_restrictions, records_proof, with_rotated_configs,
-    with_rotated_secrets,
+    keep_restrictions, keep_rotations, keep_route_secrets, proven_restrictions, records_proof,
+    with_rotated_configs, with_rotated_secrets,
 };
 
 /// What a rollback does.
@@ -48,11 +48,12 @@ pub fn roll_back(
         new: &new,
         options,
         has_kept_rotation: false,
+        route_secrets: BTreeSet::new(),
         scratch: Scratch::new(view.clone()),
         warnings: Vec::new(),
     };
     let still_restricted = way.services()?;
-    let Rollback { mut scratch, mut warnings, has_kept_rotation, .. } = way;
+    let Rollback { mut scratch, mut warnings, has_kept_rotation, route_secrets, .. } = way;
     // A client repeats a rollback if it loses its manager.
     let is_repeat = view
         .stack_revision(name, current_revision(view, name))
@@ -62,7 +63,16 @@ pub fn roll_back(
             return Err(NoRollback::OnlyRestrictions(still_restricted).to_string());
         } else if has_kept_rotation {
             return Err(NoRollback::OnlyRotations.to_string());
+        } else if !route_secrets.is_empty() {
+            return Err(NoRollback::OnlyRouteSecrets(route_secrets).to_string());
         }
+    }
+    if options.restore_secrets {
+        warnings.extend(route_secrets.iter().map(|secret| {
+            format!(
+                "routes keep the current content of secret {secret}. To change it, use skep secret update"
+            )
+        }));
     }
     warnings.extend(still_restricted.iter().map(|place| {
         format!(
@@ -119,6 +129,8 @@ struct Rollback<'a> {
     new: &'a NewRevision,
     options: RollbackOptions,
     has_kept_rotation: bool,
+    /// The secrets of routes that were rotated since the target.
+    route_secrets: BTreeSet<String>,
     scratch: Scratch,
     warnings: Vec<String>,
 }
@@ -223,6 +235,7 @@ impl Rollback<'_> {
         if self.new.cause == RevisionCause::AutomaticRollback {
             spec = with_rotated_configs(view, spec);
         }
+        self.route_secrets.extend(keep_route_secrets(view, &mut spec));
         if !self.options.restore_secrets {
             let rotated = match service {
                 Some(service) => keep_rotations(view, service, spec.clone()),

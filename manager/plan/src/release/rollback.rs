@@ -9,7 +9,7 @@ use skep_store::View;
 use super::fallback::is_halted;
 use super::legacy::{proven_version, releases_of};
 use super::restrictions::{keep_restrictions, proven_restrictions};
-use super::rotations::{is_same_release, keep_rotations};
+use super::rotations::{is_same_release, keep_rotations, keep_route_secrets};
 use crate::obstacles::missing;
 
 /// What a rollback undoes only if it is told to.
@@ -34,6 +34,8 @@ pub enum NoRollback {
     /// With the URLs and ports that it would open.
     OnlyRestrictions(BTreeSet<String>),
     OnlyRotations,
+    /// With the names of the secrets.
+    OnlyRouteSecrets(BTreeSet<String>),
 }
 
 impl fmt::Display for NoRollback {
@@ -44,6 +46,11 @@ impl fmt::Display for NoRollback {
                 out,
                 "that would only lift the restriction of {}. If you want that, add --lift-restrictions",
                 Vec::from_iter(places.clone()).join(", ")
+            ),
+            Self::OnlyRouteSecrets(names) => write!(
+                out,
+                "that would only change {}, and routes always use the current content of a secret. To change it, use skep secret update",
+                Vec::from_iter(names.clone()).join(", ")
             ),
             Self::OnlyRotations => out.write_str(
                 "that would only bring back the content of a secret that was replaced. If you want that, add --restore-secrets",
@@ -74,6 +81,10 @@ pub fn rollback_target(
         return Ok(RollbackTarget { spec: previous, still_restricted: BTreeSet::new() });
     }
     let mut spec = OperatorSettings::of(&service.spec).apply(previous);
+    let route_secrets = keep_route_secrets(view, &mut spec);
+    if !is_other(&spec) && !route_secrets.is_empty() {
+        return Err(NoRollback::OnlyRouteSecrets(route_secrets));
+    }
     if !options.restore_secrets {
         spec = keep_rotations(view, service, spec);
     }

@@ -1,6 +1,8 @@
 //! Tells an operator's rotation of a secret from a release, and keeps it through rollbacks.
 
-use skep_model::{ReleaseCause, ReleaseState, Service, ServiceSpec};
+use std::collections::BTreeSet;
+
+use skep_model::{ReleaseCause, ReleaseState, Route, Service, ServiceSpec};
 use skep_store::View;
 
 use super::legacy::releases_of;
@@ -18,6 +20,20 @@ pub(crate) fn with_rotated_secrets(view: &View, mut spec: ServiceSpec) -> Servic
         reference.version = reference.version.max(rotated);
     }
     spec
+}
+
+/// Gives routes their rotated secrets, and returns the names of those. Routes always use the current content, so no rollback
+/// can restore another.
+pub(crate) fn keep_route_secrets(view: &View, spec: &mut ServiceSpec) -> BTreeSet<String> {
+    let mut names = BTreeSet::new();
+    for reference in spec.routes.iter_mut().flat_map(Route::secrets_mut) {
+        let rotated = reference.id.and_then(|id| view.secret(id)).map_or(0, |it| it.last_rotation());
+        if reference.version < rotated {
+            reference.version = rotated;
+            names.insert(reference.name.clone());
+        }
+    }
+    names
 }
 
 pub(crate) fn with_rotated_configs(view: &View, mut spec: ServiceSpec) -> ServiceSpec {
