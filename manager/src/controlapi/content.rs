@@ -114,7 +114,7 @@ impl ControlApi {
                     for service in view.routed_services() {
                         for spec in [&service.spec].into_iter().chain(service.spec_before()) {
                             super::route::check_secrets(spec, new)?;
-                            super::route::refuse_expired_certificates(spec, new, now)?;
+                            super::route::refuse_invalid_certificates(spec, new, now)?;
                         }
                     }
                 }

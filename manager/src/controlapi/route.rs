@@ -1,6 +1,7 @@
 //! Pauses routes, renews their certificates, and promotes canaries.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use skep_identity::web;
 use skep_model::{
@@ -10,6 +11,9 @@ use skep_model::{
 use skep_store::View;
 
 use super::{ControlApi, ControlError};
+
+/// A certificate that was just made may come from a machine whose clock is a little ahead.
+const ISSUER_CLOCK_AHEAD_MAX: Duration = Duration::from_secs(300);
 use crate::routes::{Rank, certified_name, issuer_for, web_root};
 
 impl ControlApi {
@@ -141,8 +145,8 @@ Err(ControlError::Precondition(format!(
 })
 }
 
-/// Refuses new content for a route's certificate that has expired. No rollback would bring the old one back.
-pub(super) fn refuse_expired_certificates<'c>(
+/// Refuses new content for a route's certificate that is not valid now. No rollback would bring the old one back.
+pub(super) fn refuse_invalid_certificates<'c>(
     spec: &ServiceSpec,
     new_content: impl Fn(&SecretReference) -> Option<&'c Content>,
     now: Timestamp,
@@ -150,16 +154,27 @@ pub(super) fn refuse_expired_certificates<'c>(
     for route in &spec.routes {
         if let Some(secret) = &route.certificate
             && let Some(content) = new_content(secret)
-            && web::read(&content.0).is_ok_and(|leaf| leaf.expires_at <= now)
+            && let Ok(leaf) = web::read(&content.0)
+            && let Some(reason) = invalid_because(&leaf, now)
         {
             return Err(ControlError::Precondition(format!(
-                "secret {} cannot be the certificate of {}: it has expired",
+                "secret {} cannot be the certificate of {}: {reason}",
                 secret.name,
                 route.url()
             )));
         }
     }
     Ok(())
+}
+
+fn invalid_because(leaf: &web::Leaf, now: Timestamp) -> Option<&'static str> {
+    if leaf.expires_at <= now {
+        Some("it has expired")
+    } else if leaf.valid_from > now.plus(ISSUER_CLOCK_AHEAD_MAX) {
+        Some("it is not valid yet")
+    } else {
+        None
+    }
 }
 
 /// Checks the secrets of a spec's routes, as far as `content` knows them.
@@ -188,4 +203,27 @@ pub(super) fn check_secrets<'c>(
         })?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_model::{ClusterId, FileTarget};
+
+    use super::*;
+
+    #[test]
+    fn a_certificate_is_accepted_only_while_it_is_valid() {
+        let day = |number: u32| Timestamp::from_nanos(0).plus(Duration::from_hours(24) * (20_000 + number));
+        let cluster = ClusterId::new(1);
+        let root = web::new_root(cluster, "", day(0)).unwrap();
+        let bundle = Content(web::issue(cluster, &root, "shop.internal", day(10)).unwrap().into_bytes());
+        let file = FileTarget { path: "tls".into(), uid: "0".into(), gid: "0".into(), mode: 0o444 };
+        let certificate = Some(SecretReference { id: None, name: "tls".into(), version: 0, file });
+        let routes = vec![Route { certificate, ..Route::at("shop.internal").unwrap() }];
+        let spec = ServiceSpec { routes, ..ServiceSpec::default() };
+        let check = |number| refuse_invalid_certificates(&spec, |_| Some(&bundle), day(number));
+        assert!(check(5).unwrap_err().to_string().ends_with("it is not valid yet"));
+        check(10).unwrap();
+        assert!(check(2_000).unwrap_err().to_string().ends_with("it has expired"));
+    }
 }

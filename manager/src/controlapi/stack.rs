@@ -18,7 +18,7 @@ use skep_store::{Scratch, View};
 use super::network::{check_place, given_up, is_leaving, kept, known_network, still_leaving};
 use super::port::check_ports;
 use super::purge::refuse_purged;
-use super::route::refuse_expired_certificates;
+use super::route::refuse_invalid_certificates;
 use super::service::{check_mode, removed, resolve_names};
 use super::stack_contents::{
     ContentsDeployed, deploy_contents, prune_contents, unused_contents, without_data,
@@ -242,7 +242,7 @@ impl<'a> Deploy<'a> {
                 let is_new = self.done.secrets.updated.contains(&secret.name);
                 if is_new { view.secret(secret.id?)?.content(secret.version) } else { None }
             };
-            refuse_expired_certificates(&service.spec, new_content, now)?;
+            refuse_invalid_certificates(&service.spec, new_content, now)?;
         }
         if prune {
             let secrets = prune_contents::<SecretId>(&mut self.scratch, &spec.name, &spec.secrets);
