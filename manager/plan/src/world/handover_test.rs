@@ -268,3 +268,19 @@ fn start_first_stops_an_old_task_first_only_if_that_leaves_its_successor_no_node
         assert_eq!(world.update().state, UpdateState::Completed);
     }
 }
+
+#[test]
+fn a_failure_counts_although_a_rotation_has_renumbered_the_release() {
+    let mut spec = web(UpdateOrder::StopFirst, 1);
+    let mut world = World::new(2);
+    world.deploy(spec.clone());
+    world.finish();
+    spec.task.container.image = "web:2".into();
+    world.deploy(spec);
+    world.report(TaskState::Shutdown, is_stopping);
+    let (view, service) = (world.view(), world.service());
+    world.write(crate::Transition::rotate(&view, &service, &|_| {}, Default::default(), world.now).changes());
+    assert!(world.service().spec_version > 2);
+    world.report(TaskState::Failed, |task| task.spec_version == 2 && is_to_run(task));
+    assert_eq!((world.update().state, world.count(serves)), (UpdateState::Paused, 3));
+}

@@ -53,11 +53,16 @@ impl<'a> SlotResult<'a> {
         // Only its exit code says whether a migration works.
         let must_end = is_migration(view, &service.spec);
         let monitor = if must_end { Duration::MAX } else { monitor };
+        // A rotation that leaves its tasks as they are gives an open release another spec version.
+        let first_version = match service.releases.as_deref() {
+            Some(releases) if releases.wanted.state.is_open() => releases.wanted.number,
+            _ => service.spec_version,
+        };
         loop {
             let ended_at = task.status.state.is_ended().then_some(task.status.at);
             result.settled_at =
                 running_at(&task.timeline).filter(|_| !must_end).or(ended_at).or(result.settled_at);
-            let is_own = task.spec_version == service.spec_version || (must_end && task.is_wanted());
+            let is_own = task.spec_version >= first_version || (must_end && task.is_wanted());
             if is_own && ends_too_early(view, service, task, monitor) {
                 result.failure = Some(task);
             }

@@ -1,6 +1,7 @@
 //! The promises of docs/releases.md, updates.md and jobs.md. It shares no code with the planners.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use skep_executor::fake::{FakeContainer, FakeEvent};
@@ -218,8 +219,10 @@ impl ReleaseLedger {
             if self.emptied.iter().filter(|(id, _)| *id == web.id).count() as u64 > allowed {
                 let why = after.task(task.id).and_then(|it| it.dismissed.clone());
                 return Err(format!(
-                    "too few serve: task {} in slot {} is stopped: {why:?}",
-                    task.id, task.slot
+                    "too few serve: task {} in slot {} is stopped: {why:?}; the tasks are {}",
+                    task.id,
+                    task.slot,
+                    describe_tasks(after, web)
                 ));
             }
         }
@@ -243,4 +246,15 @@ impl ReleaseLedger {
             false => Ok(()),
         }
     }
+}
+
+fn describe_tasks(view: &View, service: &Service) -> String {
+    let describe = |task: &Arc<Task>| {
+        let Task { slot, spec_version, desired, node, timeline, restarts, dismissed, status, .. } = &**task;
+        let error = &status.error;
+        format!(
+            "slot {slot}, version {spec_version}, to be {desired} on {node:?}: {timeline:?} {error:?} {restarts:?} {dismissed:?}"
+        )
+    };
+    Vec::from_iter(view.service_tasks(service.id).map(describe)).join("; ")
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_model::{RevisionCause, RevisionOutcome, SUSPENDED_LABEL, Service, ServiceSpec};
+use skep_model::{RevisionCause, RevisionOutcome, Route, SUSPENDED_LABEL, Service, ServiceSpec};
 use skep_store::View;
 
 use super::file::{SHOP, image, is_good};
@@ -68,8 +68,13 @@ impl Requests {
                     old.spec.mode, new.spec.mode
                 ));
             }
-            let suspension =
-                |it: &Service| (it.spec.labels.contains_key(SUSPENDED_LABEL), it.paused_routes.len());
+            // A route that a rollback removes has no maintenance page any more, as if its service were gone.
+            let kept_routes =
+                || new.routes().map(Route::name).filter(|name| old.routes().any(|it| it.name() == *name));
+            let suspension = |it: &Service| {
+                let paused = kept_routes().filter(|name| it.paused_routes.contains(name)).count();
+                (it.spec.labels.contains_key(SUSPENDED_LABEL), paused)
+            };
             if suspension(old) != suspension(new) && !self.allow(Effect::Suspension, now) {
                 return Err(format!("suspension changed unasked: {name}"));
             }
