@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_model::{RevisionCause, RevisionOutcome, Route, SUSPENDED_LABEL, Service, ServiceSpec};
+use skep_model::{RevisionCause, RevisionOutcome, SUSPENDED_LABEL, Service, ServiceSpec};
 use skep_store::View;
 
 use super::file::{SHOP, image, is_good};
@@ -43,6 +43,9 @@ impl Requests {
     pub(super) fn check(&self, before: &View, after: &View, now: Duration) -> Result<(), String> {
         for new in after.stack_services(SHOP) {
             let Some(old) = before.service(new.id) else { continue };
+            if is_removed_by_rollback(before, old) || is_removed_by_rollback(after, new) {
+                continue;
+            }
             let name = &new.spec.name;
             let undoes_scaling = image(&new.spec) == image(&old.spec) && self.allow(Effect::Rollback, now);
             // A deployment that is under way may set the file's replicas, and its failure brings back the operator's.
@@ -68,13 +71,8 @@ impl Requests {
                     old.spec.mode, new.spec.mode
                 ));
             }
-            // A route that a rollback removes has no maintenance page any more, as if its service were gone.
-            let kept_routes =
-                || new.routes().map(Route::name).filter(|name| old.routes().any(|it| it.name() == *name));
-            let suspension = |it: &Service| {
-                let paused = kept_routes().filter(|name| it.paused_routes.contains(name)).count();
-                (it.spec.labels.contains_key(SUSPENDED_LABEL), paused)
-            };
+            let suspension =
+                |it: &Service| (it.spec.labels.contains_key(SUSPENDED_LABEL), it.paused_routes.len());
             if suspension(old) != suspension(new) && !self.allow(Effect::Suspension, now) {
                 return Err(format!("suspension changed unasked: {name}"));
             }
@@ -90,4 +88,14 @@ impl Requests {
 
 fn password(spec: &ServiceSpec) -> Option<u64> {
     spec.secrets().map(|secret| secret.version).next()
+}
+
+/// Whether a rollback has removed the service, and it is only kept until its step has ended. It has no settings any more.
+fn is_removed_by_rollback(view: &View, service: &Service) -> bool {
+    let is_empty = service.spec.mode.replicas() == Some(0) && service.spec.routes.is_empty();
+    let was_left_out = view.stack_revisions(SHOP).any(|revision| {
+        matches!(revision.cause, RevisionCause::Rollback | RevisionCause::AutomaticRollback)
+            && revision.service(&service.spec.name).is_none()
+    });
+    service.pruned.is_some() && is_empty && was_left_out
 }
