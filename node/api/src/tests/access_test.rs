@@ -386,6 +386,12 @@ async fn a_stack_with_a_reused_name_sees_nothing_of_its_predecessor() {
         String::from_utf8_lossy(&body).contains("private")
     };
     let (by_name, by_id) = ("/services/shop_web/logs", &format!("/services/{old}/logs"));
+    let recorded = async {
+        while !reads(&admin, "/events").await {
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::time::timeout(std::time::Duration::from_secs(30), recorded).await.expect("the event is recorded");
     assert!(reads(&own, by_name).await);
     assert!(reads(&own, "/events").await);
     for path in ["/services/shop_web", "/networks/shop_web"] {
