@@ -33,7 +33,7 @@ async fn measure(deploy: &Deploy, directory: &Path) -> Result<()> {
 
     let _recording = deploy.perf.as_deref().map(|name| record(name, &managers, &agents)).transpose()?;
     let _busy = (0..deploy.busy).map(|_| busy()).collect::<Result<Vec<_>>>()?;
-    let before: Vec<Usage> = managers.iter().chain([&agents]).map(|role| Usage::of(role.pid)).collect();
+    let mut before: Vec<Usage> = managers.iter().chain([&agents]).map(|role| Usage::of(role.pid)).collect();
     let first = managers[observer].ask("state").await?;
     let began = Instant::now();
     managers[observer]
@@ -44,6 +44,10 @@ async fn measure(deploy: &Deploy, directory: &Path) -> Result<()> {
         .await?;
     if let Some(tasks) = deploy.kill_leader_at {
         managers[observer].ask(&format!("running tasks={tasks} limit={}", deploy.limit)).await?;
+        // On a busy machine, the first manager may have lost an election.
+        let leader = find_leader(&mut managers).await?;
+        managers.swap(0, leader);
+        before.swap(0, leader);
         kill_leader(&mut managers, &mut agents, deploy).await?;
     }
     managers[observer].ask(&format!("running tasks={} limit={}", deploy.tasks, deploy.limit)).await?;
@@ -76,11 +80,24 @@ async fn measure(deploy: &Deploy, directory: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Kills the leader, and waits until another one leads and all agents are connected again.
+/// The position of the manager that leads. Waits for an election that is under way.
+async fn find_leader(managers: &mut [Role]) -> Result<usize> {
+    loop {
+        for (position, manager) in managers.iter_mut().enumerate() {
+            let state = manager.ask("state").await?;
+            if state.number::<u64>("leader")? == state.number::<u64>("own")? {
+                return Ok(position);
+            }
+        }
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+/// Kills the first manager, which leads, and waits until another one does and all agents are connected again.
 async fn kill_leader(managers: &mut [Role], agents: &mut Role, deploy: &Deploy) -> Result<()> {
     let observer = managers.len() - 1;
     ensure!(observer > 1, "without the leader, two of three managers must be left");
-    let leader = managers[observer].ask("state").await?.number::<u64>("leader")?;
+    let leader = managers[0].ask("state").await?.number::<u64>("own")?;
     let killed = Instant::now();
     managers[0].kill().await?;
     managers[observer].ask(&format!("leader not={leader}")).await?;

@@ -45,7 +45,7 @@ pub(crate) async fn perform(manager: &Manager, name: &str, words: &Words) -> Res
         "state" => {
             let metrics = manager.metrics();
             let (leader, committed) = (metrics.leader.unwrap_or(0), metrics.committed.unwrap_or(0));
-            println!("ok leader={leader} term={} committed={committed}", metrics.term);
+            println!("ok own={} leader={leader} term={} committed={committed}", metrics.id, metrics.term);
         }
         _ => bail!("unknown: {name}"),
     }
