@@ -256,6 +256,8 @@ impl<'v> Transition<'v> {
             self.releases.replicas = Some(0);
         }
         self.roll_back(spec, "the service is removed when its pre_start step has ended".into());
+        // Its spec has never run, so it must not stand in if a deployment brings the service back.
+        self.judge_as_new();
         self.next.pre_start.clone_from(&self.before.pre_start);
         self.next.pruned = self.before.pruned.or(Some(self.view.version()));
     }

@@ -159,6 +159,8 @@ fn a_service_that_a_rollback_removes_stops_at_once_but_finishes_its_step() {
     let view = world.view();
     assert_eq!([added, added.steps()].map(|id| view.task_counts(id).running), [0, 1]);
     assert_eq!(view.service(added).unwrap().served_routes(), []);
+    let again = crate::Transition::to(&view, view.service(added).unwrap(), service(3, 3), world.now);
+    assert_eq!(again.service().proven, 1, "the unmigrated release stands in for no other");
     world.report(TaskState::Complete, |task| task.service == added.steps());
     world.finish();
     assert!(world.view().service(added).is_none());
