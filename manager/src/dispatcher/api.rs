@@ -51,7 +51,8 @@ pub struct Dispatcher {
 impl Dispatcher {
     /// Creates a dispatcher without sessions. Every agent has to open a new one. `own` is this manager's Raft id.
     pub(crate) fn new(env: Env, writer: StoreWriter, own: u64) -> Self {
-        let sessions = Arc::new(Sessions::default());
+        let expected = writer.view().nodes().filter(|node| node.may_be_there()).map(|node| node.id).collect();
+        let sessions = Arc::new(Sessions::expecting(expected));
         let status = StatusWriter::start(&env, writer.clone());
         let admission = Admission::default();
         let watch =
@@ -123,6 +124,7 @@ impl Dispatcher {
             session,
             wake,
             leaving: arrival.leaving,
+            running_tasks: arrival.running_tasks.into_iter().collect(),
         };
         let updates = assignments::run(feed, SentEndpoints::new(arrival.takes_backend_changes), sender);
         self.keep(self.env.spawn("assignments", updates));

@@ -1,6 +1,6 @@
 //! What a node sends when it connects to the leader.
 
-use skep_model::{NodeDescription, Timestamp};
+use skep_model::{NodeDescription, TaskId, Timestamp};
 
 /// The data with which a node opens a session.
 #[derive(Clone, Debug, Default)]
@@ -13,6 +13,8 @@ pub struct Arrival {
     pub clock: Timestamp,
     /// Whether the node is about to stop.
     pub leaving: bool,
+    /// The tasks that it has kept running since an earlier session. Older nodes name none.
+    pub running_tasks: Vec<TaskId>,
     /// Whether it understands changes to single backends. Older nodes are sent the whole service.
     pub takes_backend_changes: bool,
 }

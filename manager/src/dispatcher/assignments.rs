@@ -30,6 +30,8 @@ struct SentState {
     session: Session,
     /// Whether the node opened this session to say that it shuts down.
     leaving: bool,
+    /// The tasks that the node has kept running since an earlier session.
+    running_tasks: BTreeSet<TaskId>,
     tasks: BTreeMap<TaskId, TaskState>,
     endpoints: SentEndpoints,
     /// The store version up to which the node knows all endpoints, including the next update.
@@ -59,6 +61,8 @@ pub(super) struct Feed {
     pub(super) wake: Arc<Notify>,
     /// Whether the node opened this session to say that it shuts down.
     pub(super) leaving: bool,
+    /// The tasks that the node has kept running since an earlier session.
+    pub(super) running_tasks: BTreeSet<TaskId>,
 }
 
 /// What goes to a node besides its tasks.
@@ -70,11 +74,12 @@ struct NodeExtras {
 
 /// Sends updates until the session ends: first the complete state, then differences.
 pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<SessionUpdate>) {
-    let Feed { env, writer, sessions, checkups, calls, node, session, wake, leaving } = feed;
+    let Feed { env, writer, sessions, checkups, calls, node, session, wake, leaving, running_tasks } = feed;
     let mut delivered = SentState {
         node,
         session,
         leaving,
+        running_tasks,
         tasks: BTreeMap::new(),
         endpoints,
         current: 0,
@@ -273,10 +278,10 @@ impl SentState {
             if delivered == Some(task.desired) || self.must_drain(view, task, delivered, sessions, now) {
                 continue;
             }
-            // The tasks of a node that leaves may be stopped before its first update, which must name them all. Other
-            // nodes are never told that a stopped task should run: after a reboot they would start it.
+            // The first update must name all tasks, also those whose stop has to wait. Only a node that is known to run
+            // such a task is told to keep it: after a reboot, it would start it.
             let runs_on = delivered.is_none()
-                && self.leaving
+                && (self.leaving || self.running_tasks.contains(&task.id))
                 && self.must_drain(view, task, Some(TaskState::Running), sessions, now);
             if let Some(assignment) = assignment(view, task, self.node) {
                 let desired = if runs_on { TaskState::Running } else { task.desired };
@@ -305,7 +310,7 @@ impl SentState {
             return false;
         }
         let since = self.draining.get(&task.id).map_or(now, |(since, _)| *since);
-        let elsewhere = sessions.all_applied(task.meta.version, Some(self.node));
+        let elsewhere = sessions.all_applied(view, task.meta.version, Some(self.node));
         let mut limit =
             if elsewhere && self.current >= task.meta.version { Duration::ZERO } else { DRAIN_WAIT_MAX };
         if sessions.proxies.still_use(view, task) {

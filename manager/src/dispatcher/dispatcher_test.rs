@@ -301,6 +301,48 @@ async fn a_stop_waits_until_other_nodes_have_applied_the_table() {
     assert!(waited >= Duration::from_millis(500) && waited < Duration::from_secs(2), "{waited:?}");
 }
 
+/// A new leader whose store has a second node, and a running task that the leader before has stopped.
+async fn after_a_change_of_leader(env: &Env) -> Dispatcher {
+    let writer = writer(env).await;
+    let other = Node { id: NodeId::new(2), ..Node::clone(writer.view().node(NODE).unwrap()) };
+    let status = TaskStatus { state: TaskState::Running, ..TaskStatus::default() };
+    let stopped = Task { status, desired: TaskState::Shutdown, ..task(1) };
+    write(&writer, vec![Change::Create(other.into()), Change::Create(stopped.into())]).await;
+    Dispatcher::new(env.clone(), writer, 0)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stop_waits_for_a_node_that_has_not_found_the_new_leader_yet() {
+    let env = env();
+    let dispatcher = after_a_change_of_leader(&env).await;
+    let greeting = Arrival { running_tasks: vec![TaskId::new(1)], ..arrival(&env) };
+    let mut updates = dispatcher.session(NODE, greeting).await.unwrap();
+    assert_eq!(updates.next().await.unwrap().assign[0].desired, TaskState::Running);
+    let asked = env.now();
+    let stopped = async {
+        while updates.next().await.unwrap().assign.is_empty() {}
+        env.now()
+    };
+    let connect = async {
+        env.sleep(Duration::from_millis(500)).await;
+        let mut elsewhere = dispatcher.session(NodeId::new(2), arrival(&env)).await.unwrap();
+        let session = elsewhere.next().await.unwrap().session.id;
+        dispatcher.heartbeat(NodeId::new(2), session, dispatcher.writer.view().version()).unwrap();
+        elsewhere
+    };
+    let (stopped, _elsewhere) = tokio::join!(stopped, connect);
+    let waited = stopped.since(asked);
+    assert!(waited >= Duration::from_millis(500) && waited < Duration::from_secs(2), "{waited:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_may_have_rebooted_is_not_told_to_run_a_stopped_task() {
+    let env = env();
+    let dispatcher = after_a_change_of_leader(&env).await;
+    let mut updates = dispatcher.session(NODE, arrival(&env)).await.unwrap();
+    assert_eq!(updates.next().await.unwrap().assign[0].desired, TaskState::Shutdown);
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_stop_waits_in_the_first_update_of_a_node_that_leaves() {
     let env = env();

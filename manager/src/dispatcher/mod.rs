@@ -20,8 +20,9 @@
 //! ```
 //!
 //! A running task is told to stop only when all other nodes have applied an endpoint table without it, or
-//! after two seconds. Until then they may still send it new connections. A task with routes also waits until no proxy
-//! has an open request to it, or its grace period is over. If new requests wait for its successor, it gets only a second.
+//! after two seconds. Until then they may still send it new connections. That includes the nodes which have not found
+//! a new leader yet. A task with routes also waits until no proxy has an open request to it, or its grace period is
+//! over. If new requests wait for its successor, it gets only a second.
 
 mod admission;
 mod affected;

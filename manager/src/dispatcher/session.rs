@@ -7,6 +7,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use skep_model::{NodeId, SessionId, Timestamp, deadlines};
 use skep_runtime::Latest;
+use skep_store::View;
 use tokio::sync::Notify;
 
 use super::admission::Unanswered;
@@ -62,6 +63,9 @@ impl Open {
 #[derive(Debug, Default)]
 struct SessionTable {
     open: BTreeMap<NodeId, Open>,
+    /// The nodes that were up when this manager took over, and have neither connected nor been found down since. They still
+    /// use the last table of the leader before.
+    expected: BTreeSet<NodeId>,
     /// The store version up to which all sessions were told what concerns them.
     announced: u64,
 }
@@ -89,6 +93,12 @@ impl Default for Sessions {
 }
 
 impl Sessions {
+    /// The sessions of a new leader, to which these nodes have yet to connect.
+    pub(super) fn expecting(nodes: BTreeSet<NodeId>) -> Self {
+        let state = SessionTable { expected: nodes, ..SessionTable::default() };
+        Self { state: Mutex::new(state), ..Self::default() }
+    }
+
     /// Opens a session, which begins with everything as changes. An earlier one of the same node ends.
     pub(super) fn open(&self, node: NodeId, id: SessionId, now: Duration, leaving: bool) -> Arc<Notify> {
         let wake = Arc::new(Notify::new());
@@ -106,7 +116,9 @@ impl Sessions {
             unseen: None,
             wake: Arc::clone(&wake),
         };
-        if let Some(earlier) = self.state.lock().open.insert(node, open) {
+        let mut state = self.state.lock();
+        state.expected.remove(&node);
+        if let Some(earlier) = state.open.insert(node, open) {
             earlier.wake.notify_one();
         }
         wake
@@ -255,11 +267,14 @@ impl Sessions {
         self.state.lock().open.get(&node).map(|open| open.seen)
     }
 
-    /// Closes the session of a node.
+    /// Closes the session of a node, or stops expecting one.
     pub(super) fn close(&self, node: NodeId) {
-        if let Some(closed) = self.state.lock().open.remove(&node) {
+        let mut state = self.state.lock();
+        state.expected.remove(&node);
+        if let Some(closed) = state.open.remove(&node) {
             closed.wake.notify_one();
         }
+        drop(state);
         self.acknowledged.update(|count| *count += 1);
     }
 
@@ -276,9 +291,13 @@ impl Sessions {
         }
     }
 
-    /// Whether all nodes with a session, except `except`, have applied the endpoints of this store version.
-    pub(super) fn all_applied(&self, version: u64, except: Option<NodeId>) -> bool {
+    /// Whether all nodes that are up, except `except`, have applied the endpoints of this store version.
+    pub(super) fn all_applied(&self, view: &View, version: u64, except: Option<NodeId>) -> bool {
         let state = self.state.lock();
+        // A node may have been removed before it could connect.
+        if state.expected.iter().any(|node| view.node(*node).is_some_and(|it| it.may_be_there())) {
+            return false;
+        }
         let mut others = state.open.iter().filter(|(node, _)| Some(**node) != except);
         others.all(|(_, open)| open.applied_up_to(state.announced) >= version)
     }

@@ -48,11 +48,18 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
     ) -> Result<Response<Self::SessionStream>, Status> {
         let peer = self.authorizer.member(&request)?;
         let address = caller_address(&request);
-        let v1::SessionRequest { description, clock, leaving, takes_backend_changes, takes_packed_peers } =
-            request.into_inner();
+        let v1::SessionRequest {
+            description,
+            clock,
+            leaving,
+            takes_backend_changes,
+            takes_packed_peers,
+            running_tasks,
+        } = request.into_inner();
         let description = NodeDescription::from_wire(description.unwrap_or_default())?;
         let clock = Timestamp::from_wire(clock)?;
-        let arrival = Arrival { address, description, clock, leaving, takes_backend_changes };
+        let running_tasks = Wire::from_wire(running_tasks)?;
+        let arrival = Arrival { address, description, clock, leaving, running_tasks, takes_backend_changes };
         // During an election, agents wait here. Otherwise they would be sent to the dead leader and come back,
         // each time with a new handshake, when the managers can least afford it.
         tokio::select! {

@@ -98,9 +98,10 @@ impl Manager for Upstream {
         let (sender, receiver) = mpsc::channel(1);
         self.ask(move |world, life, dispatcher| async move {
             let node = world.agents.node(agent);
-            let Greeting { description, clock, leaving } = greeting;
+            let Greeting { description, clock, leaving, running_tasks } = greeting;
             let address = birth::agent_host(agent);
-            let arrival = Arrival { address, description, clock, leaving, takes_backend_changes: true };
+            let arrival =
+                Arrival { address, description, clock, leaving, running_tasks, takes_backend_changes: true };
             let updates = dispatcher.session(node, arrival).await;
             let updates = updates.map_err(session_error)?;
             let number = world.sessions.number();

@@ -27,6 +27,8 @@ pub(crate) struct Script {
     diagnoses: Latest<Vec<(u64, NodeReport)>>,
     /// The tunnel key with which each session was opened.
     keys: Latest<Vec<Option<TunnelKey>>>,
+    /// The running tasks that each greeting has named.
+    running_tasks: Latest<Vec<Vec<TaskId>>>,
     /// Number of reports to refuse before one is accepted.
     failing_reports: Mutex<u32>,
     /// Number of greetings that find the leader busy.
@@ -39,6 +41,7 @@ pub(crate) struct Script {
 impl Manager for Script {
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError> {
         self.error.get().map_or(Ok(()), Err)?;
+        self.running_tasks.update(|all| all.push(greeting.running_tasks));
         self.keys.update(|keys| keys.push(greeting.description.tunnel_key));
         if self.keys.get().len() <= self.busy.get() {
             return Err(SessionError::Busy);
@@ -101,6 +104,7 @@ impl Bench {
             reports: Latest::new(Vec::new()),
             diagnoses: Latest::new(Vec::new()),
             keys: Latest::new(Vec::new()),
+            running_tasks: Latest::new(Vec::new()),
             failing_reports: Mutex::default(),
             busy: Latest::new(0),
             picked: Latest::new(0),
@@ -233,6 +237,24 @@ async fn managers_hear_of_a_new_key_in_another_session() {
     assert_eq!(bench.executor.containers().len(), 1, "what runs goes on");
     bench.shutdown.cancel();
     agent.join().await.unwrap().unwrap();
+}
+
+#[tokio::test]
+async fn a_greeting_names_the_tasks_that_an_earlier_session_has_left_running() {
+    let (bench, task) = (Bench::new(), TaskId::new(7));
+    let agent = bench.start();
+    bench.send(true, vec![assignment(7, TaskState::Running), assignment(8, TaskState::Ready)], vec![]);
+    bench.reported(task, TaskState::Running).await;
+    bench.executor.change_key(TunnelKey([3; 32]));
+    let greetings = bench.script.running_tasks.wait_for(|all| all.len() == 2).await;
+    assert_eq!(greetings, [vec![], vec![task]]);
+
+    bench.shutdown.cancel();
+    agent.join().await.unwrap().unwrap();
+    let bench = Bench { shutdown: Shutdown::new(), ..bench };
+    let _agent = bench.start();
+    let greetings = bench.script.running_tasks.wait_for(|all| all.len() == 3).await;
+    assert_eq!(greetings[2], [], "the host may have rebooted");
 }
 
 #[tokio::test]

@@ -52,12 +52,13 @@ impl GrpcManager {
 #[async_trait]
 impl Manager for GrpcManager {
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError> {
-        let Greeting { description, clock, leaving } = greeting;
+        let Greeting { description, clock, leaving, running_tasks } = greeting;
         let description = Some(description.to_wire());
         let request = v1::SessionRequest {
             description,
             clock: clock.to_wire(),
             leaving,
+            running_tasks: running_tasks.to_wire(),
             takes_backend_changes: true,
             takes_packed_peers: true,
         };

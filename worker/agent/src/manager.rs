@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use futures::Stream;
 use skep_executor::ControllerError;
 use skep_model::{
-    CallId, CallPiece, HostRanges, NodeDescription, NodeReport, OrderReport, SessionId, TaskReport,
+    CallId, CallPiece, HostRanges, NodeDescription, NodeReport, OrderReport, SessionId, TaskId, TaskReport,
     Timestamp, VolumeGroupId,
 };
 use skep_runtime::Duplex;
@@ -53,6 +53,8 @@ pub struct Greeting {
     pub clock: Timestamp,
     /// Whether the node is about to stop, so that its tasks must move to other nodes.
     pub leaving: bool,
+    /// The tasks that the node has kept running since an earlier session. Their stop can wait for other nodes.
+    pub running_tasks: Vec<TaskId>,
 }
 
 /// One manager.

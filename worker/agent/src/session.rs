@@ -33,7 +33,7 @@ type Opened = (SessionUpdate, Updates, Option<HostRanges>);
 /// Runs a session until it ends, and returns the reason.
 pub(crate) async fn run(shared: &TaskContext, manager: Arc<dyn Manager>, tasks: &mut Tasks) -> SessionError {
     let asked = shared.checkup.get_versioned().0;
-    match open_in_turn(shared, &*manager).await {
+    match open_in_turn(shared, &*manager, tasks.kept_running()).await {
         Err(error) => error,
         Ok((first, updates, ranges)) => {
             let session = first.session;
@@ -61,9 +61,13 @@ pub(crate) async fn run(shared: &TaskContext, manager: Arc<dyn Manager>, tasks: 
 }
 
 /// Asks until it is this node's turn. The leader lets each request wait before it says that it is busy.
-async fn open_in_turn(shared: &TaskContext, manager: &dyn Manager) -> Result<Opened, SessionError> {
+async fn open_in_turn(
+    shared: &TaskContext,
+    manager: &dyn Manager,
+    running_tasks: Vec<TaskId>,
+) -> Result<Opened, SessionError> {
     loop {
-        match open(shared, manager).await {
+        match open(shared, manager, running_tasks.clone()).await {
             // Readers learn that managers are not silent, and so do not call them to ask why.
             Err(SessionError::Busy) => shared.swarm.set(None),
             opened => return opened,
@@ -71,13 +75,17 @@ async fn open_in_turn(shared: &TaskContext, manager: &dyn Manager) -> Result<Ope
     }
 }
 
-async fn open(shared: &TaskContext, manager: &dyn Manager) -> Result<Opened, SessionError> {
+async fn open(
+    shared: &TaskContext,
+    manager: &dyn Manager,
+    running_tasks: Vec<TaskId>,
+) -> Result<Opened, SessionError> {
     let unreachable = |error: &dyn std::fmt::Display| SessionError::Unreachable(error.to_string());
     let description = shared.executor.describe().await?;
     let first = async {
         let ranges = description.ranges.clone();
         let leaving = shared.executor.is_leaving();
-        let greeting = Greeting { description, clock: shared.env.now(), leaving };
+        let greeting = Greeting { description, clock: shared.env.now(), leaving, running_tasks };
         let mut updates = manager.session(greeting).await?;
         let first = updates.next().await.unwrap_or_else(|| Err(unreachable(&"the stream ended at once")))?;
         Ok((first, updates, ranges))
@@ -184,6 +192,7 @@ async fn apply(
         tasks.assign(assignment, refused);
     }
     if update.complete {
+        tasks.confirm();
         shared.executor.retain(&tasks.ids()).await?;
     }
     Ok(())

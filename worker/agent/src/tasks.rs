@@ -15,12 +15,28 @@ pub(crate) struct Tasks {
     shared: TaskContext,
     pub(crate) records: AssignmentWriter,
     running: BTreeMap<TaskId, (Latest<TaskAssignment>, Task<()>)>,
+    /// Whether a manager has sent all assignments since the agent started. Those from the disk may predate a reboot.
+    is_confirmed: bool,
 }
 
 impl Tasks {
     pub(crate) fn new(shared: TaskContext) -> Self {
         let records = AssignmentWriter::new(Arc::clone(&shared.storage));
-        Self { shared, records, running: BTreeMap::new() }
+        Self { shared, records, running: BTreeMap::new(), is_confirmed: false }
+    }
+
+    /// Notes that a manager has sent all assignments.
+    pub(crate) fn confirm(&mut self) {
+        self.is_confirmed = true;
+    }
+
+    /// The tasks that an earlier session of this agent has left running. Those with a lease may have lost it since.
+    pub(crate) fn kept_running(&self) -> Vec<TaskId> {
+        if !self.is_confirmed {
+            return Vec::new();
+        }
+        let is_kept = |task: &TaskAssignment| task.desired == TaskState::Running && !task.spec.is_leased();
+        self.running.iter().filter(|(_, (latest, _))| latest.read(is_kept)).map(|(id, _)| *id).collect()
     }
 
     pub(crate) fn ids(&self) -> BTreeSet<TaskId> {

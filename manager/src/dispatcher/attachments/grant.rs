@@ -105,7 +105,7 @@ impl Dispatcher {
     /// Waits until all nodes have applied this version of the store, but only for a limited time.
     async fn reported(&self, version: u64) {
         let reported = async {
-            while !self.sessions.all_applied(version, None) {
+            while !self.sessions.all_applied(&self.writer.view(), version, None) {
                 self.env.sleep(ANNOUNCED_POLL).await;
             }
         };
