@@ -17,7 +17,7 @@ pub(super) struct Overlap {
     pub(super) proof: Duration,
     /// Whether old tasks are restarted as if there were no update, because the new spec waits, has no running task or is on trial.
     pub(super) heals: bool,
-    /// Whether clients are sent to tasks whose health check fails, because none has ever passed it.
+    /// Whether clients are sent to tasks that have not passed their health check, because none ever has.
     pub(super) serves_unhealthy: bool,
     /// Whether the new tasks are canaries, which take no old task's place.
     pub(super) is_trial: bool,
@@ -43,10 +43,14 @@ impl Overlap {
             })
         };
         let is_trial = service.is_on_trial();
+        // A new task is given its first checks, as in any update.
+        let is_unhealthy = |task: &Task| {
+            is_left_unhealthy(task) || (awaits_health(task) && Staleness::new(view, service).is_stale(task))
+        };
         let serves_unhealthy = service.spec.follows_compose()
             && view.task_counts(service.id).running == 0
             && !is_unproven(view, service)
-            && view.wanted_tasks(service.id).any(|task| is_left_unhealthy(task));
+            && view.wanted_tasks(service.id).any(|task| is_unhealthy(task));
         Self {
             proof,
             serves_unhealthy,
@@ -60,10 +64,17 @@ impl Overlap {
 
     /// Whether clients are sent to this task.
     pub(super) fn has_clients(self, task: &Task) -> bool {
-        task.status.state == TaskState::Running || (self.serves_unhealthy && is_left_unhealthy(task))
+        task.status.state == TaskState::Running || (self.serves_unhealthy && awaits_health(task))
     }
 }
 
-fn is_left_unhealthy(task: &Task) -> bool {
+fn awaits_health(task: &Task) -> bool {
+    let message = task.status.message.kind();
+    task.status.state == TaskState::Starting
+        && matches!(message, TaskMessageKind::WaitingForHealth | TaskMessageKind::NeverHealthy)
+}
+
+/// Whether its health check has used up its retries without ever passing.
+pub(super) fn is_left_unhealthy(task: &Task) -> bool {
     task.status.state == TaskState::Starting && task.status.message.kind() == TaskMessageKind::NeverHealthy
 }

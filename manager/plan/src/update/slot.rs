@@ -7,7 +7,7 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::overlap::Overlap;
+use super::overlap::{Overlap, is_left_unhealthy};
 use super::staleness::Staleness;
 use crate::handover::successor;
 use crate::new_task::{dismiss, goal};
@@ -140,7 +140,7 @@ impl<'a> Slot<'a> {
         }
         if overlap.serves_unhealthy {
             // It is no worse than the old one.
-            return self.fresh.iter().any(|task| overlap.has_clients(task));
+            return self.fresh.iter().any(|task| is_left_unhealthy(task));
         }
         let is_needed = !self.stale.iter().any(|task| runs(task));
         let mut running = self.fresh.iter().filter(|task| runs(task));

@@ -98,6 +98,29 @@ fn replicas_that_serve_without_being_healthy_are_replaced_in_the_usual_order() {
 }
 
 #[test]
+fn start_first_keeps_an_old_task_that_is_still_in_its_first_health_checks() {
+    let start_checks = |world: &mut World| {
+        start_unhealthy(world);
+        for task in world.view().tasks() {
+            let mut task = Task::clone(task);
+            task.status.message = TaskMessage::WaitingForHealth;
+            world.write(vec![Change::Update(task.into())]);
+        }
+        world.wait(Duration::from_secs(6));
+    };
+    let mut world = World::new(1);
+    let update = Some(UpdateConfig { order: UpdateOrder::StartFirst, ..UpdateConfig::default() });
+    let web = ServiceSpec { update, ..spec(1) };
+    world.deploy(under_compose(web.clone(), "web:1"));
+    start_checks(&mut world);
+    world.deploy(under_compose(web, "web:2"));
+    start_checks(&mut world);
+    assert_eq!(world.count(|task| task.is_wanted() && task.status.state == TaskState::Starting), 2);
+    world.report(TaskState::Running, |task| task.spec_version == 2);
+    assert_eq!(world.count(|task| task.is_wanted() && task.spec_version == 1), 0);
+}
+
+#[test]
 fn no_pause_or_stop_gives_data_that_is_being_converted_to_the_old_version() {
     for is_paused in [false, true] {
         let mut world = World::new(1);
