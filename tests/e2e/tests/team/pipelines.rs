@@ -69,7 +69,7 @@ fn what_a_deployment_builds_is_deployed_even_if_no_registry_is_asked() {
 }
 
 #[test]
-fn no_image_passes_between_a_token_and_a_stack_that_exceeds_its_grants() {
+fn builds_share_no_image_between_a_token_and_a_stack_that_exceeds_its_grants() {
     let cluster = Cluster::new(1, 0);
     let admin = cluster.host(0);
     let ci = Remote::with(&cluster, token(admin, "ci --role deploy --stack shop"));
