@@ -43,9 +43,6 @@ impl Requests {
     pub(super) fn check(&self, before: &View, after: &View, now: Duration) -> Result<(), String> {
         for new in after.stack_services(SHOP) {
             let Some(old) = before.service(new.id) else { continue };
-            if is_removed_by_rollback(before, old) || is_removed_by_rollback(after, new) {
-                continue;
-            }
             let name = &new.spec.name;
             let undoes_scaling = image(&new.spec) == image(&old.spec) && self.allow(Effect::Rollback, now);
             // A deployment that is under way may set the file's replicas, and its failure brings back the operator's.
@@ -61,6 +58,7 @@ impl Requests {
                     || (may_reset && new.spec.mode.replicas() == it.replicas)
             });
             if old.spec.mode != new.spec.mode
+                && !rollback_adds_or_removes(before, after, old, new)
                 && !undoes_scaling
                 && !is_reset
                 && !self.allow(Effect::Replicas, now)
@@ -71,9 +69,9 @@ impl Requests {
                     old.spec.mode, new.spec.mode
                 ));
             }
-            let suspension =
-                |it: &Service| (it.spec.labels.contains_key(SUSPENDED_LABEL), it.paused_routes.len());
-            if suspension(old) != suspension(new) && !self.allow(Effect::Suspension, now) {
+            let is_suspended = |it: &Service| it.spec.labels.contains_key(SUSPENDED_LABEL);
+            let is_kept = is_suspended(old) == is_suspended(new) && keeps_maintenance(before, old, new);
+            if !is_kept && !self.allow(Effect::Suspension, now) {
                 return Err(format!("suspension changed unasked: {name}"));
             }
             // Only a rotation that has not completed may be undone.
@@ -86,16 +84,33 @@ impl Requests {
     }
 }
 
+/// A maintenance page belongs to a URL, so a service that gets the URL gets the page too.
+fn keeps_maintenance(before: &View, old: &Service, new: &Service) -> bool {
+    new.routes().all(|route| {
+        let name = route.name();
+        let was_paused = if old.routes().any(|own| own.has_same_name(route)) {
+            old.paused_routes.contains(&name)
+        } else {
+            before.stack_services(SHOP).iter().any(|other| other.paused_routes.contains(&name))
+        };
+        new.paused_routes.contains(&name) == was_paused
+    })
+}
+
 fn password(spec: &ServiceSpec) -> Option<u64> {
     spec.secrets().map(|secret| secret.version).next()
 }
 
-/// Whether a rollback has removed the service, and it is only kept until its step has ended. It has no settings any more.
-fn is_removed_by_rollback(view: &View, service: &Service) -> bool {
-    let is_empty = service.spec.mode.replicas() == Some(0) && service.spec.routes.is_empty();
-    let was_left_out = view.stack_revisions(SHOP).any(|revision| {
+/// Whether this very write is a rollback that removes the service or brings it back. One whose step is at work keeps its id
+/// through both, but loses its replicas like any other.
+fn rollback_adds_or_removes(before: &View, after: &View, old: &Service, new: &Service) -> bool {
+    let mut rollbacks = after.stack_revisions(SHOP).filter(|revision| {
         matches!(revision.cause, RevisionCause::Rollback | RevisionCause::AutomaticRollback)
-            && revision.service(&service.spec.name).is_none()
+            && before.stack_revision(SHOP, revision.revision).is_none()
     });
-    service.pruned.is_some() && is_empty && was_left_out
+    let is_emptied = |service: &Service| service.pruned.is_some() && service.spec.mode.replicas() == Some(0);
+    rollbacks.any(|rollback| match rollback.service(&new.spec.name) {
+        Some(_) => is_emptied(old) && new.pruned.is_none(),
+        None => is_emptied(new),
+    })
 }
