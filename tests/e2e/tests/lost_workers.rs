@@ -4,7 +4,7 @@
 mod tests {
     use std::time::Duration;
 
-    use skep_harness::{Census, Cluster, Loss, eventually};
+    use skep_harness::{Census, Cluster, Loss, eventually, until};
 
     /// Waits until no wanted task is on this host.
     fn until_elsewhere(cluster: &Cluster, lost: u8, count: usize) {
@@ -32,6 +32,46 @@ mod tests {
         cluster.host_mut(2).start();
         cluster.until_whole(1);
         Census::until_as_wanted(&cluster, 0, 9);
+    }
+
+    #[test]
+    fn a_worker_that_is_cut_off_proves_no_release_and_its_script_is_not_repeated() {
+        let cluster = Cluster::new(1, 1);
+        let manager = cluster.host(0);
+        let project = manager.path("shop");
+        let skep = |line: &str| manager.skep_at(&project, line);
+        manager.import_busybox("busybox");
+        std::fs::create_dir(&project).unwrap();
+        let file = "services: {script: {image: busybox, command: [sleep, '600'], init: true, restart: 'no'}, \
+                    web: {image: busybox, command: [sleep, '600'], init: true, restart: always, \
+                    deploy: {placement: {constraints: [node.role==worker]}, update_config: {monitor: 1ms}}}}";
+        std::fs::write(project.join("compose.yml"), file).unwrap();
+        skep("node update --availability pause host0").ok();
+        skep("up -d").ok();
+        skep("node update --availability active host0").ok();
+        let running = |service: &str| {
+            let tasks = skep(&format!(
+                "service ps -f desired-state=running --format {{{{.ID}}}},{{{{.CurrentState}}}} {service}"
+            ));
+            let tasks = tasks.ok();
+            tasks.lines().find_map(|line| line.split_once(",Running")).map(|(id, _)| id.to_owned())
+        };
+        let (script, old_web) = (running("shop_script").unwrap(), running("shop_web").unwrap());
+
+        // The monitor time is over before the leader marks the node as down.
+        skep("swarm update --dispatcher-heartbeat 4s").ok();
+        skep("service update -d --update-monitor 8s --env-add VERSION=2 shop_web").ok();
+        until("the new release runs", || running("shop_web").filter(|id| *id != old_web));
+        cluster.set_cut(1, true);
+        until("the script waits", || {
+            skep("service ps --no-trunc shop_script").ok().contains("may still be running").then_some(())
+        });
+        let state = || skep("service inspect -f {{.ReleaseStatus.State}} shop_web").ok();
+        assert_eq!((state().as_str(), running("shop_script")), ("rolling out\n", None));
+
+        cluster.set_cut(1, false);
+        until("the script is taken back", || running("shop_script").filter(|id| *id == script));
+        until("the release is proven", || (state() == "proven\n").then_some(()));
     }
 
     #[test]
