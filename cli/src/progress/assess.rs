@@ -33,8 +33,8 @@ pub(crate) struct ServiceProgress {
     /// Whether all that is left of its change comes with the success of the other services.
     pub(crate) is_waiting_for_stack: bool,
     pub(crate) is_rolling_back: bool,
-    /// Whether an update has left it without a running task.
-    pub(crate) is_down: bool,
+    /// Set if an update has left it without a running task: the command that ends that.
+    pub(crate) way_out_of_outage: Option<String>,
     /// Whether a task with its current spec has just failed, so that those which run may be in a crash loop.
     pub(crate) has_crashed: bool,
     /// A short description of what is happening, for users.
@@ -119,7 +119,7 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
         converged: converged && !is_deferred,
         has_verdict,
         is_waiting_for_stack: is_deferred && converged,
-        is_down: is_down(service),
+        way_out_of_outage: is_down(service).then(|| super::advice::way_back(service)),
         is_rolling_back: update.is_some_and(|update| update.state == "rollback_started"),
         has_crashed: !count.is_job && mine.iter().any(|task| has_just_crashed(service, task)),
         phase,
@@ -195,7 +195,7 @@ fn scheduled(service: &Service, phase: String) -> ServiceProgress {
         has_verdict: true,
         is_waiting_for_stack: false,
         is_rolling_back: false,
-        is_down: false,
+        way_out_of_outage: None,
         has_crashed,
         phase,
         no_node,

@@ -77,7 +77,7 @@ mod tests {
             has_verdict: true,
             is_waiting_for_stack: false,
             is_rolling_back: false,
-            is_down: false,
+            way_out_of_outage: None,
             phase: String::new(),
             no_node: no_node
                 .map(|why| crate::progress::assess::NoNode { why: why.into(), awaits_event: false }),

@@ -221,9 +221,10 @@ fn timed_out(services: &[ServiceProgress], timeout: Duration) -> Failure {
         format!("{name} has {} of {} {what} ({phase})", count.done, count.wanted)
     });
     let reported: Vec<String> = reported.collect();
-    for ServiceProgress { name, .. } in services.iter().filter(|service| service.is_down) {
+    for ServiceProgress { name, way_out_of_outage, .. } in services {
+        let Some(command) = way_out_of_outage else { continue };
         output::warning(&format!(
-            "WARNING: service {name} is down. Unless its new release is converting data, run: skep service rollback {name}"
+            "WARNING: service {name} is down. Unless its new release is converting data, run: {command}"
         ));
     }
     Failure::TimedOut(format!(

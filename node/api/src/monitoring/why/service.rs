@@ -2,7 +2,9 @@
 
 use skep_manager::health::{Problem, ServiceHealth, abandoned_volumes, lost_node, troubled_tasks};
 use skep_manager::{Verdict, way_back};
-use skep_model::{ReleaseCause, Service, ServiceId, TaskState, Timestamp, UpdateFailure, UpdateState};
+use skep_model::{
+    CanaryState, ReleaseCause, Service, ServiceId, TaskState, Timestamp, UpdateFailure, UpdateState,
+};
 use skep_rest::{Why, WhyLink, WhyNode, rfc3339};
 use skep_store::View;
 
@@ -177,6 +179,15 @@ fn next(view: &View, service: &Service) -> String {
             "run skep secret update again: with a correct content, or with --skip-pre-start".into()
         }
         _ if service.failed_steps().is_some() => "deploy again, which reruns all its steps".into(),
+        _ if service
+            .update
+            .as_ref()
+            .is_some_and(|it| it.held && it.canary == CanaryState::TooFewRequests) =>
+        {
+            format!(
+                "wait for more requests, or decide now (skep service promote {name}, or skep service rollback {name})"
+            )
+        }
         _ if service.update.as_ref().is_some_and(|update| update.held) => {
             format!("continue (skep service resume {name}) or roll back (skep service rollback {name})")
         }
