@@ -48,9 +48,10 @@ impl Ending {
                 "The update of {name} was rolled back{first}\nThe service runs its previous spec again. More: skep why {name}"
             ))),
             "paused" => Some(Self::Paused(format!(
-                "The update of {name} is paused{}{first}\nTo go back: {back}. To fix it: {fix}. \
+                "The update of {name} is paused{}{first}{}\nTo go back: {back}. To fix it: {fix}. \
                  More: skep why {name}",
-                share(update)
+                share(update),
+                data_warning(service)
             ))),
             "rollback_paused" => Some(Self::Paused(format!(
                 "The rollback of {name} is paused{}{first}\nTo fix it: {fix}. More: skep why {name}",
@@ -177,6 +178,18 @@ pub(super) fn is_stopped(service: &Service) -> bool {
     service.spec.schedule.is_none()
         && service.spec.labels.iter().any(|it| it.contains_key(skep_model::STOPPED_LABEL))
         && service.service_status.is_some_and(|it| it.desired_tasks == 0)
+}
+
+/// Skep cannot know what a failed program has done to its data, but its operator may.
+fn data_warning(service: &Service) -> String {
+    if !service.release_status.as_ref().is_some_and(|release| release.opened_data) {
+        return String::new();
+    }
+    format!(
+        "\nThe new version had started on this service's data, and the old one returns to it. If the new one converts \
+         data, check that: skep service logs {}",
+        service.spec.name
+    )
 }
 
 /// How many tasks failed; empty if unknown.

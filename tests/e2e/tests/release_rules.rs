@@ -44,6 +44,7 @@ x-script: &script
   volumes: ["./runs:/runs"]
 secrets: {{users: {{external: true}}}}
 networks: {{lan: {{external: true}}}}
+volumes: {{rows: {{}}}}
 services: {{{services}}}
 "#
             );
@@ -174,6 +175,21 @@ services: {{{services}}}
 
         shop.up(2, &services).ok();
         assert_eq!(shop.skep("service exec shop_dns wget -qO- 172.20.0.53").ok(), "2");
+    }
+
+    #[test]
+    fn the_command_says_when_the_old_version_returns_to_data_that_the_new_one_has_opened() {
+        let shop = Shop::new();
+        let db = |command: &str| {
+            format!(
+                "db: {{image: busybox, command: [sh, -c, '{command}'], init: true, restart: always, \
+                 volumes: [rows:/rows], healthcheck: {{test: [CMD, cat, /ready], interval: 200ms, retries: 100}}}}"
+            )
+        };
+        shop.up(1, &db("echo >/ready; sleep 600")).ok();
+        let failed = shop.up(2, &db("echo >/rows/new; sleep 3; exit 1")).failed();
+        assert!(failed.contains("had started on this service's data"), "{failed}");
+        until("the old version runs", || (shop.replicas("db") == "1/1").then_some(()));
     }
 
     #[test]

@@ -58,6 +58,9 @@ pub struct ReleaseStatus {
     /// Whether some routes, ports, schedule or replicas stay as they were until its deployment has succeeded.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub deferred: bool,
+    /// Whether it has started on the data of the proven release, and is not proven itself.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub opened_data: bool,
     /// Whether its program is a migration or seed, which is meant to end.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub runs_once: bool,

@@ -88,6 +88,7 @@ fn shown(view: &View, whole: &View, service: &skep_model::Service) -> Service {
         cause: releases.wanted.cause.to_string(),
         error: releases.wanted.error.to_string(),
         deferred: releases.deferred.is_some(),
+        opened_data: !releases.wanted.opened_slots.is_empty(),
         runs_once: skep_manager::runs_once(view, service),
         finished: service.is_finished(),
     });
