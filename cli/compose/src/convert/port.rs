@@ -23,6 +23,7 @@ fn port_config(item: &Field<'_>, out: &mut Diagnostics) -> Option<PortConfig> {
                 protocol = found.unwrap_or_default();
             }
             "mode" => mode = port_mode(&entry, out),
+            "host_ip" if entry.node.scalar().is_some_and(|it| it.text.is_empty()) => {}
             "host_ip" => address = entry.parsed(out, parse_address).flatten(),
             _ => {}
         }

@@ -22,6 +22,8 @@ pub fn parse_ports(text: &str) -> Result<Vec<PortConfig>, String> {
     let (address, published, target) = match parts.as_slice() {
         [target] => (None, None, *target),
         [published, target] if bracketed.is_none() => (None, filled(published), *target),
+        // As in `${ADDRESS:-}:443:443`.
+        ["", published, target] if bracketed.is_none() => (None, filled(published), *target),
         [address, published, target] => (parse_address(address)?, filled(published), *target),
         _ => return Err(format!("'{text}' is not a port like 8080:80 or 127.0.0.1:8080:80")),
     };
@@ -96,6 +98,7 @@ mod tests {
             (None, vec!["8080>80/udp".to_owned()])
         );
         assert_eq!((at("0.0.0.0:8080:80"), at("8080:80")), (None, None));
+        assert_eq!((at(":443:443"), shown(":443:443").unwrap()), (None, vec!["443>443/tcp".to_owned()]));
         assert_eq!(shown("127.0.0.1::80").unwrap(), ["0>80/tcp"]);
         for bad in [
             "",
