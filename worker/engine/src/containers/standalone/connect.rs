@@ -1,9 +1,11 @@
 //! Connects containers that exist to networks, and disconnects them.
 
+use std::io::ErrorKind;
+use std::os::fd::OwnedFd;
 use std::sync::Arc;
 
 use skep_model::{AttachmentRequest, NamedNetwork, RequestedNetwork, validate_named_network};
-use skep_network::namespace_of;
+use skep_network::{NetworkError, namespace_of};
 use tokio::sync::OwnedMutexGuard;
 
 use super::Attachments;
@@ -182,10 +184,12 @@ impl StandaloneNetworks {
     ) -> Result<(), EngineError> {
         let state = container.state.get();
         let pid = state.pid.and_then(|pid| i32::try_from(pid).ok());
-        if let Some(pid) = pid.filter(|_| state.phase == Phase::Running && info.has_own_network()) {
-            let change = sandbox::sandbox(&info, namespace_of(pid)?);
-            if let Err(error) = self.links.change(change).await {
-                let before = sandbox::sandbox(&container.info, namespace_of(pid)?);
+        if let Some(pid) = pid.filter(|_| state.phase == Phase::Running && info.has_own_network())
+            && let Some(namespace) = namespace_unless_ended(pid)?
+        {
+            let same = namespace.try_clone().map_err(EngineError::file("open the network namespace"))?;
+            if let Err(error) = self.links.change(sandbox::sandbox(&info, namespace)).await {
+                let before = sandbox::sandbox(&container.info, same);
                 if let Err(error) = self.links.change(before).await {
                     tracing::warn!(container = info.id, %error, "a container's networks are incomplete until it is restarted");
                 }
@@ -194,6 +198,14 @@ impl StandaloneNetworks {
         }
         let ended = (state.phase == Phase::Exited).then_some(state);
         self.store.rewrite_record(info, ended).await
+    }
+}
+
+/// None if the process has ended, which the container's state shows only a moment later.
+fn namespace_unless_ended(pid: i32) -> Result<Option<OwnedFd>, NetworkError> {
+    match namespace_of(pid) {
+        Err(NetworkError::File { source, .. }) if source.kind() == ErrorKind::NotFound => Ok(None),
+        opened => opened.map(Some),
     }
 }
 
@@ -230,4 +242,25 @@ fn already(container: &Container, place: &NamedNetwork) -> EngineError {
         "endpoint with name {} already exists in network {}",
         container.info.name, place.network
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use nix::sys::wait::{Id, WaitPidFlag, waitid};
+    use nix::unistd::Pid;
+
+    use super::*;
+
+    #[test]
+    fn a_process_that_has_ended_has_no_namespace_to_change() {
+        let mut child = Command::new("true").spawn().unwrap();
+        let pid = child.id().cast_signed();
+        waitid(Id::Pid(Pid::from_raw(pid)), WaitPidFlag::WEXITED | WaitPidFlag::WNOWAIT).unwrap();
+        assert!(namespace_unless_ended(pid).unwrap().is_none(), "its parent has not noticed yet");
+        child.wait().unwrap();
+        assert!(namespace_unless_ended(pid).unwrap().is_none());
+        assert!(namespace_unless_ended(std::process::id().cast_signed()).unwrap().is_some());
+    }
 }
