@@ -45,6 +45,30 @@ mod tests {
     }
 
     #[test]
+    fn a_program_can_listen_on_its_own_name_at_once_and_is_listed_as_in_compose() {
+        let host = host();
+        let server = |key: &str, more: &str| {
+            // Busybox's servers take only numeric addresses.
+            let listen =
+                format!("exec httpd -f -p $$(nslookup -type=a {key}. | sed -n \"s/^Address: //p\"):5672");
+            format!(
+                "{key}: {{{BUSYBOX}, command: [sh, -c, '{listen}'], restart: 'no', \
+                 deploy: {{update_config: {{monitor: 1ms}}}}, {more}}}"
+            )
+        };
+        let (plain, published) =
+            (server("queue", ""), server("git", "ports: [':2222:22'], networks: [default, back]"));
+        up(&host, &[], &format!("services: {{{plain}, {published}}}\nnetworks: {{back: }}")).ok();
+
+        let labels =
+            ["-f", "label=com.docker.compose.project=app", "-f", "label=com.docker.compose.service=git"];
+        let container = host.skep(&[&["ps", "-q"], &labels[..]].concat()).ok();
+        let networks =
+            host.skep(&["inspect", "-f", "{{json .NetworkSettings.Networks}}", container.trim()]).ok();
+        assert!(networks.contains("app_default") && !networks.contains("ingress"), "{networks}");
+    }
+
+    #[test]
     fn a_task_that_has_never_been_healthy_serves_and_is_not_killed() {
         let host = host();
         let file = format!(

@@ -33,7 +33,9 @@ pub(crate) async fn refuse_second_writer(client: &Client, stack: &StackSpec) -> 
     let Ok(Ok(running)) = tokio::time::timeout(ANSWER_WAIT, docker.list("/containers/json")).await else {
         return Ok(());
     };
-    let own = Vec::from_iter(running.iter().filter(|it| it["Labels"][PROJECT_LABEL] == stack.name));
+    // That socket may be Skep's own, whose tasks have Compose's labels too.
+    let containers = running.iter().filter(|it| it["Labels"][skep_model::TASK_ID_LABEL].is_null());
+    let own = Vec::from_iter(containers.filter(|it| it["Labels"][PROJECT_LABEL] == stack.name));
     for container in &own {
         for mount in container["Mounts"].as_array().into_iter().flatten().filter(|it| it["RW"] == true) {
             let mut source = text(&mount["Source"]);

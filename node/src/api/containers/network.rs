@@ -7,6 +7,8 @@ use skep_engine::{ContainerInfo, NetworkConnection};
 use skep_model::{LinkOptions, NamedNetwork, Subnet6, limits};
 use skep_rest::EndpointAddress;
 
+const COMPOSE_PROJECT_LABEL: &str = "com.docker.compose.project";
+
 /// The fields of a container's connection to the default network that `NetworkSettings` repeats.
 const ON_DEFAULT_NETWORK: [&str; 8] = [
     "EndpointID",
@@ -47,7 +49,9 @@ pub(crate) fn networks(info: &ContainerInfo) -> Value {
     let mut places: BTreeMap<String, NamedNetwork> =
         places.into_iter().map(|place| (place.network.clone(), place)).collect();
     let mut shown = Map::new();
-    for connection in &info.networks {
+    // A proxy that picks any of these addresses could not reach the container on the ingress network. Compose has none.
+    let hides_ingress = info.labels.contains_key(COMPOSE_PROJECT_LABEL) && info.networks.len() > 1;
+    for connection in info.networks.iter().filter(|it| !(hides_ingress && it.name == limits::INGRESS_NAME)) {
         let place = places.remove(&connection.name).or_else(|| places.remove(&connection.network));
         shown.insert(connection.name.clone(), entry(info, connection, &place.unwrap_or_default()));
     }

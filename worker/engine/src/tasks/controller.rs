@@ -15,6 +15,7 @@ use skep_model::{
 };
 use skep_runtime::Latest;
 
+use super::compose_labels::add_compose_labels;
 use super::connections::connections;
 use super::errors::{reason, rejected, start_error, temporary, volume_rejected};
 use super::listening::{OpenPorts, PortWatch};
@@ -232,6 +233,7 @@ impl ContainerController {
         }
         spec.environment.insert(0, format!("SKEP_TASK={}.{}", task.spec.name, task.slot));
         spec.labels = task.container_labels();
+        add_compose_labels(&mut spec.labels, &task.spec, task.slot);
         Ok((spec, files))
     }
 

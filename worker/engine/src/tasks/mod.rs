@@ -8,6 +8,7 @@
 //! ```
 
 mod calls;
+mod compose_labels;
 mod connections;
 mod controller;
 mod errors;
