@@ -32,7 +32,7 @@ mod words;
 mod yaml;
 
 pub use caller::{Caller, Dialect, Source};
-pub use convert::StackBuild;
+pub use convert::{StackBuild, retain_builds};
 pub use dotenv::{VariableFile, read_variables};
 pub use import::{StackFile, SwarmObjects, TraefikOptions, is_traefik_file, stack_files};
 pub use keys::nearest;

@@ -1,6 +1,6 @@
 //! Converts `build` of a service.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use super::environment::labels;
@@ -8,6 +8,10 @@ use crate::caller::Caller;
 use crate::reader::{Diagnostics, Field};
 use crate::words::is_remote;
 use crate::yaml::Node;
+
+/// How an additional context names another service's image.
+const SERVICE_PREFIX: &str = "service:";
+const IMAGE_PREFIX: &str = "docker-image://";
 
 /// An image that a stack's service is built from.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -40,12 +44,77 @@ pub struct StackBuild {
     pub pull: bool,
     /// Secrets as `id=NAME,src=FILE` or `id=NAME,env=VARIABLE`.
     pub secrets: Vec<String>,
+    /// The values of those variables, which may come from `.env`.
+    pub secret_variables: BTreeMap<String, String>,
     /// Images to use as a cache.
     pub cache_from: Vec<String>,
     /// Additional contexts as `NAME=SOURCE`.
     pub contexts: Vec<String>,
+    /// The services whose images are among them, and so are built first.
+    pub bases: Vec<String>,
     /// SSH agents as `ID` or `ID=SOCKET`.
     pub ssh: Vec<String>,
+}
+
+/// Keeps the wanted builds, and those that they need. `builds` has each one after its bases.
+pub fn retain_builds(builds: &mut Vec<StackBuild>, is_wanted: impl Fn(&StackBuild) -> bool) {
+    let mut kept = BTreeSet::new();
+    for build in builds.iter().rev() {
+        if is_wanted(build) || kept.contains(&build.service) {
+            kept.insert(build.service.clone());
+            kept.extend(build.bases.iter().cloned());
+        }
+    }
+    builds.retain(|build| kept.contains(&build.service));
+}
+
+/// Reads the builds of these services, each after those whose images it uses as contexts. `all` are the services of the file.
+pub(super) fn builds_in_order<'f, 'n>(
+    wanted: impl Iterator<Item = &'f Field<'n>>,
+    all: &'f [Field<'n>],
+    (secrets, caller): (Option<&Node>, Caller<'_>),
+    out: &mut Diagnostics,
+) -> Vec<StackBuild> {
+    let by_key: BTreeMap<&str, &Field<'_>> = all.iter().map(|service| (service.key, service)).collect();
+    let mut builds = Vec::new();
+    let mut images = BTreeMap::<String, String>::new();
+    let mut begun = BTreeSet::new();
+    for first in wanted {
+        if !begun.insert(first.key) {
+            continue;
+        }
+        // Each of these waits for the next one.
+        let mut waiting = Vec::from_iter(build(first, secrets, caller, out).map(|build| (first, build)));
+        while let Some((service, mut next)) = waiting.pop() {
+            let Some(base) = next.bases.iter().find(|base| !images.contains_key(*base)) else {
+                name_base_images(&mut next, &images);
+                images.insert(next.service.clone(), next.names.first().cloned().unwrap_or_default());
+                builds.push(next);
+                continue;
+            };
+            let other = by_key.get(base.as_str()).filter(|other| begun.insert(other.key));
+            match other.and_then(|other| Some((*other, build(other, secrets, caller, out)?))) {
+                Some(first) => waiting.extend([(service, next), first]),
+                None => {
+                    let text = format!(
+                        "the context service:{base} must name a service with 'build' that does not need this one"
+                    );
+                    service.refuse(out, text);
+                    return Vec::new();
+                }
+            }
+        }
+    }
+    builds
+}
+
+fn name_base_images(build: &mut StackBuild, images: &BTreeMap<String, String>) {
+    for context in &mut build.contexts {
+        let Some((name, source)) = context.split_once('=') else { continue };
+        if let Some(image) = source.strip_prefix(SERVICE_PREFIX).and_then(|service| images.get(service)) {
+            *context = format!("{name}={IMAGE_PREFIX}{image}");
+        }
+    }
 }
 
 /// The image's name if the file gives it none. It is Compose's.
@@ -54,7 +123,7 @@ pub(super) fn image_name(caller: Caller<'_>, service: &str) -> String {
 }
 
 /// Reads `build` of a service; none if it has none. `secrets` is the top-level section.
-pub(super) fn build(
+fn build(
     service: &Field<'_>,
     secrets: Option<&Node>,
     caller: Caller<'_>,
@@ -85,7 +154,13 @@ pub(super) fn build(
             "pull" => build.pull = entry.switch(out).unwrap_or_default(),
             "cache_from" => build.cache_from = words(&entry, out),
             "additional_contexts" => {
-                build.contexts = entry.entries(out).iter().filter_map(|it| context(it, out)).collect()
+                for context in entry.entries(out) {
+                    let Some(source) = context.word(out).filter(|source| is_context(source)) else {
+                        continue;
+                    };
+                    build.bases.extend(source.strip_prefix(SERVICE_PREFIX).map(str::to_owned));
+                    build.contexts.push(format!("{}={source}", context.key));
+                }
             }
             "ssh" if entry.node.scalar().is_some() => {
                 build.ssh.extend(entry.word(&mut Diagnostics::default()))
@@ -104,6 +179,9 @@ pub(super) fn build(
             _ => {}
         }
     }
+    for (_, name) in build.secrets.iter().filter_map(|secret| secret.rsplit_once(",env=")) {
+        build.secret_variables.extend((caller.variable)(name).map(|value| (name.to_owned(), value)));
+    }
     build.dockerfile = build.dockerfile.map(|path| build.context.join(path));
     if is_remote(&build.context.to_string_lossy()) {
         field.refuse(out, "a repository cannot be built directly: clone it, and name its directory");
@@ -114,13 +192,21 @@ pub(super) fn build(
     Some(build)
 }
 
-fn context(field: &Field<'_>, out: &mut Diagnostics) -> Option<String> {
-    let source = field.word(out)?;
-    if source.starts_with('/') || source.starts_with("docker-image://") {
-        return Some(format!("{}={source}", field.key));
+fn is_context(source: &str) -> bool {
+    source.starts_with('/') || source.starts_with(IMAGE_PREFIX) || source.starts_with(SERVICE_PREFIX)
+}
+
+/// Warns of the additional contexts that a build leaves out.
+pub(super) fn warn_of_contexts(build: &Field<'_>, out: &mut Diagnostics) {
+    // Mistakes count only if the image is built.
+    let unheard = &mut Diagnostics::default();
+    for contexts in build.entries(unheard).iter().filter(|entry| entry.key == "additional_contexts") {
+        for context in contexts.entries(unheard) {
+            if context.word(unheard).is_some_and(|source| !is_context(&source)) {
+                context.warn(out, "has no effect: name a directory, service:NAME or docker-image://IMAGE");
+            }
+        }
     }
-    field.warn(out, "has no effect: name a directory, or docker-image://IMAGE");
-    None
 }
 
 fn words(field: &Field<'_>, out: &mut Diagnostics) -> Vec<String> {

@@ -3,6 +3,7 @@
 use skep_model::units::parse_bytes;
 use skep_model::{DiskLimit, DiskLimitKind, HostSettings, VendorDevice};
 
+use crate::caller::Dialect;
 use crate::keys::host_setting_reader;
 use crate::reader::{Diagnostics, Field};
 
@@ -48,6 +49,36 @@ fn disks(part: &Field<'_>, spec: &mut HostSettings, out: &mut Diagnostics) {
             }
         }
         spec.disks.push(limit);
+    }
+}
+
+/// Reads `resources.reservations.devices` of `deploy`, which is the older way to write `gpus`.
+pub(super) fn reserved_devices(
+    deploy: &Field<'_>,
+    dialect: Dialect,
+    spec: &mut HostSettings,
+    out: &mut Diagnostics,
+) {
+    let mut field = deploy.clone();
+    for key in ["resources", "reservations", "devices"] {
+        // Their mistakes are reported where the other keys are read.
+        let inner = field.entries(&mut Diagnostics::default()).into_iter().find(|entry| entry.key == key);
+        let Some(inner) = inner else { return };
+        field = inner;
+    }
+    if dialect != Dialect::Compose {
+        return field.warn(out, "has no effect under skep stack deploy: use `gpus` or `generic_resources`");
+    }
+    for item in field.items(out) {
+        let words = |key| item.node.list(key).iter().filter_map(|it| Some(it.scalar()?.text.clone()));
+        if item.node.text_at("driver") == Some("cdi") {
+            spec.vendor_devices.extend(words("device_ids").map(VendorDevice::Named));
+        } else if item.node.text_at("driver") == Some("nvidia") || words("capabilities").any(|it| it == "gpu")
+        {
+            spec.vendor_devices.extend(cards(&item, out));
+        } else {
+            item.warn(out, "has no effect: only the capability `gpu` and the driver `cdi` have one");
+        }
     }
 }
 

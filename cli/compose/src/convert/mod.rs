@@ -34,6 +34,6 @@ mod volume;
 mod volume_names;
 mod volume_policy;
 
-pub use build::StackBuild;
+pub use build::{StackBuild, retain_builds};
 pub(crate) use stack::{builds, convert};
 pub(crate) use volume_names::own_volumes;

@@ -3,12 +3,12 @@
 use skep_model::units::parse_duration;
 use skep_model::{ContainerSpec, Platform, STACK_LABEL, ServiceMode, ServiceSpec};
 
-use super::build::image_name;
+use super::build::{image_name, warn_of_contexts};
 use super::declared::DeclaredObjects;
 use super::dependency::dependencies;
 use super::deploy::deploy;
 use super::environment::{environment, keep_braces, labels};
-use super::host_settings::host_settings;
+use super::host_settings::{host_settings, reserved_devices};
 use super::isolation::isolation;
 use super::network_mode::network_mode;
 use super::port::ports;
@@ -54,6 +54,10 @@ pub(super) fn service(
     ContainerLimits::read(&entries, out).apply(&mut spec.task.resources);
     if let Some(entry) = find("deploy") {
         deploy(entry, &mut spec, out);
+        reserved_devices(entry, caller.dialect, &mut spec.task.container.host_settings, out);
+    }
+    if let Some(entry) = find("build") {
+        warn_of_contexts(entry, out);
     }
     release(&entries, &mut spec, caller, out);
     routes(&entries, &mut spec, declared, out);

@@ -2,7 +2,7 @@
 
 use skep_model::StackSpec;
 
-use super::build::{StackBuild, build};
+use super::build::{StackBuild, builds_in_order};
 use super::content::DeclaredContents;
 use super::declared::DeclaredObjects;
 use super::dependency::{run_awaited_once, warn_of_inactive};
@@ -85,5 +85,5 @@ pub(crate) fn builds(
     let services = section("services").map(|field| field.entries(out)).unwrap_or_default();
     let secrets = section("secrets").map(|field| field.node);
     let wanted = services.iter().filter(|field| profiles.is_active(field.key));
-    wanted.filter_map(|field| build(field, secrets, caller, out)).collect()
+    builds_in_order(wanted, &services, (secrets, caller), out)
 }

@@ -44,7 +44,13 @@ const RESERVATIONS: &[Key] = &[
         honoured("kind", "The kind, e.g. `GPU`"),
         honoured("value", "How many").of(ValueType::Number),
     ]))])),
-    ignored("devices", "Use `generic_resources`"),
+    honoured("devices", "With `skep up`: graphics cards, as in `gpus`").of(ValueType::Keys(&[
+        honoured("capabilities", "`gpu`; a card comes with all that its CDI file names"),
+        honoured("count", "How many, or `all`"),
+        honoured("device_ids", "Which ones"),
+        honoured("driver", "With `cdi`, the ids are CDI names"),
+        ignored("options", "A card comes with all that its CDI file names"),
+    ])),
 ];
 
 const ROLLOUT: &[Key] = &[

@@ -23,7 +23,7 @@ pub(super) const BUILD: &[Key] = &[
     honoured("pull", "Whether base images are always pulled").of(ValueType::Switch),
     honoured("tags", "Additional names of the image"),
     honoured("secrets", "Secrets for `RUN --mount=type=secret`").of(ValueType::Keys(CONTENT)),
-    honoured("additional_contexts", "Directories, or `docker-image://IMAGE`, by their names"),
+    honoured("additional_contexts", "Directories, `service:NAME` or `docker-image://IMAGE`, by their names"),
     honoured("cache_from", "Images whose steps are used as a cache"),
     ignored("cache_to", "Results of earlier builds are kept anyway"),
     ignored("entitlements", "Steps have a container's usual rights"),

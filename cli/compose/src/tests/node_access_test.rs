@@ -6,6 +6,7 @@ use skep_model::{
 };
 
 use super::World;
+use super::world::{service, warnings};
 
 fn web(body: &str) -> (ServiceSpec, Vec<String>) {
     let text = format!("services:\n  web:\n    image: a\n    {body}\n  db: {{image: b}}\n");
@@ -162,6 +163,30 @@ fn a_service_with_a_profile_runs_if_it_is_asked_for() {
         (loaded.spec.services.len(), loaded.warnings.len())
     };
     assert_eq!((count(""), count("x,debug")), ((1, 1), (2, 0)));
+}
+
+#[test]
+fn skep_up_takes_reserved_devices_for_graphics_cards() {
+    let text = "
+services:
+  ollama:
+    image: a
+    deploy:
+      resources:
+        reservations:
+          devices:
+            - {driver: nvidia, count: 1, capabilities: [gpu]}
+            - {driver: cdi, device_ids: [vendor.com/card=one], capabilities: [gpu]}
+            - {capabilities: [tpu]}
+";
+    let cards = |loaded: &crate::Loaded| {
+        format!("{:?}", service(loaded, "ollama").task.container.host_settings.vendor_devices)
+    };
+    let up = World::default().up(&[text]).unwrap();
+    assert_eq!(cards(&up), r#"[Gpus(Some(1)), Named("vendor.com/card=one")]"#);
+    assert!(up.warnings.len() == 1 && warnings(&up).contains("devices[2]"), "{}", warnings(&up));
+    let deployed = World::default().load(&[text]).unwrap();
+    assert!(cards(&deployed) == "[]" && warnings(&deployed).contains("no effect under skep stack deploy"));
 }
 
 #[test]

@@ -61,6 +61,9 @@ pub(crate) struct Build {
     /// images of the compose file in this directory are built; names of its services choose some of them.
     #[arg(value_name = "PATH")]
     pub(super) path: Vec<PathBuf>,
+    /// The values of the secrets' variables, for a compose file.
+    #[arg(skip)]
+    pub(super) secret_variables: BTreeMap<String, String>,
     /// More parameters of the call, for a deployment.
     #[arg(skip)]
     pub(super) parameters: Vec<(&'static str, String)>,
@@ -138,7 +141,11 @@ impl Build {
 
     /// The secrets as the daemon reads them from a header; none if there are none.
     fn secrets(&self) -> Result<Option<String>, Failure> {
-        let read = self.secret.iter().map(|text| secret(text)).collect::<Result<BTreeMap<_, _>, _>>()?;
+        let read = self
+            .secret
+            .iter()
+            .map(|text| secret(text, &self.secret_variables))
+            .collect::<Result<BTreeMap<_, _>, _>>()?;
         Ok((!read.is_empty()).then(|| STANDARD.encode(json(&read))))
     }
 }
@@ -157,7 +164,7 @@ fn json(value: &impl serde::Serialize) -> String {
 }
 
 /// Reads a secret: its id, and its content in base64.
-fn secret(text: &str) -> Result<(String, String), Failure> {
+fn secret(text: &str, variables: &BTreeMap<String, String>) -> Result<(String, String), Failure> {
     let (mut id, mut source, mut variable) = (None, None, None);
     for field in text.split(',') {
         match field.split_once('=') {
@@ -177,7 +184,7 @@ fn secret(text: &str) -> Result<(String, String), Failure> {
         (Some(path), _) => std::fs::read(path).map_err(|error| Failure::file(Path::new(path), error))?,
         (None, variable) => {
             let name = variable.unwrap_or(id);
-            let value = std::env::var(name);
+            let value = variables.get(name).cloned().map_or_else(|| std::env::var(name), Ok);
             value
                 .map_err(|_| Failure::Invalid(format!("--secret {text}: the variable {name} is not set")))?
                 .into_bytes()

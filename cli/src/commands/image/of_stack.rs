@@ -62,6 +62,7 @@ pub(super) async fn build(
         target: wanted.target.clone(),
         label: wanted.labels.iter().map(|(name, value)| format!("{name}={value}")).collect(),
         secret: wanted.secrets.clone(),
+        secret_variables: wanted.secret_variables.clone(),
         no_cache: wanted.no_cache,
         pull: wanted.pull,
         network: wanted.network.clone(),

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use skep_client::Failure;
-use skep_compose::StackBuild;
+use skep_compose::{StackBuild, retain_builds};
 
 use super::build::Build;
 use crate::commands::stack::{Project, ProjectFlags};
@@ -15,7 +15,7 @@ use crate::output;
 /// If it names neither a directory nor services, or has flags that a compose file's images do not take.
 pub(super) fn chosen(build: &Build) -> Result<Option<Vec<StackBuild>>, Failure> {
     let here = || ProjectFlags::default().open(None);
-    let project = match build.path.as_slice() {
+    let mut project = match build.path.as_slice() {
         [path] if path == Path::new("-") || path.exists() => return Ok(None),
         // A missing directory is reported as one, unless a service has its name.
         [path] => match here() {
@@ -35,14 +35,16 @@ pub(super) fn chosen(build: &Build) -> Result<Option<Vec<StackBuild>>, Failure> 
             word.display()
         )));
     }
+    project.activate(&Vec::from_iter(build.path.iter().map(|word| word.to_string_lossy().into_owned())))?;
     let mut builds = project.file.builds(&project.name)?;
     let built = |word: &&PathBuf| builds.iter().any(|one| Path::new(&one.service) == word.as_path());
     if let Some(word) = build.path.iter().find(|word| !built(word)) {
         let word = word.display();
         return Err(Failure::Invalid(format!("service '{word}' has no 'build' in the compose file")));
     }
-    builds
-        .retain(|one| build.path.is_empty() || build.path.iter().any(|word| word == Path::new(&one.service)));
+    retain_builds(&mut builds, |one| {
+        build.path.is_empty() || build.path.iter().any(|word| word == Path::new(&one.service))
+    });
     if builds.is_empty() {
         output::warning("No service in the compose file has 'build': there is nothing to build");
     }

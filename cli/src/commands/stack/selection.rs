@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use skep_client::Failure;
+use skep_compose::retain_builds;
 use skep_model::{ServiceSpec, StackSpec};
 
 use super::file::invalid_file;
@@ -84,7 +85,7 @@ impl Deployment {
         configs.retain(|own| {
             services.iter().flat_map(|it| &it.task.container.configs).any(|it| it.name == own.spec.name)
         });
-        self.builds.retain(|build| {
+        retain_builds(&mut self.builds, |build| {
             names.contains(&format!("{stack}_{}", build.service))
                 || services.iter().any(|it| build.names.contains(&it.task.container.image))
         });
