@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use skep_model::{Budget, StackSpec};
+use skep_model::{Budget, PullPolicy, StackSpec};
 
 use crate::Problem;
 use crate::caller::{Caller, Dialect, Source};
-use crate::convert::{StackBuild, convert};
+use crate::convert::{StackBuild, convert, pull_policy_named};
 use crate::interpolate::{interpolate, metered};
 use crate::long_form::LoadOptions;
 use crate::merge::{has_variables, merge};
@@ -37,6 +37,8 @@ pub struct Outline {
     pub without_restart: Vec<String>,
     /// Whether some service is restarted because its `restart` says so.
     pub uses_restart: bool,
+    /// The `pull_policy` of the services that have one, by their full names. A spec cannot tell `missing` from none.
+    pub pull_policies: BTreeMap<String, PullPolicy>,
     /// The profiles of each service, by its key.
     pub profiles: BTreeMap<String, Vec<String>>,
     /// The keys of services, by their `container_name`.
@@ -89,6 +91,11 @@ pub fn outline(sources: &[Source<'_>], caller: Caller<'_>) -> Outline {
             profiles: each().map(|(key, own)| (key, texts(own.list("profiles")))).collect(),
             container_names: each()
                 .filter_map(|(key, own)| Some((own.text_at("container_name")?.to_owned(), key)))
+                .collect(),
+            pull_policies: each()
+                .filter_map(|(key, own)| {
+                    Some((caller.full_name(&key), pull_policy_named(own.text_at("pull_policy")?)?))
+                })
                 .collect(),
             volumes: crate::convert::own_volumes(&tree, caller),
             without_restart: each()

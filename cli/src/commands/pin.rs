@@ -37,6 +37,8 @@ struct Pin {
     image: String,
     /// The platforms that the image supports.
     platforms: Vec<Platform>,
+    /// False for an image that was built or loaded, and that only nodes have.
+    is_from_registry: bool,
 }
 
 impl<'a> Pins<'a> {
@@ -55,6 +57,12 @@ impl<'a> Pins<'a> {
         name.parse::<ImageReference>().is_ok_and(|image| self.built.contains_key(&image.canonical()))
     }
 
+    /// Whether a registry has given this name its digest, and not this command's build.
+    pub(crate) fn is_from_registry(&self, name: &str) -> bool {
+        let is_pinned = matches!(self.known.get(name), Some(Resolved::Pinned(pin)) if pin.is_from_registry);
+        is_pinned && !self.is_built(name)
+    }
+
     /// Like [`Self::add_built`], for an image that a plan has built, which did not get the names.
     pub(crate) async fn add_planned(&mut self, names: &[String], id: &str) {
         self.add_built(names, id);
@@ -63,7 +71,10 @@ impl<'a> Pins<'a> {
             let path = format!("/distribution/{}/json", Query::segment(&by_id));
             // If it has been pushed, the registry is asked for its name, as in a deployment.
             if let Ok(found) = self.client.get(&path).await {
-                self.planned.insert(image.canonical(), Pin { image: by_id, platforms: platforms(found) });
+                self.planned.insert(
+                    image.canonical(),
+                    Pin { image: by_id, platforms: platforms(found), is_from_registry: false },
+                );
             }
         }
     }
@@ -120,9 +131,10 @@ impl<'a> Pins<'a> {
         match logged_in(self.client, image.domain())?.get::<DistributionInspect>(&path).await {
             Ok(found) => {
                 // An image that has been pushed has a manifest, by whose digest nodes pull it.
-                let built = self.built.get(&image.canonical()).filter(|_| found.descriptor.size == 0);
+                let is_from_registry = found.descriptor.size != 0;
+                let built = self.built.get(&image.canonical()).filter(|_| !is_from_registry);
                 let image = format!("{image}@{}", built.unwrap_or(&found.descriptor.digest));
-                Ok(Resolved::Pinned(Pin { image, platforms: platforms(found) }))
+                Ok(Resolved::Pinned(Pin { image, platforms: platforms(found), is_from_registry }))
             }
             Err(Failure::Daemon { message, .. }) => Ok(Resolved::Unknown(message)),
             Err(failure) => Err(failure),

@@ -3,9 +3,10 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 use skep_client::{Client, Failure};
 use skep_model::units::parse_duration;
+use skep_model::{PullPolicy, ServiceMode, StackSpec};
 use skep_rest::{Info, Service, SwarmInit};
 
 #[cfg(not(feature = "daemon"))]
@@ -15,7 +16,7 @@ use super::daemon::start_daemon;
 use super::migration::{self, DOCKER_SOCKET};
 use super::project_names::label_container_names;
 use super::stack::{
-    CleanExits, Deployment, Project, ProjectFlags, ReleaseFlags, ResolveImage, Selection, deploy,
+    CleanExits, Deployment, Project, ProjectFlags, PullRules, ReleaseFlags, ResolveImage, Selection, deploy,
     follow_compose, print_addresses, remove_services, warn_of_image_volumes, with_dependencies,
 };
 use crate::commands::host_check;
@@ -48,6 +49,12 @@ pub(crate) struct Up {
     /// The default: images are built.
     #[arg(long, conflicts_with = "no_build")]
     build: bool,
+    /// Which services get the newer image if their tag has moved.
+    #[arg(long, value_enum, value_name = "WHEN", default_value = "policy")]
+    pull: Pull,
+    /// Give a service this number of replicas, in place of that in the file. Can be repeated.
+    #[arg(long, value_name = "SERVICE=NUMBER", value_parser = parse_scale)]
+    scale: Vec<(String, u64)>,
     /// Take the project over from Docker Compose on this host, with its volumes and images. Shows its plan and asks first.
     #[arg(long, value_name = "unix://PATH", num_args = 0..=1, require_equals = true, default_missing_value = DOCKER_SOCKET, conflicts_with = "format")]
     from_docker: Option<String>,
@@ -60,6 +67,9 @@ pub(crate) struct Up {
     /// Maximum time to wait for the services, in addition to the trial time of a canary.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "5m")]
     timeout: Duration,
+    /// The same in seconds, as Compose has it.
+    #[arg(long, value_name = "SECONDS", conflicts_with = "timeout")]
+    wait_timeout: Option<u32>,
     /// Generic resource of this node that services can reserve: KIND=NUMBER or KIND=NAME. Only used if a
     /// daemon is started. Can be repeated.
     #[arg(long = "node-generic-resource", value_name = "KIND=VALUE")]
@@ -76,6 +86,29 @@ pub(crate) struct Up {
     file: Vec<PathBuf>,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Pull {
+    /// As their pull_policy says. Without one, all but the services with data that others depend on.
+    Policy,
+    /// All, apart from those with pull_policy: never.
+    Always,
+    /// None.
+    Missing,
+    /// None, and an image that is missing is an error.
+    Never,
+}
+
+impl Pull {
+    fn policy(self) -> Option<PullPolicy> {
+        match self {
+            Self::Policy => None,
+            Self::Always => Some(PullPolicy::Always),
+            Self::Missing => Some(PullPolicy::Missing),
+            Self::Never => Some(PullPolicy::Never),
+        }
+    }
+}
+
 impl Up {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         self.release.check()?;
@@ -89,6 +122,7 @@ impl Up {
         let is_silent = self.quiet || self.release.plan.format.is_some();
         project.notice.iter().try_for_each(|notice| tell(is_silent, notice))?;
         let (mut spec, outline) = (file.spec(name)?, file.outline(name));
+        scale(&mut spec, &self.scale)?;
         let builds = if self.no_build { Vec::new() } else { file.builds(name)? };
         if !dry_run && !client.is_swarm() {
             start(client, self.quiet, &self.generic).await?;
@@ -97,7 +131,7 @@ impl Up {
         project.check_data(client, &spec).await?;
         file.keep_data(client, &mut spec).await?;
         label_container_names(&mut spec, &outline);
-        let Self { quiet, timeout, .. } = self;
+        let (quiet, timeout) = (self.quiet, self.timeout());
         let declared = project.all_services().unwrap_or_else(|| spec.services.clone());
         let mut deployment = Deployment {
             spec,
@@ -112,6 +146,7 @@ impl Up {
             announce: false,
             prints_addresses: false,
             resolve_image: ResolveImage::default(),
+            pull_rules: Some(PullRules { flag: self.pull.policy(), in_file: outline.pull_policies.clone() }),
             with_registry_auth: true,
             release: self.release.clone(),
             selection: Selection { declared, ..Selection::default() },
@@ -143,10 +178,17 @@ impl Up {
             print_addresses(client, name).await?;
         }
         clean_exits.warn(client).await;
-        if !quiet && output::stdout_is_terminal() {
-            output::line(format!("Next: skep stack ps {name}, skep logs {name}, skep down {name}"))?;
+        let next = format!("Next: skep stack ps {name}, skep logs {name}, skep down {name}");
+        tell(quiet || !output::stdout_is_terminal(), &next)
+    }
+
+    fn timeout(&self) -> Duration {
+        match self.wait_timeout {
+            None => self.timeout,
+            // For Compose, that means no limit.
+            Some(0) => Duration::from_secs(u32::MAX.into()),
+            Some(seconds) => Duration::from_secs(seconds.into()),
         }
-        Ok(())
     }
 
     /// Applies the flags about single services. `declared` has the keys of all in the file.
@@ -167,6 +209,32 @@ impl Up {
                 .collect(),
         };
     }
+}
+
+fn parse_scale(text: &str) -> Result<(String, u64), String> {
+    let parsed = text.split_once('=').and_then(|(key, number)| Some((key.to_owned(), number.parse().ok()?)));
+    parsed.ok_or_else(|| "write SERVICE=NUMBER, such as web=3".to_owned())
+}
+
+fn scale(stack: &mut StackSpec, wanted: &[(String, u64)]) -> Result<(), Failure> {
+    for (key, number) in wanted {
+        let name = format!("{}_{key}", stack.name);
+        match stack.services.iter_mut().find(|service| service.name == name).map(|service| &mut service.mode)
+        {
+            Some(ServiceMode::Replicated { replicas }) => *replicas = *number,
+            Some(_) => {
+                return Err(Failure::Invalid(format!(
+                    "--scale {key}: a job or global service has no replicas"
+                )));
+            }
+            None => {
+                return Err(Failure::Invalid(format!(
+                    "--scale {key}: no such service, or its profile is not active"
+                )));
+            }
+        }
+    }
+    Ok(())
 }
 
 fn warn_of_removal(orphans: &[Service]) {

@@ -60,6 +60,33 @@ mod tests {
     }
 
     #[test]
+    fn builds_use_other_services_profiles_and_secrets_from_dot_env() {
+        let host = Host::started();
+        host.import_busybox("busybox");
+        let skep = |line: &str| host.skep_at(&host.path("shop"), line);
+        let file = r#"
+services:
+  web:
+    build: {dockerfile_inline: "FROM base\nENV A=1", additional_contexts: {base: "service:tool"}}
+    command: [sleep, "600"]
+    stop_signal: SIGKILL
+    deploy: {update_config: {monitor: 1ms}}
+  tool:
+    build: {dockerfile_inline: "FROM busybox\nRUN --mount=type=secret,id=token cat /run/secrets/token >/seen", secrets: [token]}
+    profiles: [tools]
+secrets: {token: {environment: TOKEN}}
+"#;
+        fs::create_dir(host.path("shop")).unwrap();
+        fs::write(host.path("shop/compose.yml"), file).unwrap();
+        fs::write(host.path("shop/.env"), "TOKEN=from-the-file").unwrap();
+        assert!(skep("up --scale wbe=2").failed().contains("no such service"));
+        skep("up --scale web=2 --wait-timeout 200 web").ok();
+        assert_eq!(skep("exec -T web.2 cat /seen").ok(), "from-the-file");
+        assert!(skep("up --scale web=2 --dry-run").ok().contains("No changes"));
+        assert!(skep("build tool").ok().contains("Building tool"));
+    }
+
+    #[test]
     fn pull_gets_the_images_and_up_names_ports_and_keys() {
         let host = Host::started();
         let _registry = Registry::on(&host);

@@ -55,6 +55,7 @@ mod lost_disk;
 mod lost_workers;
 mod manual;
 mod monitoring;
+mod moved_tags;
 mod name_service;
 mod networks;
 mod node_access;

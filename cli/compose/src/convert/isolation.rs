@@ -108,13 +108,13 @@ fn seccomp_profile(path: &str, caller: Caller<'_>) -> Result<String, String> {
 }
 
 fn pull_policy(field: &Field<'_>, out: &mut Diagnostics) -> PullPolicy {
-    match field.text(out).as_deref() {
-        None | Some("missing" | "if_not_present") => {}
-        Some("always") => return PullPolicy::Always,
-        Some("never") => return PullPolicy::Never,
-        Some(other) => {
-            field.warn(out, format!("'{other}' has no effect: use always, missing or never"));
-        }
-    }
-    PullPolicy::Missing
+    let Some(word) = field.text(out) else { return PullPolicy::Missing };
+    pull_policy_named(&word).unwrap_or_else(|| {
+        field.warn(out, format!("'{word}' has no effect: use always, missing or never"));
+        PullPolicy::Missing
+    })
+}
+
+pub(crate) fn pull_policy_named(word: &str) -> Option<PullPolicy> {
+    if word == "if_not_present" { Some(PullPolicy::Missing) } else { word.parse().ok() }
 }

@@ -35,5 +35,6 @@ mod volume_names;
 mod volume_policy;
 
 pub use build::{StackBuild, retain_builds};
+pub(crate) use isolation::pull_policy_named;
 pub(crate) use stack::{builds, convert};
 pub(crate) use volume_names::own_volumes;

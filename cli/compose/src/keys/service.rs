@@ -14,7 +14,10 @@ use crate::reader::{Diagnostics, Field};
 pub(super) const SERVICE: &[Key] = &[
     honoured("image", "The image; a service needs one, or `build`"),
     honoured("build", "How its image is built").of(ValueType::Keys(BUILD)),
-    honoured("pull_policy", "`always`, `missing` or `never`"),
+    honoured(
+        "pull_policy",
+        "`always`, `missing` or `never`; also says whether `skep up` follows a [moved tag](images.md#when-a-tag-moves)",
+    ),
     honoured("platform", "The platform that the image is for, e.g. `linux/arm64`"),
     honoured("command", "Replaces the image's command"),
     honoured("entrypoint", "Replaces the image's entrypoint"),

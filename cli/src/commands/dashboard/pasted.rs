@@ -41,7 +41,7 @@ pub(super) async fn plan(
     Json(pasted): Json<PastedStack>,
 ) -> Result<Json<Planned>, Refusal> {
     let Loaded { mut spec, warnings } = load(&name, &pasted.text)?;
-    stack::pin(&client, crate::commands::Pins::new(&client), &mut spec, ResolveImage::Always).await?;
+    stack::pin(&client, &mut crate::commands::Pins::new(&client), &mut spec, ResolveImage::Always).await?;
     stack::keep_order(&client, &mut spec).await?;
     let mut request = StackDeploy::new(&spec, pasted.prune);
     let plan: StackPlan = client.post(uri.path(), &request).await?;

@@ -1,12 +1,13 @@
 //! `skep pull` and `skep image pull`.
 
 use clap::Args;
-use skep_client::{Client, Failure, Nothing, Query};
+use skep_client::{Client, Failure, Query};
 use skep_model::{ContainerSpec, ImageName, ImageReference, PullPolicy, is_builtin_image};
+use skep_rest::DistributionInspect;
 
 use super::transfer::{follow, logged_in};
 use crate::commands::each;
-use crate::commands::stack::{Project, ProjectFlags};
+use crate::commands::stack::{Project, ProjectFlags, PulledImages};
 use crate::output;
 
 /// Download an image from a registry.
@@ -40,6 +41,24 @@ pub(crate) async fn pull(client: &Client, image: &str, platform: Option<&str>) -
     follow(logged_in(client, image.domain())?.begin(query.as_str()).await?, true).await
 }
 
+/// Makes the next `skep up` give the service the image that its tag stands for now.
+async fn ask_for_newest(
+    client: &Client,
+    pulled: &PulledImages,
+    service: &str,
+    image: &str,
+) -> Result<(), Failure> {
+    let name: ImageReference = image.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
+    let path = format!("/distribution/{}/json", Query::segment(image));
+    let found: DistributionInspect = logged_in(client, name.domain())?.get(&path).await?;
+    if let Err(error) = pulled.add(service, &found.descriptor.digest) {
+        output::warning(&format!(
+            "WARNING: cannot note the pull for {service}: {error}. If skep up keeps its image, add --pull always."
+        ));
+    }
+    Ok(())
+}
+
 impl Pull {
     /// `skep pull`: the images of the project's services, or else one image.
     pub(crate) async fn run_anywhere(self, client: &Client) -> Result<(), Failure> {
@@ -55,16 +74,14 @@ impl Pull {
         let builds = project.file.builds(&project.name)?;
         let mut services = project.file.spec(&project.name)?.services;
         services.retain(|it| wanted.is_empty() || wanted.contains(&it.name));
+        let pulled = PulledImages::of(client, &project.name);
         each(&services, async |service| {
             let ContainerSpec { image, pull: policy, .. } = &service.task.container;
             let is_built = builds.iter().any(|it| it.names.contains(image));
             let outcome = if is_built || *policy == PullPolicy::Never || is_builtin_image(image) {
                 "skipped, because it does not come from a registry"
             } else if client.is_confined().await {
-                let name: ImageReference =
-                    image.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
-                let path = format!("/distribution/{}/json", Query::segment(image));
-                logged_in(client, name.domain())?.get::<Nothing>(&path).await?;
+                ask_for_newest(client, &pulled, &service.name, image).await?;
                 "found; the nodes pull it at the next skep up"
             } else {
                 let own = service
@@ -74,6 +91,7 @@ impl Pull {
                     .first()
                     .map(|it| format!("{}/{}", it.os, it.architecture));
                 pull(client, image, self.platform.as_deref().or(own.as_deref())).await?;
+                ask_for_newest(client, &pulled, &service.name, image).await?;
                 "pulled"
             };
             if self.quiet { Ok(()) } else { output::line(format!("{}: {image} {outcome}", service.name)) }

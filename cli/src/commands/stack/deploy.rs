@@ -12,7 +12,8 @@ use skep_rest::{StackDeploy, StackDeployed, StackTicket};
 
 use super::deployment::{Deployment, ResolveImage};
 use super::{
-    ComposeFile, ReleaseFlags, Selection, deployed, exposed, host_paths, images, plan, project_files,
+    ComposeFile, PulledImages, ReleaseFlags, Selection, deployed, exposed, host_paths, images, moved_tags,
+    plan, project_files,
 };
 use crate::commands::stack_services::stack_path;
 use crate::output;
@@ -92,6 +93,7 @@ impl Deploy {
             announce,
             prints_addresses: false,
             resolve_image,
+            pull_rules: None,
             with_registry_auth,
             release,
             selection: Selection::default(),
@@ -124,6 +126,10 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
         Err(Failure::Daemon { status: 412, message, .. }) => {
             Err(Failure::NotConverged(output::capitalised(&message)))
         }
+        Ok(()) if deployment.pull_rules.is_some() && !deployment.release.dry_run => {
+            PulledImages::of(client, &deployment.spec.name).forget(&deployment.spec);
+            Ok(())
+        }
         outcome => outcome,
     }
 }
@@ -143,13 +149,15 @@ async fn attempt(
     if let Some(directory) = &deployment.project_directory {
         Box::pin(project_files::send(client, directory, &deployment.selection.declared, &mut spec)).await?;
     }
-    let pins = images::build(client, deployment, &spec).await?;
-    images::pin(client, pins, &mut spec, resolve_image).await?;
+    let mut pins = images::build(client, deployment, &spec).await?;
+    images::pin(client, &mut pins, &mut spec, resolve_image).await?;
+    let moved = Box::pin(moved_tags::decide(client, deployment, &pins, &mut spec)).await?;
     deployed::keep_order(client, &mut spec).await?;
     let request = request_for(deployment, &spec, ticket)?;
     let path = stack_path(&spec.name);
     if release.dry_run {
-        return plan::show(client, &path, &request, &release.plan, &deployment.selection.left_out).await;
+        return plan::show(client, &path, &request, &release.plan, &deployment.selection.left_out, &moved)
+            .await;
     }
     host_paths::create(client, &spec, &deployment.host_paths, quiet).await?;
     let trial =
@@ -159,6 +167,7 @@ async fn attempt(
     let done: StackDeployed = client.put(&path, &request).await?;
     client.may_have_changed();
     done.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
+    moved.iter().for_each(moved_tags::MovedTag::print);
     if !quiet {
         report(&done, &deployment.selection.left_out)?;
     }

@@ -7,7 +7,7 @@ use clap::ValueEnum;
 use skep_compose::{HostPath, StackBuild};
 use skep_model::{ServiceSpec, StackSpec};
 
-use super::ReleaseFlags;
+use super::{PullRules, ReleaseFlags};
 
 /// When to ask a registry for the digest of an image's tag.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
@@ -43,6 +43,8 @@ pub(crate) struct Deployment {
     pub(crate) prints_addresses: bool,
     /// When to ask registries for the images' digests.
     pub(crate) resolve_image: ResolveImage,
+    /// Which services keep their images when a tag has moved. Without rules, all follow their tags.
+    pub(crate) pull_rules: Option<PullRules>,
     /// Whether to send the user's registry logins to the nodes.
     pub(crate) with_registry_auth: bool,
     pub(crate) release: ReleaseFlags,

@@ -71,13 +71,13 @@ async fn may_reuse_images(client: &Client, deployment: &Deployment, spec: &Stack
 /// If the stack's current services or the user's login cannot be read.
 pub(crate) async fn pin(
     client: &Client,
-    mut pins: Pins<'_>,
+    pins: &mut Pins<'_>,
     stack: &mut StackSpec,
     when: ResolveImage,
 ) -> Result<(), Failure> {
     let present = deployed::specs(client, &stack.name).await?;
     for spec in &mut stack.services {
-        pin_steps(&mut pins, spec, present.get(&spec.name), when).await?;
+        pin_steps(pins, spec, present.get(&spec.name), when).await?;
         let is_built = pins.is_built(&spec.task.container.image);
         if when == ResolveImage::Never && !is_built {
             continue;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use skep_client::{Client, Failure};
 use skep_rest::{StackDeploy, StackPlan};
 
+use super::moved_tags::MovedTag;
 use crate::output::{self, PlanFlags, plan_counts};
 
 /// `path` is that of the stack in the API.
@@ -14,6 +15,7 @@ pub(super) async fn show(
     request: &StackDeploy,
     flags: &PlanFlags,
     left_out: &[String],
+    moved: &[MovedTag],
 ) -> Result<(), Failure> {
     let mut plan: StackPlan = client.post(&format!("{path}/plan"), request).await?;
     if plan.steps.is_empty() {
@@ -24,6 +26,7 @@ pub(super) async fn show(
     plan.result.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
     plan.steps
         .retain(|step| step.kind != "service" || step.action != "keep" || !left_out.contains(&step.name));
+    moved.iter().for_each(|tag| tag.add_to(&mut plan.steps));
     flags.hide(&mut plan.steps);
     // These have the values too.
     (plan.specs, plan.changes) = (BTreeMap::new(), BTreeMap::new());

@@ -1,0 +1,120 @@
+//! Tests which services of `skep up` get the newer image when their tag moves in a registry.
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use skep_harness::{Host, Ran, Registry};
+
+    const IMAGE: &str = "127.0.0.1:5000/app";
+
+    struct Shop {
+        _registry: Registry,
+        host: Host,
+    }
+
+    impl Shop {
+        /// `services` has the further keys of each service.
+        fn new(services: &[(&str, &str)]) -> Self {
+            let host = Host::started();
+            host.import_busybox("busybox");
+            fs::create_dir(host.path("shop")).unwrap();
+            let common = format!(
+                "image: '{IMAGE}', command: [sleep, '600'], stop_signal: SIGKILL, deploy: {{update_config: {{monitor: 1ms}}}}"
+            );
+            let services = services.iter().map(|(key, more)| format!("{key}: {{{common}, {more}}}"));
+            let file = format!(
+                "services: {{{}}}\nvolumes: {{rows: , files: }}",
+                Vec::from_iter(services).join(", ")
+            );
+            fs::write(host.path("shop/compose.yml"), file).unwrap();
+            Self { _registry: Registry::on(&host), host }
+        }
+
+        fn skep(&self, line: &str) -> Ran {
+            self.host.skep_at(&self.host.path("shop"), line)
+        }
+
+        /// Moves the tag in the registry, but not on the node.
+        fn publish(&self, version: u32) {
+            let had_tag = self.skep(&format!("tag {IMAGE} before")).code == 0;
+            fs::write(self.host.path("shop/Dockerfile"), format!("FROM busybox\nENV VERSION={version}"))
+                .unwrap();
+            self.skep(&format!("build -t {IMAGE} .")).ok();
+            self.skep(&format!("push {IMAGE}")).ok();
+            self.skep(&if had_tag { format!("tag before {IMAGE}") } else { format!("rmi {IMAGE}") }).ok();
+        }
+
+        fn versions(&self, keys: &[&str]) -> String {
+            let version = |key| {
+                let variables = self.skep(&format!("exec -T {key} env")).ok();
+                variables.lines().find_map(|line| line.strip_prefix("VERSION=")).unwrap().to_owned()
+            };
+            keys.iter().map(version).collect()
+        }
+    }
+
+    #[test]
+    fn a_database_keeps_its_image_until_somebody_asks() {
+        let shop = Shop::new(&[
+            ("db", "volumes: [rows:/rows]"),
+            ("web", "depends_on: [db]"),
+            ("wiki", "volumes: [files:/files]"),
+            ("tool", "pull_policy: missing"),
+        ]);
+        let versions = || shop.versions(&["db", "web", "wiki", "tool"]);
+        shop.publish(1);
+        shop.skep("up").ok();
+        shop.publish(2);
+        let plan = shop.skep("up --dry-run").ok();
+        assert!(
+            plan.contains("! It gets the newer image") && plan.contains("2 to update, 1 dangerous"),
+            "{plan}"
+        );
+        assert_eq!(shop.skep("up --pull missing").ok().matches("is unchanged").count(), 4);
+
+        let said = shop.skep("up");
+        assert_eq!(versions(), "1221", "{said:?}");
+        assert!(said.err.contains("WARNING: service shop_wiki: It gets the newer image"), "{said:?}");
+        assert!(said.err.contains("To take that: skep up --pull always db"), "{said:?}");
+        // The node has the newer image by now, but nobody has asked for it.
+        shop.skep("up").ok();
+        assert_eq!(versions(), "1221");
+        shop.skep("up --pull always db").ok();
+        assert_eq!(versions(), "2221");
+
+        shop.publish(3);
+        shop.skep("pull db").ok();
+        shop.skep("up db tool").ok();
+        assert_eq!(versions(), "3221");
+        shop.skep("service rollback shop_db").ok();
+        shop.skep("up db").ok();
+        assert_eq!(versions(), "2221", "the pull has been used up");
+    }
+
+    #[test]
+    fn a_database_keeps_its_image_through_down_and_up() {
+        let shop =
+            Shop::new(&[("db", "volumes: [rows:/rows]"), ("web", "depends_on: [db], profiles: [web]")]);
+        shop.publish(1);
+        assert!(shop.skep("up --pull never").failed().contains("leave out --pull never"));
+        shop.skep("up").ok();
+        shop.skep("down").ok();
+        shop.publish(2);
+        shop.skep("up").ok();
+        assert_eq!(shop.versions(&["db"]), "1");
+    }
+
+    #[test]
+    fn a_service_that_never_pulls_runs_what_the_node_has() {
+        let shop = Shop::new(&[("web", "pull_policy: never")]);
+        shop.publish(1);
+        shop.skep(&format!("pull {IMAGE}")).ok();
+        shop.publish(2);
+        shop.skep("up").ok();
+        assert_eq!(shop.versions(&["web"]), "1");
+        shop.skep(&format!("pull {IMAGE}")).ok();
+        shop.skep("up").ok();
+        assert_eq!(shop.versions(&["web"]), "2");
+    }
+}
