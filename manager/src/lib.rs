@@ -61,10 +61,10 @@ pub use recovery::state_backup::{BackupError, RestoredSwarm, RestoringNode, rest
 pub use skep_access::{Binding, Proof};
 pub use skep_log::{Key as LogKey, Keys as LogKeys};
 pub use skep_plan::{
-    Delays, PreStartSteps, Refusal, RollbackOptions, StackState, Staleness, Verdict, current_revision,
-    current_run, depends_on, explain, fit_together, gave_up, groups, health, recorded_spec, rollback_advice,
-    rollback_target, runs_once, serving_release, stack_state, stores_releases, stranded_by_drain,
-    unfinished_tasks, unplaceable, user_of, way_back,
+    Delays, PreStartSteps, ProjectOrigin, Refusal, RollbackOptions, StackState, Staleness, Verdict,
+    current_revision, current_run, depends_on, explain, fit_together, gave_up, give_homes, groups, health,
+    recorded_spec, rollback_advice, rollback_target, runs_once, serving_release, stack_state,
+    stores_releases, stranded_by_drain, unfinished_tasks, unplaceable, user_of, way_back,
 };
 pub use skep_raft::{Metrics as RaftMetrics, ReadError, RekeyError};
 pub use skep_store::{ProposeError, Store, View};

@@ -111,13 +111,9 @@ impl Pull {
 
 impl Up {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        self.release.check()?;
         let dry_run = self.release.dry_run;
         // Read the file first: an invalid file must not leave a daemon running.
-        let (project, chosen) = self.project.open_for(&self.file)?;
-        if self.from_docker.is_some() && !chosen.is_empty() {
-            return Err(Failure::Usage("--from-docker moves the whole project: name no services"));
-        }
+        let (project, chosen) = self.open()?;
         let Project { file, name, .. } = &project;
         let is_silent = self.quiet || self.release.plan.format.is_some();
         project.notice.iter().try_for_each(|notice| tell(is_silent, notice))?;
@@ -138,6 +134,7 @@ impl Up {
             builds,
             host_paths: outline.host_paths.clone(),
             project_directory: file.directory(),
+            has_home: true,
             prune: self.prune && chosen.is_empty(),
             detach: false,
             allows_unhealthy: self.detach && !self.wait,
@@ -180,6 +177,16 @@ impl Up {
         clean_exits.warn(client).await;
         let next = format!("Next: skep stack ps {name}, skep logs {name}, skep down {name}");
         tell(quiet || !output::stdout_is_terminal(), &next)
+    }
+
+    /// Checks the flags, and returns the project with the full names of the services that were named.
+    fn open(&self) -> Result<(Project, Vec<String>), Failure> {
+        self.release.check()?;
+        let (project, chosen) = self.project.open_for(&self.file)?;
+        if self.from_docker.is_some() && !chosen.is_empty() {
+            return Err(Failure::Usage("--from-docker moves the whole project: name no services"));
+        }
+        Ok((project, chosen))
     }
 
     fn timeout(&self) -> Duration {

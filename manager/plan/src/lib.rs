@@ -31,6 +31,7 @@
 //! rebalance/       spreads services evenly again
 //! allocator/       subnets, addresses, ports
 //! scheduler/       which node gets a task, or why none does
+//! project_home.rs  the node on which a project runs
 //! volumes/         where each slot has its data, and who still writes to it; backups, copies and moves
 //! take_back.rs     tasks that a returning node keeps
 //! obstacles.rs     what keeps a spec from running
@@ -55,6 +56,7 @@ mod node_matcher;
 mod obstacles;
 pub mod one_offs;
 mod orphans;
+mod project_home;
 mod readdress;
 mod reaper;
 mod rebalance;
@@ -94,6 +96,7 @@ pub use jobs::Jobs;
 pub use node_matcher::NodeMatcher;
 pub use obstacles::{missing, taken_port};
 pub use orphans::Orphans;
+pub use project_home::{ProjectOrigin, give_homes};
 pub use readdress::Readdress;
 pub use reaper::Reaper;
 pub use rebalance::{Move, Rebalance, moves};

@@ -69,6 +69,7 @@ mod plans;
 mod ports;
 mod postgres;
 mod process_options;
+mod project_home;
 mod quorum;
 mod random_kills;
 mod reach;

@@ -8,7 +8,7 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_model::StackSpec;
 use skep_model::units::parse_duration;
-use skep_rest::{StackDeploy, StackDeployed, StackTicket};
+use skep_rest::{Info, StackDeploy, StackDeployed, StackOrigin, StackTicket};
 
 use super::deployment::{Deployment, ResolveImage};
 use super::{
@@ -85,6 +85,7 @@ impl Deploy {
             builds,
             host_paths: Vec::new(),
             project_directory: None,
+            has_home: false,
             prune,
             detach,
             allows_unhealthy: false,
@@ -153,7 +154,7 @@ async fn attempt(
     images::pin(client, &mut pins, &mut spec, resolve_image).await?;
     let moved = Box::pin(moved_tags::decide(client, deployment, &pins, &mut spec)).await?;
     deployed::keep_order(client, &mut spec).await?;
-    let request = request_for(deployment, &spec, ticket)?;
+    let request = request_for(client, deployment, &spec, ticket).await?;
     let path = stack_path(&spec.name);
     if release.dry_run {
         return plan::show(client, &path, &request, &release.plan, &deployment.selection.left_out, &moved)
@@ -209,13 +210,21 @@ async fn attempt(
     super::addresses::warn_of_routes(client, &routed).await
 }
 
-fn request_for(
+async fn request_for(
+    client: &Client,
     deployment: &Deployment,
     spec: &StackSpec,
     ticket: Option<StackTicket>,
 ) -> Result<StackDeploy, Failure> {
     let Deployment { ref release, prune, with_registry_auth, .. } = *deployment;
+    let origin = if deployment.has_home {
+        let node_id = client.get::<Info>("/info").await?.swarm.node_id;
+        Some(StackOrigin { node_id, local: client.is_local() })
+    } else {
+        None
+    };
     Ok(StackDeploy {
+        origin,
         registry_logins: if with_registry_auth { images::logins(spec)? } else { BTreeMap::new() },
         step_logins: if with_registry_auth { images::step_logins(spec)? } else { BTreeMap::new() },
         message: release.message.clone().unwrap_or_default(),

@@ -31,6 +31,8 @@ pub(crate) struct Deployment {
     pub(crate) host_paths: Vec<HostPath>,
     /// The directory of the project, if its configuration is sent with the release.
     pub(crate) project_directory: Option<PathBuf>,
+    /// Whether the services get a home.
+    pub(crate) has_home: bool,
     pub(crate) prune: bool,
     pub(crate) detach: bool,
     /// Whether the wait ends when only first health checks fail.

@@ -6,14 +6,11 @@ use std::path::Path;
 
 use skep_client::{Client, Failure};
 use skep_compose::HostPath;
-use skep_model::{Constraint, MountKind, NodeProperty, ServiceSpec, StackSpec};
+use skep_model::{Constraint, DOCKER_SOCKETS, MountKind, NodeProperty, ServiceSpec, StackSpec};
 use skep_rest::{Info, Node};
 
 use super::deployed;
 use crate::output;
-
-/// Mounts of these paths lead to the daemon's socket as long as nothing is there.
-const DOCKER_SOCKETS: [&str; 2] = ["/var/run/docker.sock", "/run/docker.sock"];
 
 /// Creates those of the paths that are missing, if the daemon runs on this host.
 pub(super) async fn create(
@@ -54,7 +51,9 @@ pub(super) async fn create(
         make(path, quiet)?;
         let mut own =
             spec.services.iter().filter(|own| own.name == *service && own.mode.replicas() == Some(1));
-        let starts_here = own.any(|own| own.project_node().is_some_and(|id| id.to_string() == node.id));
+        let becomes_home = deployed.is_empty() && node.spec.availability == "active";
+        let starts_here =
+            own.any(|own| becomes_home || own.project_node().is_some_and(|id| id.to_string() == node.id));
         if !starts_here
             && !constraints
                 .iter()
@@ -70,6 +69,7 @@ pub(super) async fn create(
 }
 
 fn is_missing(path: &Path) -> bool {
+    // Mounts of these paths lead to the daemon's socket as long as nothing is there.
     let is_socket = DOCKER_SOCKETS.iter().any(|socket| path == Path::new(socket));
     !is_socket && path.symlink_metadata().is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
 }

@@ -119,7 +119,8 @@ impl<'v> Binder<'v> {
         if let Some(home) = home {
             return group.send_home(nodes, home).map(Some);
         }
-        let preferred = if slot.current.keeps_data() { group.preferred(nodes, task, slot)? } else { None };
+        let has_preference = slot.current.keeps_data() || slot.current.home().is_some();
+        let preferred = if has_preference { group.preferred(nodes, task, slot)? } else { None };
         let suits_all = |position: &usize| {
             let fits = |node| {
                 partners

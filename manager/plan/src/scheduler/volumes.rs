@@ -92,10 +92,10 @@ impl Group {
     }
 
     /// The position of a node that the slot prefers, if that can take it: where it has a project's files, or anonymous
-    /// volumes that its last task may yet write while it stops.
+    /// volumes that its last task may yet write while it stops; or else its home.
     ///
     /// # Errors
-    /// If that task has to make room first.
+    /// If its last task has to make room first.
     pub(super) fn preferred(
         &self,
         nodes: &mut NodeSet<'_>,
@@ -116,16 +116,24 @@ impl Group {
                 || view.task_spec(last).is_some_and(|before| !before.keeps_data())
                 || owners.any(|owner| owner.service == spec.name && owner.slot == slot.number)
         };
-        let last = rest.first().filter(has_files);
+        let with_files = rest.first().filter(has_files).and_then(|last| last.node);
+        let of_host = if spec.stays_home() && spec.uses_its_host() { last_node(view, task) } else { None };
+        // A node that rejects a task most likely lacks a path that these two have.
         let project =
             spec.project_node().filter(|_| (slot.number == 1 && rest.is_empty()) || !rejected.is_empty());
-        for node in last.and_then(|last| last.node).into_iter().chain(project) {
+        let home = spec.home().filter(|_| spec.stays_home() || !rejected.is_empty());
+        for node in [with_files, of_host, project, home].into_iter().flatten() {
             let position = nodes.position(node).filter(|_| !rejected.iter().any(|it| it.node == Some(node)));
             let Some(position) = position.filter(|it| self.may_fit(nodes, *it)) else { continue };
             if self.refusal(nodes, position).is_none() {
                 return Ok(Some(position));
             }
-            if let Some(last) = last.filter(|last| !last.is_wanted() && !last.status.state.is_ended()) {
+            // Under `stop-first`, the last task is stopped for a successor that waits.
+            let makes_room = |last: &&&Arc<Task>| {
+                let is_stopping = !last.is_wanted() || task.desired == TaskState::Ready;
+                last.node == Some(node) && is_stopping && !last.status.state.is_ended()
+            };
+            if let Some(last) = rest.first().filter(makes_room) {
                 return Err(TaskError::WaitingForRoom {
                     task: last.id,
                     host: hostname(nodes, position).into(),
@@ -134,4 +142,11 @@ impl Group {
         }
         Ok(None)
     }
+}
+
+/// The node on which the task's service has last run. Its `pre_start` steps need the same paths.
+fn last_node(view: &View, task: &Task) -> Option<NodeId> {
+    let tasks = view.service_tasks(view.owner(task.service)?.id);
+    let accepted = tasks.filter(|it| it.is_given() && it.status.state != TaskState::Rejected);
+    accepted.max_by_key(|it| (it.meta.created_at, it.id))?.node
 }

@@ -26,12 +26,12 @@ pub(crate) struct Slot<'v> {
 }
 
 impl<'v> Slot<'v> {
-    /// None if it can have no data. A `pre_start` step works in the first slot.
+    /// None if it can have no data, and has no home. A `pre_start` step works in the first slot.
     pub(crate) fn of_task(view: &'v View, task: &Task) -> Option<Self> {
         let (spec, owner) = (view.task_spec(task)?, view.owner(task.service));
         let (service, current) = owner.map_or((task.service, spec), |owner| (owner.id, &owner.spec));
         let number = if service == task.service { task.slot } else { u32::from(!current.mode.is_global()) };
-        (spec.has_named_volumes() || current.keeps_data())
+        (spec.has_named_volumes() || current.keeps_data() || current.home().is_some())
             .then(|| Self::new(view, service, number, spec, current))
     }
 

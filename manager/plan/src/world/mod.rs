@@ -11,6 +11,7 @@ mod groups_test;
 mod handover_test;
 mod health_test;
 mod history_test;
+mod home_test;
 mod identity_test;
 mod jobs_test;
 mod migration_test;

@@ -60,6 +60,13 @@ pub(super) fn describe(
         step.dangers.push("The job runs again.".into());
     }
     step.notes.extend(unlike_compose(&new.spec).filter(|_| old.is_none()));
+    if new.spec.stays_home()
+        && view.node_count() > 1
+        && old.is_none_or(|old| old.spec.home() != new.spec.home())
+        && let Some(home) = new.spec.home().and_then(|id| view.node(id))
+    {
+        step.notes.push(format!("Its home is {}: it runs there if it can.", home.description.hostname));
+    }
     super::volumes::describe(view, new, step);
     let opened = step.changes.iter().filter(|change| change.field == "ports" && change.before.is_none());
     let opened: Vec<String> = opened.map(|change| format!("Port {} opens.", change.item)).collect();

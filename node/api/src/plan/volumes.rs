@@ -77,6 +77,9 @@ fn places(service: &Service) -> Vec<String> {
                 "is data in the project, and is not sent: if it is a directory, the task stays on the host where it writes to it"
             }
             MountKind::Volume(it) if !it.is_directory() => return None,
+            MountKind::Bind { .. } if spec.stays_home() => {
+                "is a path of the host: the task stays there while that is up, but may leave it behind otherwise"
+            }
             MountKind::Volume(_) | MountKind::Bind { .. } => {
                 "is a path of the host: a task may leave it behind"
             }
@@ -88,7 +91,7 @@ fn places(service: &Service) -> Vec<String> {
 }
 
 /// Notes the volumes of which several with the same name will exist.
-fn separate(view: &View, service: &Service) -> Vec<String> {
+pub(super) fn separate(view: &View, service: &Service) -> Vec<String> {
     let mounts = |service: &Service, slot| service.spec.data_mounts(service.id, slot, &service.spec);
     let (spec, second, mut notes) = (&service.spec, mounts(service, 2), Vec::new());
     for mount in mounts(service, 1)

@@ -41,6 +41,13 @@ pub(crate) fn deployment_warnings(
         warnings
             .extend(of_service(before, after, name).iter().map(|danger| format!("service {name}: {danger}")));
     }
+    // Under Compose, they would share one volume.
+    for service in done.created.iter().chain(&done.updated).filter_map(|name| after.service_named(name)) {
+        if service.spec.follows_compose() && after.node_count() > 1 {
+            let notes = super::volumes::separate(after, service);
+            warnings.extend(notes.iter().map(|note| format!("service {}: {note}", service.spec.name)));
+        }
+    }
     for name in &done.secrets.updated {
         let undone = before.secret_named(name).and_then(|old| undone_rotation("secret", old));
         warnings.extend(undone.map(|danger| format!("secret {name}: {danger}")));

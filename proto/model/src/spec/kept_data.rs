@@ -1,6 +1,8 @@
 //! The places in which a service keeps data, and which of them hold its tasks to a node.
 
-use crate::{Mount, MountKind, NodeId, ServiceId, ServiceSpec, UpdateOrder, VolumeMount, directory_volume};
+use crate::{
+    HOME_LABEL, Mount, MountKind, NodeId, ServiceId, ServiceSpec, UpdateOrder, VolumeMount, directory_volume,
+};
 
 /// With the value `true`, a service's anonymous volumes and project directories count as data. `skep up` sets it.
 pub const KEEP_DATA_LABEL: &str = "skep.keep-data";
@@ -110,9 +112,9 @@ impl ServiceSpec {
         self
     }
 
-    /// Takes the labels about kept data from `other`, as far as it has none of its own.
+    /// Takes the labels about kept data and its home from `other`, as far as it has none of its own.
     pub fn inherit_data_labels(&mut self, other: &Self) {
-        for key in [KEEP_DATA_LABEL, PROJECT_PATHS_LABEL, PROJECT_NODE_LABEL]
+        for key in [KEEP_DATA_LABEL, PROJECT_PATHS_LABEL, PROJECT_NODE_LABEL, HOME_LABEL]
             .into_iter()
             .filter(|_| other.keeps_data())
         {

@@ -12,6 +12,7 @@ mod dependency;
 mod endpoint;
 mod grant;
 mod health;
+mod home;
 mod hook;
 mod host_settings;
 mod isolation;
@@ -55,6 +56,7 @@ pub use dependency::{Dependency, DependencyCondition};
 pub use endpoint::{EndpointMode, EndpointSpec, PortConfig, PortMode, Protocol};
 pub use grant::{Grant, GrantKind};
 pub use health::{HealthCheck, HealthTest};
+pub use home::{DOCKER_SOCKETS, HOME_LABEL};
 pub use hook::Hook;
 pub use host_settings::{
     DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, HostSettings, Shares, VendorDevice,

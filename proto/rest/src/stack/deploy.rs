@@ -47,6 +47,20 @@ pub struct StackDeploy {
     /// Whether the revision succeeds although services fail their first health checks.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub accepts_unhealthy: bool,
+    /// If set, the services get a home: one node, on which they run unless they ask for more.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub origin: Option<StackOrigin>,
+}
+
+/// Where the deployment of a project comes from.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct StackOrigin {
+    /// The node that the client talks to.
+    #[serde(rename = "NodeID")]
+    pub node_id: String,
+    /// Whether the client runs on that node.
+    pub local: bool,
 }
 
 /// The answer to `GET /stacks/{name}/ticket`.

@@ -5,8 +5,8 @@ mod history;
 mod plan;
 
 pub use deploy::{
-    ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackPlan, StackRemoved, StackRevision,
-    StackSummary, StackTicket,
+    ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackOrigin, StackPlan, StackRemoved,
+    StackRevision, StackSummary, StackTicket,
 };
 pub use history::{HistoryEntry, StackDiff, StackRollback, StackRolledBack, UpdatesChanged};
 pub use plan::{PlanStep, Setting, SettingChange};

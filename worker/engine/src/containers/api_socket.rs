@@ -18,8 +18,6 @@ use crate::error::EngineError;
 use crate::keeper::descriptors::KeeperStore;
 use crate::options::ApiListeners;
 
-/// Paths of Docker's socket.
-pub(crate) const DOCKER: [&str; 2] = ["/var/run/docker.sock", "/run/docker.sock"];
 /// Name under which the keeper holds our socket.
 const HELD_AS: &str = "api socket";
 
@@ -45,7 +43,7 @@ impl ApiSocket {
     pub(crate) fn offer(&self, mut spec: ContainerSpec) -> Result<ContainerSpec, EngineError> {
         for mount in &mut spec.mounts {
             if let MountKind::Bind { source, .. } = &mut mount.kind
-                && DOCKER.contains(&source.as_str())
+                && skep_model::DOCKER_SOCKETS.contains(&source.as_str())
                 && !Path::new(source.as_str()).exists()
             {
                 self.open()?;

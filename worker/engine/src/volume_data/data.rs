@@ -9,7 +9,6 @@ use skep_model::{BoundVolume, DataId, validate_volume_name};
 use skep_snapshot::{Roots, Stop};
 
 use super::writers::Writers;
-use crate::containers::api_socket::DOCKER;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
 use crate::containers::store::table::ContainerTable;
@@ -130,7 +129,8 @@ impl VolumeData {
 
     /// The first of these paths that a container of this host could not bind.
     pub async fn missing_source(&self, paths: Vec<String>) -> Option<String> {
-        let is_missing = |path: &String| !DOCKER.contains(&path.as_str()) && !Path::new(path).exists();
+        let is_missing =
+            |path: &String| !skep_model::DOCKER_SOCKETS.contains(&path.as_str()) && !Path::new(path).exists();
         self.blocking(move |_, _| Ok(paths.into_iter().find(is_missing))).await.ok().flatten()
     }
 

@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::Path;
 use skep_manager::access::may_reuse_images;
 use skep_manager::controlapi::Ticket;
-use skep_manager::{RevisionRequest, StackRequest, current_revision, stack_state};
+use skep_manager::{ProjectOrigin, RevisionRequest, StackRequest, current_revision, give_homes, stack_state};
 use skep_model::Timestamp;
 use skep_rest::{
     ContentsDeployed, PlanStep, SettingChange, StackDeploy, StackDeployed, StackInspect, StackPlan,
@@ -63,7 +63,12 @@ pub(crate) async fn deploy(
     JsonBody(request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackDeployed>, Refusal> {
     let managing = api.managing()?;
-    let (prune, request) = (request.prune, model(&api, &*registry_host, request, &name).await?);
+    let (prune, origin) = (request.prune, origin(&request));
+    let mut request = model(&api, &*registry_host, request, &name).await?;
+    if let Some(origin) = origin {
+        // A manager that lags behind might not know the home that the last deployment has chosen.
+        give_homes(&api.reading().await?.control.view(), &mut request.spec, origin);
+    }
     let before = managing.control.view();
     let mut warnings = check_ports(&*daemon_host, &before, &request.spec.services).await?;
     for service in &request.spec.services {
@@ -96,7 +101,11 @@ pub(crate) async fn plan(
     let managing = api.reading().await?;
     // Ports, names and the room on nodes depend on all stacks. Only this one's steps are shown.
     let (before, prune) = (managing.control.view(), request.prune);
-    let request = model(&api, &*registry_host, request, &name).await?;
+    let origin = origin(&request);
+    let mut request = model(&api, &*registry_host, request, &name).await?;
+    if let Some(origin) = origin {
+        give_homes(&before, &mut request.spec, origin);
+    }
     let warnings = check_ports(&*daemon_host, &before, &request.spec.services).await?;
     let (done, after) = managing.control.plan_stack(&before, request, prune)?;
     let mut steps = between_views(&before, &after, &name, managing.control.now());
@@ -148,6 +157,11 @@ fn policy_step(before: &View, after: &View, name: &str) -> Option<PlanStep> {
         changes,
         ..PlanStep::default()
     })
+}
+
+fn origin(request: &StackDeploy) -> Option<ProjectOrigin> {
+    let origin = request.origin.as_ref()?;
+    Some(ProjectOrigin { node: origin.node_id.parse().ok(), is_local: origin.local })
 }
 
 async fn model(

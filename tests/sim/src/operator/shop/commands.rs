@@ -115,11 +115,13 @@ impl Command {
     }
 
     async fn release(&self) -> bool {
-        let spec = self.world.desk().shop.spec();
-        self.request(
-            Some(Effect::Deployment),
-            |control| async move { control.deploy_stack(spec, true).await },
-        )
+        let mut spec = self.world.desk().shop.spec();
+        self.request(Some(Effect::Deployment), |control| async move {
+            if spec.services.iter().any(skep_model::ServiceSpec::keeps_data) {
+                skep_manager::give_homes(&control.view(), &mut spec, skep_manager::ProjectOrigin::default());
+            }
+            control.deploy_stack(spec, true).await
+        })
         .await
         .is_some()
     }

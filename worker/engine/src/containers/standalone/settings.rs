@@ -7,7 +7,6 @@ use skep_image::Image;
 use skep_keeper::config::{Mount as KeeperMount, RootFs};
 use skep_model::{ImageCommand, ImageMount, StandaloneNetwork, StandaloneSpec};
 
-use crate::containers::api_socket::DOCKER;
 use crate::containers::creation::PreparedContainer;
 use crate::containers::model::container::ContainerInfo;
 use crate::containers::model::host_settings::Launch;
@@ -73,8 +72,8 @@ pub(super) fn record(
     info.egress = matches!(spec.network, StandaloneNetwork::Bridge | StandaloneNetwork::Named(_));
     for mount in info.mounts.iter_mut().filter(|mount| mount.kind == "bind") {
         // A directory in the place of Docker's socket would keep Docker from starting.
-        mount.created =
-            spec.created_sources.contains(&mount.source) && !DOCKER.contains(&mount.source.as_str());
+        mount.created = spec.created_sources.contains(&mount.source)
+            && !skep_model::DOCKER_SOCKETS.contains(&mount.source.as_str());
     }
     let ranges = spec.port_ranges.iter().map(|(port, last)| HostPort { last: Some(*last), ..port.into() });
     let mut ports: Vec<HostPort> = spec.ports.iter().map(HostPort::from).chain(ranges).collect();

@@ -1,0 +1,129 @@
+//! Chooses the home of a project: the node on which its services run unless they ask for more.
+//!
+//! A Compose file is written for one host. Its services share paths, devices and Docker's socket without saying so, and
+//! would lose each other as soon as a second node joins.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use skep_model::{
+    Availability, DOCKER_SOCKETS, HOME_LABEL, MountKind, NetworkId, NetworkMode, NetworkTarget, NodeId,
+    Service, ServiceSpec, StackSpec, TaskState,
+};
+use skep_store::View;
+
+use crate::slots::takes_tasks;
+
+/// Where a deployment comes from.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ProjectOrigin {
+    /// The node that the client talks to.
+    pub node: Option<NodeId>,
+    /// Whether the client runs on that node.
+    pub is_local: bool,
+}
+
+/// Labels the stack's services with their home. A label that the file sets itself stays.
+pub fn give_homes(view: &View, stack: &mut StackSpec, origin: ProjectOrigin) {
+    let of_project = present_home(view, &stack.name).or_else(|| first_home(view, stack, origin));
+    for spec in stack.services.iter_mut().filter(|spec| !spec.mode.is_global()) {
+        let own = view.service_named(&spec.name).and_then(|deployed| own_home(view, deployed));
+        if let Some(home) = own.or(of_project) {
+            spec.labels.entry(HOME_LABEL.into()).or_insert_with(|| home.to_string());
+        }
+    }
+}
+
+/// A node that is down stays a home, because it may only be rebooting.
+fn may_stay_home(view: &View, node: NodeId) -> bool {
+    view.node(node).is_some_and(|node| node.spec.availability != Availability::Drain)
+}
+
+/// A service that had no home keeps its node, so that no later release moves it. So does one that may need that node's paths.
+fn own_home(view: &View, service: &Service) -> Option<NodeId> {
+    let spec = &service.spec;
+    let keeps_its_node = !spec.labels.contains_key(HOME_LABEL) || spec.uses_its_host();
+    let home = spec.home().filter(|home| may_stay_home(view, *home));
+    home.or_else(|| node_of(view, service).filter(|_| keeps_its_node && spec.is_single()))
+}
+
+/// The node of the service's newest task that has not been rejected.
+fn node_of(view: &View, service: &Service) -> Option<NodeId> {
+    let tasks =
+        view.wanted_tasks(service.id).filter(|it| it.is_given() && it.status.state != TaskState::Rejected);
+    tasks.max_by_key(|task| (task.meta.created_at, task.id))?.node.filter(|node| may_stay_home(view, *node))
+}
+
+/// The home that most services of a deployed stack have, or else the node on which most of them run.
+fn present_home(view: &View, stack: &str) -> Option<NodeId> {
+    let mut services = view.stack_services(stack);
+    services.retain(|service| !service.spec.mode.is_global());
+    let homes = services.iter().filter_map(|service| service.spec.home());
+    most_common(homes.filter(|home| may_stay_home(view, *home)))
+        .or_else(|| most_common(services.iter().filter_map(|service| node_of(view, service))))
+}
+
+fn most_common(nodes: impl Iterator<Item = NodeId>) -> Option<NodeId> {
+    let mut counts = BTreeMap::<NodeId, usize>::new();
+    nodes.for_each(|node| *counts.entry(node).or_default() += 1);
+    counts.into_iter().max_by_key(|(node, count)| (*count, Reverse(*node))).map(|(node, _)| node)
+}
+
+/// The home of a stack that has no tasks.
+fn first_home(view: &View, stack: &StackSpec, origin: ProjectOrigin) -> Option<NodeId> {
+    let asked = origin.node.filter(|id| view.node(*id).is_some_and(|node| takes_tasks(node)));
+    if origin.is_local && asked.is_some() {
+        return asked;
+    }
+    // After `skep down`, its volumes are still there.
+    let of_its_data = || {
+        let records = view.volumes().filter(|it| stack.services.iter().any(|spec| spec.name == it.service));
+        most_common(records.map(|record| record.node).filter(|node| may_stay_home(view, *node)))
+    };
+    let of_neighbours = || {
+        let mut others = view.services().filter(|other| other.spec.stack() != Some(&stack.name));
+        others.find_map(|other| {
+            let is_neighbour = stack.services.iter().any(|spec| belong_together(view, spec, &other.spec));
+            is_neighbour.then(|| own_home(view, other))?
+        })
+    };
+    // The paths that its user has in mind are those of the host to which the client was pointed.
+    let means_a_host =
+        |spec: &ServiceSpec| spec.uses_its_host() || spec.task.network_mode == NetworkMode::Host;
+    let least_busy = || {
+        let nodes = view.nodes().filter(|node| takes_tasks(node) && !node.status.unreachable);
+        nodes.map(|node| node.id).min_by_key(|id| (view.active_on_node(*id), *id))
+    };
+    of_its_data()
+        .or_else(of_neighbours)
+        .or(asked.filter(|_| stack.services.iter().any(means_a_host)))
+        .or_else(least_busy)
+}
+
+/// Whether one writes what the other mounts, or one finds the other through Docker's socket, as Traefik does.
+fn belong_together(view: &View, one: &ServiceSpec, other: &ServiceSpec) -> bool {
+    let shares_files = places(one).any(|(place, writes)| {
+        places(other).any(|(theirs, they_write)| place == theirs && (writes || they_write))
+    });
+    let shares_network = || networks(view, one).any(|id| networks(view, other).any(|theirs| theirs == id));
+    shares_files || ((one.mounts_docker_socket() || other.mounts_docker_socket()) && shares_network())
+}
+
+/// Its named volumes and paths of the host, each with whether it may write there.
+fn places(spec: &ServiceSpec) -> impl Iterator<Item = (&str, bool)> {
+    spec.task.container.mounts.iter().filter_map(|mount| {
+        let place = match &mount.kind {
+            MountKind::Bind { source, .. } => source.as_str(),
+            MountKind::Volume(volume) => volume.name.as_str(),
+            MountKind::Tmpfs { .. } => return None,
+        };
+        (!place.is_empty() && !DOCKER_SOCKETS.contains(&place)).then_some((place, !mount.read_only))
+    })
+}
+
+fn networks<'a>(view: &'a View, spec: &'a ServiceSpec) -> impl Iterator<Item = NetworkId> + 'a {
+    spec.task.networks.iter().filter_map(|joined| match &joined.target {
+        NetworkTarget::Name(name) => view.network_named(name).map(|network| network.id),
+        target => target.id(),
+    })
+}
