@@ -110,8 +110,10 @@ fn at_the_end(view: &View, service: &Service) -> Vec<Change> {
         spec: Arc::clone(&spec),
     };
     let job = spec.mode.is_job().then(JobRun::default);
-    changes
-        .push(Change::Update(Service { spec, job, pre_start: None, update: None, ..service.clone() }.into()));
+    // Otherwise its new tasks would start from the release before.
+    let proven = service.spec_version;
+    let service = Service { spec, proven, job, pre_start: None, update: None, ..service.clone() };
+    changes.push(Change::Update(service.into()));
     changes.push(Change::Update(release.into()));
     changes
 }

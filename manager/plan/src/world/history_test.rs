@@ -123,6 +123,16 @@ fn a_new_service_that_keeps_crashing_or_finds_no_node_fails_the_release() {
 }
 
 #[test]
+fn a_forecast_is_about_the_new_release_although_the_proven_one_stands_in() {
+    let mut world = first_release();
+    let service = world.service();
+    let mut nowhere = ServiceSpec::clone(&service.spec);
+    nowhere.task.placement.constraints.push("node.hostname==none".into());
+    world.write(Transition::to(&world.view(), &service, nowhere, world.now).changes());
+    assert_eq!(unplaceable(&world.view(), &[service.id], world.now).len(), 1);
+}
+
+#[test]
 fn a_stack_in_which_only_the_old_version_runs_is_not_mixed() {
     let mut world = first_release();
     deploy(&mut world, vec![service(1, 2)], ReleasePolicy::default());
