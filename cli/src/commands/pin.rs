@@ -63,6 +63,14 @@ impl<'a> Pins<'a> {
         is_pinned && !self.is_built(name)
     }
 
+    /// Why no digest was found for this name, if that has failed.
+    pub(crate) fn failure(&self, name: &str) -> Option<&str> {
+        match self.known.get(name)? {
+            Resolved::Unknown(reason) => Some(reason),
+            Resolved::Pinned(_) | Resolved::AsItIs => None,
+        }
+    }
+
     /// Like [`Self::add_built`], for an image that a plan has built, which did not get the names.
     pub(crate) async fn add_planned(&mut self, names: &[String], id: &str) {
         self.add_built(names, id);

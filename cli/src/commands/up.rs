@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 use skep_client::{Client, Failure};
+use skep_compose::Outline;
 use skep_model::units::parse_duration;
 use skep_model::{PullPolicy, ServiceMode, StackSpec};
 use skep_rest::{Info, Service, SwarmInit};
@@ -90,7 +91,7 @@ pub(crate) struct Up {
 enum Pull {
     /// As their pull_policy says. Without one, all but the services with data that others depend on.
     Policy,
-    /// All, apart from those with pull_policy: never.
+    /// All, or those that are named, apart from those with pull_policy: never.
     Always,
     /// None.
     Missing,
@@ -143,7 +144,7 @@ impl Up {
             announce: false,
             prints_addresses: false,
             resolve_image: ResolveImage::default(),
-            pull_rules: Some(PullRules { flag: self.pull.policy(), in_file: outline.pull_policies.clone() }),
+            pull_rules: Some(self.pull_rules(&chosen, &outline)),
             with_registry_auth: true,
             release: self.release.clone(),
             selection: Selection { declared, ..Selection::default() },
@@ -187,6 +188,10 @@ impl Up {
             return Err(Failure::Usage("--from-docker moves the whole project: name no services"));
         }
         Ok((project, chosen))
+    }
+
+    fn pull_rules(&self, chosen: &[String], outline: &Outline) -> PullRules {
+        PullRules { flag: self.pull.policy(), named: chosen.to_vec(), in_file: outline.pull_policies.clone() }
     }
 
     fn timeout(&self) -> Duration {

@@ -9,7 +9,7 @@ mod tests {
     const IMAGE: &str = "127.0.0.1:5000/app";
 
     struct Shop {
-        _registry: Registry,
+        registry: Registry,
         host: Host,
     }
 
@@ -28,7 +28,7 @@ mod tests {
                 Vec::from_iter(services).join(", ")
             );
             fs::write(host.path("shop/compose.yml"), file).unwrap();
-            Self { _registry: Registry::on(&host), host }
+            Self { registry: Registry::on(&host), host }
         }
 
         fn skep(&self, line: &str) -> Ran {
@@ -78,7 +78,7 @@ mod tests {
         assert!(said.err.contains("WARNING: service shop_wiki: It gets the newer image"), "{said:?}");
         assert!(said.err.contains("To take that: skep up --pull always db"), "{said:?}");
         // The node has the newer image by now, but nobody has asked for it.
-        shop.skep("up").ok();
+        shop.skep("up --pull always web").ok();
         assert_eq!(versions(), "1221");
         shop.skep("up --pull always db").ok();
         assert_eq!(versions(), "2221");
@@ -94,15 +94,17 @@ mod tests {
 
     #[test]
     fn a_database_keeps_its_image_through_down_and_up() {
-        let shop =
+        let mut shop =
             Shop::new(&[("db", "volumes: [rows:/rows]"), ("web", "depends_on: [db], profiles: [web]")]);
         shop.publish(1);
         assert!(shop.skep("up --pull never").failed().contains("leave out --pull never"));
         shop.skep("up").ok();
         shop.skep("down").ok();
         shop.publish(2);
-        shop.skep("up").ok();
+        assert!(shop.skep("up").err.contains("It starts on its earlier data"));
         assert_eq!(shop.versions(&["db"]), "1");
+        shop.registry.stop();
+        assert!(shop.skep("up --pull always").failed().contains("cannot pull"));
     }
 
     #[test]

@@ -27,6 +27,8 @@ const SYSTEM_DIRECTORIES: [&str; 6] = ["/dev", "/etc", "/proc", "/run", "/sys", 
 pub(crate) struct PullRules {
     /// `--pull`.
     pub(crate) flag: Option<PullPolicy>,
+    /// The full names of the services that the command names.
+    pub(crate) named: Vec<String>,
     /// `pull_policy`, by the full names of the services that have one.
     pub(crate) in_file: BTreeMap<String, PullPolicy>,
 }
@@ -37,7 +39,15 @@ impl PullRules {
         if service.task.container.pull == PullPolicy::Never {
             return Some(PullPolicy::Never);
         }
-        self.flag.or_else(|| self.in_file.get(&service.name).copied())
+        let flag = self.flag.filter(|flag| *flag != PullPolicy::Always || self.asks_for_newest(service));
+        flag.or_else(|| self.in_file.get(&service.name).copied())
+    }
+
+    /// Asking for an application's newest image does not ask for that of its database.
+    fn asks_for_newest(&self, service: &ServiceSpec) -> bool {
+        self.flag == Some(PullPolicy::Always)
+            && service.task.container.pull != PullPolicy::Never
+            && (self.named.is_empty() || self.named.contains(&service.name))
     }
 }
 
@@ -57,6 +67,8 @@ enum Outcome {
     Followed,
     /// Nobody has asked for it, and the newer image gets the data.
     FollowedWithData,
+    /// The service was removed, and with it the knowledge of the image that has written its data.
+    Forgotten,
 }
 
 impl MovedTag {
@@ -68,6 +80,9 @@ impl MovedTag {
                     "It keeps its image, although {tag} has a newer one. To take that: skep up --pull always {key}"
                 )
             }
+            Outcome::Forgotten => format!(
+                "It starts on its earlier data. If {tag} has moved since the service last ran, it may get the newer image."
+            ),
             Outcome::Followed => format!("It gets the newer image of {tag}."),
             Outcome::FollowedWithData => format!(
                 "It gets the newer image of {tag}, which may convert its data. To prevent that, set pull_policy: missing"
@@ -99,7 +114,7 @@ struct PinnedImage {
 /// Gives the services that are to keep their images those back. `stack` has the newest digests, which `pins` has found.
 ///
 /// # Errors
-/// If the stack cannot be read, or `--pull never` would need a pull.
+/// If the stack cannot be read, or `--pull` cannot be obeyed.
 pub(super) async fn decide(
     client: &Client,
     deployment: &Deployment,
@@ -108,64 +123,20 @@ pub(super) async fn decide(
 ) -> Result<Vec<MovedTag>, Failure> {
     let Some(rules) = &deployment.pull_rules else { return Ok(Vec::new()) };
     let deployed = of_stack(client, &stack.name).await?;
-    let pulled = PulledImages::of(client, &stack.name);
-    let mut data = None;
+    let mut choice = ImageChoice { client, deployment, rules, data: None };
     let mut moved = Vec::new();
     for (written, spec) in deployment.spec.services.iter().zip(&mut stack.services) {
-        let policy = rules.of(written);
-        let earlier = deployed.iter().find(|it| it.spec.name == spec.name).map(specs_of).unwrap_or_default();
+        let (policy, tag) = (rules.of(written), &written.task.container.image);
+        if let Some(reason) = pins.failure(tag).filter(|_| rules.asks_for_newest(written)) {
+            return Err(Failure::Invalid(format!("cannot pull {tag} for service {}: {reason}", spec.name)));
+        }
+        let service = deployed.iter().find(|it| it.spec.name == spec.name);
         if matches!(policy, Some(PullPolicy::Missing | PullPolicy::Never)) {
-            keep_step_images(written, spec, &earlier, pins);
+            keep_step_images(written, spec, &service.map(specs_of).unwrap_or_default(), pins);
         }
-        let tag = &written.task.container.image;
-        if !pins.is_from_registry(tag) {
-            continue;
-        }
-        let newest = spec.task.container.image.clone();
-        let mut current = earlier.iter().find_map(|before| image_with_tag(before, tag));
-        if current.as_ref().is_some_and(|it| it.image == newest)
-            && written.task.container.pull != PullPolicy::Never
+        if pins.is_from_registry(tag)
+            && let Some(outcome) = choice.choose(tag, spec, service).await?
         {
-            continue;
-        }
-        let data: &StoredData = match &mut data {
-            Some(known) => known,
-            empty => empty.insert(StoredData::read(client).await?),
-        };
-        let has_data = data.belongs_to(spec);
-        let keeps = keeps_image(policy, has_data, is_needed(&deployment.selection.declared, &spec.name));
-        // Whoever says `never` brings the images to the node by hand. After `skep down`, only the node knows the old image.
-        let asks_node = written.task.container.pull == PullPolicy::Never || current.is_none();
-        if keeps && asks_node && !data.is_elsewhere(spec) {
-            current = image_on_node(client, tag).await.or(current);
-        }
-        let Some(current) = current else {
-            if rules.flag == Some(PullPolicy::Never) {
-                return Err(Failure::Invalid(format!(
-                    "service {} has not run {tag} yet, and this node does not have it: leave out --pull never",
-                    spec.name
-                )));
-            }
-            continue;
-        };
-        if current.image == newest {
-            continue;
-        }
-        let was_pulled = written.task.container.pull != PullPolicy::Never && pulled.has(&spec.name, &newest);
-        let outcome = if keeps && !was_pulled {
-            Outcome::Kept
-        } else if has_data && policy.is_none() && !was_pulled {
-            Outcome::FollowedWithData
-        } else {
-            Outcome::Followed
-        };
-        // Of an image without a digest, nobody knows whether it is older.
-        let is_worth_a_word = current.image.contains('@') && written.task.container.pull != PullPolicy::Never;
-        if outcome == Outcome::Kept {
-            spec.task.container.image = current.image;
-            spec.task.placement.platforms = current.platforms;
-        }
-        if is_worth_a_word {
             let key = spec.name.strip_prefix(&format!("{}_", stack.name)).unwrap_or(&spec.name).to_owned();
             moved.push(MovedTag { service: spec.name.clone(), key, tag: tag.clone(), outcome });
         }
@@ -173,11 +144,78 @@ pub(super) async fn decide(
     Ok(moved)
 }
 
-fn keeps_image(policy: Option<PullPolicy>, has_data: bool, is_needed: bool) -> bool {
+/// What the choice between a service's image and the newest one depends on.
+struct ImageChoice<'a> {
+    client: &'a Client,
+    deployment: &'a Deployment,
+    rules: &'a PullRules,
+    /// None until some service needs it. Most deployments move no tag.
+    data: Option<StoredData>,
+}
+
+impl ImageChoice<'_> {
+    /// Gives `spec`, which has the newest image of this tag, the image that it is to run. Returns what there is to say.
+    async fn choose(
+        &mut self,
+        tag: &str,
+        spec: &mut ServiceSpec,
+        deployed: Option<&Service>,
+    ) -> Result<Option<Outcome>, Failure> {
+        let newest = spec.task.container.image.clone();
+        let never_pulls = spec.task.container.pull == PullPolicy::Never;
+        let earlier = deployed.map(specs_of).unwrap_or_default();
+        let mut current = earlier.iter().find_map(|before| image_with_tag(before, tag));
+        if current.as_ref().is_some_and(|it| it.image == newest) && !never_pulls {
+            return Ok(None);
+        }
+        let data = match &mut self.data {
+            Some(known) => known,
+            empty => empty.insert(StoredData::read(self.client).await?),
+        };
+        let (policy, has_data) = (self.rules.of(spec), data.belongs_to(spec));
+        // The image of a first release that has failed is nothing to keep.
+        let is_database = has_data
+            && is_needed(&self.deployment.selection.declared, &spec.name)
+            && !deployed.is_some_and(|it| has_failed(it) && it.proven_spec.is_none());
+        let was_pulled = PulledImages::of(self.client, &self.deployment.spec.name).has(&spec.name, &newest);
+        let keeps = keeps_image(policy, is_database) && (never_pulls || !was_pulled);
+        // Whoever says `never` brings the images to the node by hand. After `skep down`, only the node knows an older image.
+        if keeps && (never_pulls || current.is_none()) && !data.is_elsewhere(spec) {
+            current = image_on_node(self.client, tag).await.or(current);
+        }
+        if current.is_none() && self.rules.flag == Some(PullPolicy::Never) {
+            return Err(Failure::Invalid(format!(
+                "service {} has not run {tag} yet, and this node does not have it: leave out --pull never",
+                spec.name
+            )));
+        }
+        // Of an image without a digest, nobody knows whether it is older.
+        let has_moved = current.as_ref().is_some_and(|it| it.image != newest && it.image.contains('@'));
+        if let Some(current) = current.filter(|it| keeps && it.image != newest) {
+            spec.task.container.image = current.image;
+            spec.task.placement.platforms = current.platforms;
+        }
+        Ok(if never_pulls {
+            None
+        } else if keeps && deployed.is_none() && data.is_recorded(spec) {
+            Some(Outcome::Forgotten)
+        } else if !has_moved {
+            None
+        } else if keeps {
+            Some(Outcome::Kept)
+        } else if has_data && policy.is_none() && !was_pulled {
+            Some(Outcome::FollowedWithData)
+        } else {
+            Some(Outcome::Followed)
+        })
+    }
+}
+
+fn keeps_image(policy: Option<PullPolicy>, is_database: bool) -> bool {
     match policy {
         Some(PullPolicy::Always) => false,
         Some(PullPolicy::Missing | PullPolicy::Never) => true,
-        None => has_data && is_needed,
+        None => is_database,
     }
 }
 
@@ -185,12 +223,15 @@ fn is_needed(services: &[ServiceSpec], name: &str) -> bool {
     services.iter().flat_map(|other| &other.depends_on).any(|dependency| dependency.service == name)
 }
 
+fn has_failed(service: &Service) -> bool {
+    service.release_status.as_ref().is_some_and(|release| release.state == "failed")
+}
+
 /// The specs whose images the service may be running, the likeliest first. The image of a failed release is none to keep.
 fn specs_of(service: &Service) -> Vec<ServiceSpec> {
-    let has_failed = service.release_status.as_ref().is_some_and(|release| release.state == "failed");
     let mut specs = vec![&service.spec];
     specs.extend(service.proven_spec.as_deref());
-    if has_failed {
+    if has_failed(service) {
         specs.reverse();
     }
     specs.into_iter().filter_map(|spec| ServiceSpec::try_from(spec.clone()).ok()).collect()
@@ -257,6 +298,10 @@ impl StoredData {
             || self.volumes.iter().any(|volume| volume.service == spec.name && !volume.target.is_empty())
     }
 
+    fn is_recorded(&self, spec: &ServiceSpec) -> bool {
+        self.volumes.iter().any(|volume| volume.service == spec.name)
+    }
+
     /// Whether another node has the service's data. This node's image may then be older than the one that has written it.
     fn is_elsewhere(&self, spec: &ServiceSpec) -> bool {
         self.volumes.iter().any(|volume| volume.service == spec.name && volume.node_id != self.node)
@@ -276,21 +321,22 @@ mod tests {
     }
 
     #[test]
-    fn only_a_service_with_data_and_dependants_keeps_its_image_unasked() {
-        assert!(keeps_image(None, true, true));
-        assert!(!keeps_image(None, true, false) && !keeps_image(None, false, true));
-        assert!(keeps_image(Some(PullPolicy::Missing), false, false));
-        assert!(!keeps_image(Some(PullPolicy::Always), true, true));
+    fn only_a_database_keeps_its_image_unasked() {
+        assert!(keeps_image(None, true) && !keeps_image(None, false));
+        assert!(keeps_image(Some(PullPolicy::Missing), false));
+        assert!(!keeps_image(Some(PullPolicy::Always), true));
     }
 
     #[test]
     fn the_flag_wins_over_the_file_unless_no_node_may_pull() {
         let mut spec = mounting(MountKind::bind("/srv"), false);
         let in_file = BTreeMap::from([(spec.name.clone(), PullPolicy::Missing)]);
-        let mut rules = PullRules { flag: None, in_file };
+        let mut rules = PullRules { in_file, ..PullRules::default() };
         assert_eq!(rules.of(&spec), Some(PullPolicy::Missing));
         rules.flag = Some(PullPolicy::Always);
         assert_eq!(rules.of(&spec), Some(PullPolicy::Always));
+        rules.named.push("shop_web".into());
+        assert_eq!(rules.of(&spec), Some(PullPolicy::Missing), "it is only a dependency");
         spec.task.container.pull = PullPolicy::Never;
         assert_eq!(rules.of(&spec), Some(PullPolicy::Never));
     }
