@@ -5,14 +5,18 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use skep_model::{
-    Availability, DOCKER_SOCKETS, HOME_LABEL, MountKind, NetworkId, NetworkMode, NetworkTarget, NodeId,
-    Service, ServiceSpec, StackSpec, TaskState,
+    Availability, DOCKER_SOCKETS, HOME_LABEL, MountKind, NetworkId, NetworkMode, NetworkTarget, Node, NodeId,
+    Service, ServiceId, ServiceSpec, StackSpec, Task, TaskState,
 };
 use skep_store::View;
 
 use crate::slots::takes_tasks;
+
+/// The value of the label with which a file lets the scheduler choose freely.
+const NO_HOME: &str = "none";
 
 /// Where a deployment comes from.
 #[derive(Clone, Copy, Debug, Default)]
@@ -23,15 +27,29 @@ pub struct ProjectOrigin {
     pub is_local: bool,
 }
 
-/// Labels the stack's services with their home. A label that the file sets itself stays.
-pub fn give_homes(view: &View, stack: &mut StackSpec, origin: ProjectOrigin) {
+/// Labels the stack's services with their home. A label that the file sets itself wins. Returns warnings about those.
+pub fn give_homes(view: &View, stack: &mut StackSpec, origin: ProjectOrigin) -> Vec<String> {
+    let mut warnings = Vec::new();
     let of_project = present_home(view, &stack.name).or_else(|| first_home(view, stack, origin));
     for spec in stack.services.iter_mut().filter(|spec| !spec.mode.is_global()) {
+        if let Some(written) = spec.labels.get_mut(HOME_LABEL).filter(|written| *written != NO_HOME) {
+            let is_named =
+                |node: &&Arc<Node>| node.description.hostname == *written || node.id.to_string() == *written;
+            // A host that has joined again has left a node of the same name behind.
+            match view.nodes().filter(is_named).max_by_key(|node| node.meta.created_at) {
+                Some(node) => *written = node.id.to_string(),
+                None => warnings.push(format!(
+                    "service {}: the label {HOME_LABEL} names no node, so it runs on any. Use a host name, a node's id, or {NO_HOME}.",
+                    spec.name
+                )),
+            }
+        }
         let own = view.service_named(&spec.name).and_then(|deployed| own_home(view, deployed));
         if let Some(home) = own.or(of_project) {
             spec.labels.entry(HOME_LABEL.into()).or_insert_with(|| home.to_string());
         }
     }
+    warnings
 }
 
 /// A node that is down stays a home, because it may only be rebooting.
@@ -47,11 +65,19 @@ fn own_home(view: &View, service: &Service) -> Option<NodeId> {
     home.or_else(|| node_of(view, service).filter(|_| keeps_its_node && spec.is_single()))
 }
 
-/// The node of the service's newest task that has not been rejected.
+/// The node on which the service's program has last run. A successor that was only prepared has written nothing.
+pub(crate) fn last_node(view: &View, service: ServiceId) -> Option<NodeId> {
+    let has_started = |task: &&Arc<Task>| {
+        let mut states = task.timeline.iter().map(|(state, _)| *state).chain([task.status.state]);
+        task.status.state != TaskState::Rejected
+            && states.any(|state| matches!(state, TaskState::Starting | TaskState::Running))
+    };
+    view.service_tasks(service).filter(has_started).max_by_key(|task| (task.meta.created_at, task.id))?.node
+}
+
+/// The same, if that node can be a home.
 fn node_of(view: &View, service: &Service) -> Option<NodeId> {
-    let tasks =
-        view.wanted_tasks(service.id).filter(|it| it.is_given() && it.status.state != TaskState::Rejected);
-    tasks.max_by_key(|task| (task.meta.created_at, task.id))?.node.filter(|node| may_stay_home(view, *node))
+    last_node(view, service.id).filter(|node| may_stay_home(view, *node))
 }
 
 /// The home that most services of a deployed stack have, or else the node on which most of them run.

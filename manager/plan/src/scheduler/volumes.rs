@@ -13,6 +13,7 @@ use super::group::{Group, hostname};
 use super::node_set::{NodeInfo, NodeSet};
 use super::refusal::Refusal;
 use super::refusals::Refusals;
+use crate::project_home::last_node;
 use crate::volumes::{Slot, binds};
 
 /// A node, and the name of a volume on it.
@@ -117,7 +118,9 @@ impl Group {
                 || owners.any(|owner| owner.service == spec.name && owner.slot == slot.number)
         };
         let with_files = rest.first().filter(has_files).and_then(|last| last.node);
-        let of_host = if spec.stays_home() && spec.uses_its_host() { last_node(view, task) } else { None };
+        // Its `pre_start` steps need the same paths as its tasks.
+        let owner = view.owner(task.service).filter(|_| spec.stays_home() && spec.uses_its_host());
+        let of_host = owner.and_then(|owner| last_node(view, owner.id));
         // A node that rejects a task most likely lacks a path that these two have.
         let project =
             spec.project_node().filter(|_| (slot.number == 1 && rest.is_empty()) || !rejected.is_empty());
@@ -142,11 +145,4 @@ impl Group {
         }
         Ok(None)
     }
-}
-
-/// The node on which the task's service has last run. Its `pre_start` steps need the same paths.
-fn last_node(view: &View, task: &Task) -> Option<NodeId> {
-    let tasks = view.service_tasks(view.owner(task.service)?.id);
-    let accepted = tasks.filter(|it| it.is_given() && it.status.state != TaskState::Rejected);
-    accepted.max_by_key(|it| (it.meta.created_at, it.id))?.node
 }

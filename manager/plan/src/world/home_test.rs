@@ -100,6 +100,23 @@ fn a_task_that_has_left_a_dead_home_returns_with_its_next_release_unless_it_uses
 }
 
 #[test]
+fn a_successor_that_has_never_started_draws_no_later_task_to_its_node() {
+    let db = at_home(mounting(service("shop", "db"), "/srv/pg"), 2);
+    let mut world = World::new(3);
+    release(&mut world, &db, 1);
+    world.prepares = false;
+    world.change_node(2, |node| node.spec.availability = Availability::Pause);
+    let mut next = db.clone();
+    next.task.container.image = "web:2".into();
+    world.deploy(next);
+    assert_eq!(world.count(|task| task.is_given() && task.node != Some(NodeId::new(2))), 1);
+    world.change_node(2, |node| node.spec.availability = Availability::Active);
+    world.prepares = true;
+    release(&mut world, &db, 3);
+    assert_eq!(world.homes(), [2]);
+}
+
+#[test]
 fn the_first_home_is_where_up_has_run_or_else_beside_what_the_project_shares() {
     let mut world = World::new(3);
     world.deploy(at_home(mounting(service("proxy", "traefik"), "/var/run/docker.sock"), 1));
@@ -129,6 +146,21 @@ fn a_project_keeps_its_home_until_that_is_drained() {
     assert_eq!(given(&world, file(), 1, true), [2, 2]);
     world.change_node(2, |node| node.spec.availability = Availability::Drain);
     assert_eq!(given(&world, file(), 1, true), [world.homes()[0]; 2]);
+}
+
+#[test]
+fn a_file_may_name_the_home_of_a_service() {
+    let world = World::new(3);
+    let host = world.view().node(NodeId::new(2)).unwrap().description.hostname.clone();
+    let services = [host.as_str(), "none", "typo"].map(|home| {
+        let mut spec = service("shop", home);
+        spec.labels.insert(HOME_LABEL.into(), home.into());
+        spec
+    });
+    assert_eq!(given(&world, services.to_vec(), 1, true), [2, 0, 0]);
+    let mut stack = StackSpec { name: "shop".into(), services: services.into(), ..StackSpec::default() };
+    let warnings = give_homes(&world.view(), &mut stack, ProjectOrigin::default());
+    assert!(warnings.len() == 1 && warnings[0].contains("shop_typo"), "{warnings:?}");
 }
 
 #[test]

@@ -78,7 +78,7 @@ fn places(service: &Service) -> Vec<String> {
             }
             MountKind::Volume(it) if !it.is_directory() => return None,
             MountKind::Bind { .. } if spec.stays_home() => {
-                "is a path of the host: the task stays there while that is up, but may leave it behind otherwise"
+                "is a path of the host: the task stays there if it can, but may leave it behind"
             }
             MountKind::Volume(_) | MountKind::Bind { .. } => {
                 "is a path of the host: a task may leave it behind"

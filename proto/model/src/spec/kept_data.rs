@@ -91,7 +91,7 @@ impl ServiceSpec {
         mounts
     }
 
-    /// The spec, with the backups and copies that `other` gives its volumes. A rollback must not end those.
+    /// The spec, with the backups and copies that `other` gives its volumes, and with its home. A rollback must not undo those.
     #[must_use]
     pub fn with_data_protection_of(mut self, other: &Self) -> Self {
         for policy in &other.volume_policies {
@@ -108,6 +108,8 @@ impl ServiceSpec {
         }
         if self.name == other.name {
             self.inherit_data_labels(other);
+            // Its data has moved with its home, and does not move back.
+            self.labels.extend(other.labels.get(HOME_LABEL).map(|home| (HOME_LABEL.into(), home.clone())));
         }
         self
     }
@@ -164,6 +166,12 @@ mod tests {
             [BindingRule::Always, BindingRule::IfLocal, BindingRule::WithWriter, BindingRule::OnceWritten]
         );
         assert_eq!(spec().with_data_protection_of(&new), new);
+    }
+
+    #[test]
+    fn a_rollback_keeps_the_present_home() {
+        let at = |home: &str| ServiceSpec { labels: [(HOME_LABEL.into(), home.into())].into(), ..spec() };
+        assert_eq!(at("old").with_data_protection_of(&at("new")), at("new"));
     }
 
     #[test]

@@ -65,12 +65,13 @@ pub(crate) async fn deploy(
     let managing = api.managing()?;
     let (prune, origin) = (request.prune, origin(&request));
     let mut request = model(&api, &*registry_host, request, &name).await?;
-    if let Some(origin) = origin {
+    let mut warnings = match origin {
         // A manager that lags behind might not know the home that the last deployment has chosen.
-        give_homes(&api.reading().await?.control.view(), &mut request.spec, origin);
-    }
+        Some(origin) => give_homes(&api.reading().await?.control.view(), &mut request.spec, origin),
+        None => Vec::new(),
+    };
     let before = managing.control.view();
-    let mut warnings = check_ports(&*daemon_host, &before, &request.spec.services).await?;
+    warnings.extend(check_ports(&*daemon_host, &before, &request.spec.services).await?);
     for service in &request.spec.services {
         if let Some(sent) = request.registry_logins.get(&service.name) {
             warnings.extend(logins::unused(service, sent));
@@ -103,10 +104,9 @@ pub(crate) async fn plan(
     let (before, prune) = (managing.control.view(), request.prune);
     let origin = origin(&request);
     let mut request = model(&api, &*registry_host, request, &name).await?;
-    if let Some(origin) = origin {
-        give_homes(&before, &mut request.spec, origin);
-    }
-    let warnings = check_ports(&*daemon_host, &before, &request.spec.services).await?;
+    let mut warnings =
+        origin.map(|origin| give_homes(&before, &mut request.spec, origin)).unwrap_or_default();
+    warnings.extend(check_ports(&*daemon_host, &before, &request.spec.services).await?);
     let (done, after) = managing.control.plan_stack(&before, request, prune)?;
     let mut steps = between_views(&before, &after, &name, managing.control.now());
     for step in
