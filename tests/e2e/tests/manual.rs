@@ -60,6 +60,7 @@ mod tests {
         networks: "networks",
         secrets: "secrets",
         project_files: "project-files",
+        project_home: "project-home",
         updates: "updates",
         releases: "releases",
         jobs: "jobs",
