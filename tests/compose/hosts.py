@@ -17,8 +17,11 @@ BOOT = """
 hostname "$0"
 mount -t tmpfs none /run
 mount -t tmpfs none /etc/docker
-[ -z "$1" ] || mount -t tmpfs none "$1"
-"${@:2}" &
+for path in $2; do
+  mkdir -p "$1$path"
+  mount --bind "$1$path" "$path"
+done
+"${@:3}" &
 wait
 """
 
@@ -72,18 +75,21 @@ def directory_in_memory():
 
 
 class Host:
-    """Runs the daemon of `program`, which is Skep or Docker's client. It cannot see the directory `hidden`."""
+    """Runs the daemon of `program`, which is Skep or Docker's client. In place of each directory in `private` it has one of its own."""
 
-    def __init__(self, number, directory, program, hidden=""):
+    def __init__(self, number, directory, program, private=()):
         self.number = number
         self.name = f"host{number}"
         self.address = f"192.168.77.{number}"
         self.program = program
-        self.hidden = hidden
+        self.private = private
+        # Holds the private directories, so that they outlast a power cut.
+        self.disk = directory / f"{self.name}-disk"
         self.data = directory / self.name
         self.log = directory / f"{self.name}.log"
         # Skep names its cgroup after its two directories.
         self.cgroup = hashlib.sha256(f"{self.data} /run/skep".encode()).hexdigest()[:12]
+        self.daemon = ["dockerd", "--cgroup-parent", f"/skep/{self.cgroup}"] if program == DOCKER else [program, "daemon"]
         self.process = None
 
     def boot(self):
@@ -97,11 +103,9 @@ class Host:
             f"-n {name} link set eth0 up",
             f"-n {name} route add default via {SWITCH}",
         )
-        daemon = [self.program, "daemon"]
-        if self.program == DOCKER:
-            daemon = ["dockerd", "--cgroup-parent", f"/skep/{self.cgroup}"]
         enter = f"nsenter --net=/run/netns/{name} unshare --pid --mount-proc --uts --ipc --kill-child".split()
-        command = [*enter, "bash", "-ec", BOOT, name, self.hidden, *daemon, "--data-root", self.data]
+        private = " ".join(map(str, self.private))
+        command = [*enter, "bash", "-ec", BOOT, name, self.disk, private, *self.daemon, "--data-root", self.data]
         with self.log.open("a") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         retry(lambda: self.call("version"))
@@ -140,6 +144,10 @@ class Host:
 
 def form_swarm(manager, *workers):
     manager.call("swarm", "init", "--advertise-addr", manager.address)
+    join_swarm(manager, *workers)
+
+
+def join_swarm(manager, *workers):
     token = manager.call("swarm", "join-token", "--quiet", "worker")
     for worker in workers:
         worker.call("swarm", "join", "--token", token, f"{manager.address}:2377")

@@ -87,7 +87,7 @@ class ThreeHosts(OneHost):
 
     def __init__(self, directory, binary):
         self.projects = directory / "projects"
-        self.hosts = [Host(number, directory, binary, hidden=self.projects) for number in (1, 2, 3)]
+        self.hosts = [Host(number, directory, binary, private=[self.projects]) for number in (1, 2, 3)]
 
     def prepare(self):
         super().prepare()
