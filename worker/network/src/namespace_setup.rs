@@ -5,7 +5,7 @@ use std::os::fd::OwnedFd;
 use std::sync::Arc;
 
 use crate::dns::open_listener;
-use crate::host::links;
+use crate::host::container_side;
 use crate::{Address, Result};
 
 /// The work to do in a container's namespace.
@@ -25,7 +25,7 @@ impl NamespaceSetup {
     /// called in the namespace.
     pub(crate) fn ready(&self) -> Result<Vec<OwnedFd>> {
         if !self.adopted {
-            links::configure_container(&self.addresses, self.egress_source)?;
+            container_side::configure_container(&self.addresses, self.egress_source)?;
         }
         open_listener(&self.container)
     }

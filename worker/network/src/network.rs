@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use crate::check;
 use crate::dns::{Directory, DnsClient, DnsServers, NamedAttachment, RunningServer, serve};
 use crate::firewall::{Exceptions, FirewallMode};
-use crate::host::{ContainerLink, Host, HostThread, links};
+use crate::host::{ContainerLink, Host, HostThread, container_side, links};
 use crate::namespace::in_namespace;
 use crate::namespace_setup::NamespaceSetup;
 use crate::probe::Prober;
@@ -153,7 +153,8 @@ impl Network {
         let (addresses, source) = (sandbox.addresses.clone(), sandbox.egress_source());
         let failure = |source| NetworkError::Listener { container: sandbox.container.clone(), source };
         let namespace = Arc::new(sandbox.namespace.try_clone().map_err(failure)?);
-        in_namespace(namespace, move || links::change_container(&former, &addresses, source)).await??;
+        in_namespace(namespace, move || container_side::change_container(&former, &addresses, source))
+            .await??;
         let names = self.served().get(&sandbox.container).map(|resolver| resolver.places.clone());
         self.directory.remove_container(&names.unwrap_or_default());
         self.connect(sandbox, true).await

@@ -10,7 +10,7 @@ use nix::errno::Errno;
 use crate::family::{Family, from_octets};
 use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm, text};
 use crate::sandbox::Address;
-use crate::sysctl::{self, LOOSE};
+use crate::sysctl::LOOSE;
 use crate::{NetworkError, Result};
 
 /// The group of all our links on the host's side ("sk"); the firewall rules match on it.
@@ -22,7 +22,7 @@ pub const GATEWAY: Ipv4Addr = Ipv4Addr::new(169, 254, 1, 1);
 /// The same for IPv6.
 pub(crate) const GATEWAY6: Ipv6Addr = Ipv6Addr::new(0xfe80, 0, 0, 0, 0, 0, 0, 1);
 /// Each host-side link is a network of its own, so all can share one hardware address.
-const GATEWAY_MAC: [u8; 6] = [0x02, 0x73, 0x6b, 0x00, 0x00, 0x01];
+pub(super) const GATEWAY_MAC: [u8; 6] = [0x02, 0x73, 0x6b, 0x00, 0x00, 0x01];
 
 /// A higher metric than that of the kernel's own route to ::1.
 const LOOPBACK_METRIC: u32 = 0x0001_0000;
@@ -60,11 +60,11 @@ pub(crate) fn container_mac(addresses: &[Address]) -> [u8; 6] {
 }
 
 /// The name of a container's end.
-fn inner_name(addresses: &[Address]) -> &str {
+pub(super) fn inner_name(addresses: &[Address]) -> &str {
     addresses.iter().find_map(|entry| entry.link.name.as_deref()).unwrap_or("eth0")
 }
 
-fn find_inner(socket: &mut NetlinkSocket, name: &str) -> Result<u32> {
+pub(super) fn find_inner(socket: &mut NetlinkSocket, name: &str) -> Result<u32> {
     find(socket, name)?
         .ok_or_else(|| NetworkError::Answer { action: format!("find {name} in the container") })
 }
@@ -163,14 +163,15 @@ pub(crate) fn delete(index: u32) -> Message {
 
 /// Gives a link a single-host address with global scope.
 pub(crate) fn address(index: u32, address: impl Into<IpAddr>) -> Message {
-    scoped_address(index, address.into(), 0)
+    let address = address.into();
+    scoped_address(index, address, Family::of(address).bits(), 0)
 }
 
 /// The same, but the kernel never chooses it as a source address: in IPv4 by host scope (`RT_SCOPE_HOST`), in
 /// IPv6 because it is deprecated from the start.
 pub(super) fn hidden_address(index: u32, address: impl Into<IpAddr>) -> Message {
     let address = address.into();
-    let mut message = scoped_address(index, address, 254);
+    let mut message = scoped_address(index, address, Family::of(address).bits(), 254);
     if address.is_ipv6() {
         // IFA_CACHEINFO: preferred lifetime zero, valid forever.
         message.bytes(6, &[[0; 4], [0xff; 4], [0; 4], [0; 4]].concat());
@@ -178,12 +179,12 @@ pub(super) fn hidden_address(index: u32, address: impl Into<IpAddr>) -> Message 
     message
 }
 
-fn scoped_address(index: u32, address: IpAddr, scope: u8) -> Message {
+pub(super) fn scoped_address(index: u32, address: IpAddr, prefix_bits: u8, scope: u8) -> Message {
     let family = Family::of(address);
     // IFA_F_NODAD: no duplicate detection. Nobody else can have these IPv6 addresses, and they are usable at
     // once.
     let flags = if address.is_ipv6() { 2 } else { 0 };
-    let mut header = [family.number(), family.bits(), flags, scope, 0, 0, 0, 0];
+    let mut header = [family.number(), prefix_bits, flags, scope, 0, 0, 0, 0];
     header[4..8].copy_from_slice(&index.to_ne_bytes());
     let mut message = Message::new(
         rtm::NEW_ADDRESS,
@@ -215,7 +216,7 @@ pub(crate) struct Route {
     pub(crate) source: Option<IpAddr>,
 }
 
-fn route_message(kind: u16, flags: u16, index: u32, route: &Route, action: String) -> Message {
+pub(super) fn route_message(kind: u16, flags: u16, index: u32, route: &Route, action: String) -> Message {
     // Table main, type unicast; scope link if there is no gateway.
     let scope = if route.gateway.is_some() { 0 } else { 253 };
     let family = Family::of(route.destination).number();
@@ -353,114 +354,15 @@ pub(crate) fn state(socket: &mut NetlinkSocket) -> Result<(BTreeSet<u32>, BTreeS
     Ok((links.iter().filter_map(index_if_up).collect(), led))
 }
 
-/// Configures a container's side of a link. Must be called in its namespace.
-pub(crate) fn configure_container(addresses: &[Address], egress_source: Option<Ipv4Addr>) -> Result<()> {
-    let mut socket = NetlinkSocket::route()?;
-    let link = inner_name(addresses);
-    let eth0 = find_inner(&mut socket, link)?;
-    let loopback = find(&mut socket, "lo")?.unwrap_or(1);
-    socket.each(&[without_own_ipv6(eth0)])?;
-    let mut messages = vec![up(loopback), up(eth0)];
-    let sourced = |entry: &Address| egress_source.is_none_or(|source| entry.address == source);
-    let source = addresses.iter().find(|entry| sourced(entry)).or(addresses.first());
-    let four = |entry: &Address| {
-        let subnet = entry.subnet;
-        let first = Ipv4Addr::from_bits(subnet.address.to_bits() & subnet.mask());
-        Some((entry.address.into(), first.into(), subnet.prefix_bits))
-    };
-    messages.extend(container_routes(eth0, GATEWAY.into(), addresses, source, four));
-    if addresses.iter().any(|entry| entry.subnet6.is_some()) {
-        // Must be set before the link comes up. There are no routers, so nothing is accepted from them.
-        for (name, value) in [("disable_ipv6", "0"), ("accept_ra", "0"), ("autoconf", "0")] {
-            sysctl::write(&format!("net/ipv6/conf/{link}/{name}"), value)?;
-        }
-        let six = |entry: &Address| {
-            let subnet = entry.subnet6?;
-            Some((entry.address6()?.into(), subnet.first().into(), subnet.prefix_bits))
-        };
-        let source = source.filter(|entry| entry.subnet6.is_some());
-        let source =
-            source.or_else(|| addresses.iter().find(|entry| entry.subnet6.is_some() && !entry.internal));
-        messages.extend(container_routes(eth0, GATEWAY6.into(), addresses, source, six));
-    }
-    socket.all(&messages, &[])?;
-    let mut sysctls = addresses.iter().flat_map(|entry| &entry.link.sysctls);
-    sysctls
-        .try_for_each(|(name, value)| sysctl::write(&name.replace('.', "/").replace("IFNAME", link), value))
-}
-
-/// Gives a container's side of a link other addresses than the former ones. Must be called in its namespace.
-pub(crate) fn change_container(
-    former: &[Address],
-    addresses: &[Address],
-    egress_source: Option<Ipv4Addr>,
-) -> Result<()> {
-    let mut socket = NetlinkSocket::route()?;
-    let eth0 = find_inner(&mut socket, inner_name(former))?;
-    if inner_name(former) != inner_name(addresses) {
-        // Kernels before 6.2 rename only a link that is down.
-        let down = Message::new(rtm::SET_LINK, 0, &link_header(eth0, 0, UP), "bring a link down");
-        let mut rename = set_link(eth0, 0, "rename a link");
-        rename.text(3, inner_name(addresses));
-        socket.all(&[down, rename], &[])?;
-    }
-    let mut rename = set_link(eth0, 0, "change a hardware address");
-    rename.bytes(1, &container_mac(addresses));
-    socket.all(&[rename], &[])?;
-    // First the new routes: the kernel deletes those whose source address is gone.
-    configure_container(addresses, egress_source)?;
-    let is_gone = |entry: &&Address| addresses.iter().all(|other| other.address != entry.address);
-    let gone: Vec<&Address> = former.iter().filter(is_gone).collect();
-    let subnets = gone.iter().flat_map(|entry| {
-        let four = (IpAddr::from(entry.subnet.address), entry.subnet.prefix_bits);
-        let six = entry.subnet6.map(|subnet| (IpAddr::from(subnet.first()), subnet.prefix_bits));
-        std::iter::once(four).chain(six)
-    });
-    let routes = subnets.map(|(destination, bits)| {
-        let route = Route { destination, bits, gateway: None, source: None };
-        route_message(rtm::DELETE_ROUTE, 0, eth0, &route, format!("delete the route to {destination}/{bits}"))
-    });
-    socket.all(&routes.collect::<Vec<_>>(), &[Errno::ESRCH])?;
-    let gone: Vec<_> =
-        gone.iter().flat_map(|entry| entry.both()).map(|own| delete_address(eth0, own)).collect();
-    socket.all(&gone, &[Errno::EADDRNOTAVAIL])
-}
-
 pub(crate) fn delete_address(index: u32, address: IpAddr) -> Message {
     let family = Family::of(address);
     let mut header = [family.number(), family.bits(), 0, 0, 0, 0, 0, 0];
     header[4..8].copy_from_slice(&index.to_ne_bytes());
     let mut message =
         Message::new(rtm::DELETE_ADDRESS, 0, &header, format!("take the address {address} from a link"));
-    message.address(2, address).address(1, address);
+    // With IFA_LOCAL alone, an IPv4 address matches whatever its prefix is.
+    message.address(2, address);
     message
-}
-
-/// An address, and the first address and prefix length of its subnet.
-type Placed = (IpAddr, IpAddr, u8);
-
-/// The addresses of one family and their routes. Traffic to each network uses the address on it as its
-/// source; all other traffic uses that of `source`.
-fn container_routes(
-    eth0: u32,
-    gateway: IpAddr,
-    addresses: &[Address],
-    source: Option<&Address>,
-    placed: impl Fn(&Address) -> Option<Placed>,
-) -> Vec<Message> {
-    let all: Vec<Placed> = addresses.iter().filter_map(&placed).collect();
-    let mut messages: Vec<_> = all.iter().map(|(own, ..)| address(eth0, *own)).collect();
-    messages.push(route(eth0, &host_route(gateway)));
-    messages.push(neighbour(eth0, gateway, GATEWAY_MAC));
-    let gateway = Some(gateway);
-    messages.extend(all.iter().map(|(own, destination, bits)| {
-        route(eth0, &Route { destination: *destination, bits: *bits, gateway, source: Some(*own) })
-    }));
-    let any = all.first().map(|(own, ..)| *own);
-    let source = source.and_then(|entry| Some(placed(entry)?.0)).or(any);
-    let family = gateway.map_or(Family::V4, Family::of);
-    messages.push(route(eth0, &Route { destination: family.unspecified(), bits: 0, gateway, source }));
-    messages
 }
 
 /// Configures the host's side of a link.

@@ -5,6 +5,7 @@ mod applied;
 mod audit;
 mod checking;
 mod conflicts;
+pub(crate) mod container_side;
 mod containers;
 mod frame;
 mod left_out;
