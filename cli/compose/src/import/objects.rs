@@ -1,6 +1,6 @@
 //! What is read from a running swarm.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
@@ -15,6 +15,8 @@ pub struct SwarmObjects {
     pub networks: Vec<Value>,
     /// The configs (`GET /configs`).
     pub configs: Vec<Value>,
+    /// The `Release` in the specs of Skep's stacks (`GET /stacks/{name}`), by their names.
+    pub release_policies: BTreeMap<String, Value>,
     pub traefik: TraefikOptions,
 }
 

@@ -27,7 +27,7 @@ pub struct StackFile {
 }
 
 impl StackFile {
-    pub(super) fn new(stack: &str, services: Section, declared: Declarations<'_>) -> Self {
+    pub(super) fn new(stack: &str, services: Section, policy: Section, declared: Declarations<'_>) -> Self {
         let mut file = Section::default();
         file.put("name", stack);
         file.put("services", services);
@@ -36,6 +36,7 @@ impl StackFile {
         file.put("volumes", declared.volumes.into_section());
         file.put("secrets", declared.secrets.into_section());
         file.put("configs", declared.configs.into_section());
+        file.put("x-skep", policy);
         let mut tree = file.into_node();
         escape(&mut tree);
         let mut lost = declared.lost;

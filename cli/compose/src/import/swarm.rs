@@ -1,6 +1,7 @@
 //! Sorts the services of a swarm into stacks.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use serde_json::Value;
 use skep_model::{STACK_LABEL, validate_name};
@@ -49,5 +50,15 @@ fn stack_file(
     }
     let mut services = Section::default();
     written.into_iter().for_each(|(key, section)| services.put(&key, section));
-    StackFile::new(stack, services, declared)
+    let policy = swarm.release_policies.get(stack).map(release_policy).unwrap_or_default();
+    StackFile::new(stack, services, policy, declared)
+}
+
+/// The stack's own `x-skep`.
+fn release_policy(policy: &Value) -> Section {
+    let mut section = Section::default();
+    section.put("on_failure", policy["OnFailure"].as_str().map(str::to_owned));
+    let timeout = policy["Timeout"].as_u64().map(Duration::from_nanos);
+    section.put("timeout", timeout.map(|timeout| format!("{}ms", timeout.as_millis())));
+    section
 }

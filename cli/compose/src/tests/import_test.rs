@@ -106,6 +106,7 @@ fn swarm(spec: &StackSpec) -> SwarmObjects {
     let configs = spec.configs.iter().map(|own| json!({"Spec": skep_rest::ContentSpec::from(&own.spec)}));
     SwarmObjects {
         traefik: TraefikOptions::default(),
+        release_policies: Default::default(),
         cluster: Value::Null,
         services: services.collect(),
         networks: spec.networks.iter().map(network).collect(),
@@ -167,6 +168,7 @@ fn what_skep_refuses_is_left_out() {
 fn what_belongs_to_no_stack_is_named() {
     let swarm = SwarmObjects {
         traefik: TraefikOptions::default(),
+        release_policies: Default::default(),
         cluster: json!({"DefaultAddrPool": ["10.0.0.0/8"], "SubnetSize": 24}),
         services: vec![json!({"Spec": {
             "Name": "lone",
@@ -198,4 +200,19 @@ fn what_belongs_to_no_stack_is_named() {
     assert!(!file.text.contains("driver: fluentd"), "{}", file.text);
     assert!(World::default().load(&[&file.text]).is_ok(), "{}", file.text);
     assert!(file.text.contains("networks:\n  shared:\n    external: true\n"), "{}", file.text);
+}
+
+#[test]
+fn a_stack_keeps_its_own_settings() {
+    let spec = json!({
+        "Name": "shop_web", "Labels": {"com.docker.stack.namespace": "shop"},
+        "TaskTemplate": {"ContainerSpec": {"Image": "web"}},
+    });
+    let release_policies =
+        [("shop".into(), json!({"OnFailure": "rollback", "Timeout": 2_000_000_000}))].into();
+    let swarm =
+        SwarmObjects { services: vec![json!({"Spec": spec})], release_policies, ..SwarmObjects::default() };
+    let file = stack_files(&swarm).remove(0);
+    assert!(file.text.contains("on_failure: rollback") && file.text.contains("2000ms"), "{file:?}");
+    assert!(file.lost.is_empty(), "{file:?}");
 }

@@ -1,6 +1,6 @@
 //! The command: asks an engine for its swarm and writes stack files.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -56,8 +56,17 @@ impl Import {
             services: engine.list("/services").await?,
             networks: engine.list("/networks").await?,
             configs: engine.list("/configs").await?,
+            release_policies: BTreeMap::new(),
             traefik,
         };
+        // Docker has no such calls.
+        for stack in engine.list("/stacks").await.unwrap_or_default() {
+            let name = stack["Name"].as_str().unwrap_or_default();
+            let mut shown: Value = engine.get(&format!("/stacks/{name}")).await?;
+            swarm
+                .release_policies
+                .extend(shown.pointer_mut("/Spec/Release").map(|it| (name.to_owned(), it.take())));
+        }
         for id in swarm.missing_networks() {
             // Skep names such a network instead, and does not know it by an id.
             swarm.networks.extend(engine.get::<Value>(&format!("/networks/{id}")).await.ok());
