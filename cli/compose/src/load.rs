@@ -33,6 +33,8 @@ pub struct Outline {
     pub services: Vec<String>,
     /// The directories to create for the services that are deployed.
     pub host_paths: Vec<HostPath>,
+    /// The sources of bind mounts that are written as relative paths, here as absolute ones.
+    pub relative_sources: Vec<String>,
     /// The full names of the services that have neither `restart` nor `deploy.restart_policy`.
     pub without_restart: Vec<String>,
     /// Whether some service is restarted because its `restart` says so.
@@ -88,6 +90,7 @@ pub fn outline(sources: &[Source<'_>], caller: Caller<'_>) -> Outline {
         Outline {
             services,
             host_paths: host_paths(&tree, profiles, caller),
+            relative_sources: std::mem::take(&mut out.relative_sources),
             profiles: each().map(|(key, own)| (key, texts(own.list("profiles")))).collect(),
             container_names: each()
                 .filter_map(|(key, own)| Some((own.text_at("container_name")?.to_owned(), key)))

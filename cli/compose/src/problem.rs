@@ -81,6 +81,8 @@ pub(crate) struct Diagnostics {
     pub(crate) budget: Rc<Budget>,
     /// Where the budget was first found to be exceeded. Work is skipped from there on, so other diagnostics may be wrong.
     pub(crate) over_budget: Option<Diagnostic>,
+    /// The sources of bind mounts that were made absolute. The tree no longer says how they were written.
+    pub(crate) relative_sources: Vec<String>,
 }
 
 impl Diagnostics {

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Args, ValueEnum};
+use clap::{Args, FromArgMatches, ValueEnum};
 use skep_client::{Client, Failure};
 use skep_compose::Outline;
 use skep_model::units::parse_duration;
@@ -85,7 +85,13 @@ pub(crate) struct Up {
     /// one above it with a compose file].
     #[arg(value_name = "SERVICE|FILE")]
     file: Vec<PathBuf>,
+    /// For `skep service run`: the full names of the deployed services, which stay as they are.
+    #[arg(skip)]
+    for_run: Option<Vec<String>>,
 }
+
+/// The label of a service that is deployed only so that one-off commands can run in it.
+pub(crate) const FOR_RUN_LABEL: &str = "skep.only-for-run";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Pull {
@@ -111,6 +117,19 @@ impl Pull {
 }
 
 impl Up {
+    /// Deploys the service with this key without tasks, and the dependencies that are not among the `deployed` ones.
+    pub(crate) fn for_run(key: &str, no_deps: bool, deployed: Vec<String>) -> Result<Self, Failure> {
+        let scale = format!("--scale={key}=0");
+        // Named once, it might be taken for a directory.
+        let words = ["up", "--quiet", &scale]
+            .into_iter()
+            .chain(no_deps.then_some("--no-deps"))
+            .chain(["--", key, key]);
+        let matches = Self::augment_args(clap::Command::new("up")).try_get_matches_from(words);
+        let up = matches.and_then(|matches| Self::from_arg_matches(&matches));
+        Ok(Self { for_run: Some(deployed), ..up.map_err(|error| Failure::Invalid(error.to_string()))? })
+    }
+
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let dry_run = self.release.dry_run;
         // Read the file first: an invalid file must not leave a daemon running.
@@ -134,7 +153,7 @@ impl Up {
             spec,
             builds,
             host_paths: outline.host_paths.clone(),
-            project_directory: file.directory(),
+            project_directory: file.directory(&outline),
             has_home: true,
             prune: self.prune && chosen.is_empty(),
             detach: false,
@@ -161,7 +180,7 @@ impl Up {
         let orphans = if has_orphans { orphans(client, &mut deployment).await? } else { Vec::new() };
         // Otherwise some addresses are still about to go.
         let prints_addresses = orphans.is_empty() && self.from_docker.is_none();
-        deployment.prints_addresses = prints_addresses;
+        deployment.prints_addresses = prints_addresses && self.for_run.is_none();
         match &self.from_docker {
             Some(socket) => Box::pin(migration::move_in(client, socket, deployment, self.yes)).await?,
             None => deploy(client, deployment).await?,
@@ -207,8 +226,19 @@ impl Up {
     fn select(&self, deployment: &mut Deployment, chosen: &[String], declared: &[String]) {
         if !chosen.is_empty() {
             let mut names = with_dependencies(&deployment.spec, chosen);
-            names.retain(|name| !self.no_deps || chosen.contains(name));
+            let stays = |name: &String| {
+                self.no_deps || self.for_run.iter().flatten().any(|deployed| deployed == name)
+            };
+            names.retain(|name| chosen.contains(name) || !stays(name));
             deployment.limit_to(&names);
+        }
+        for spec in deployment
+            .spec
+            .services
+            .iter_mut()
+            .filter(|it| self.for_run.is_some() && chosen.contains(&it.name))
+        {
+            spec.labels.insert(FOR_RUN_LABEL.into(), "true".into());
         }
         let stack = &deployment.spec;
         let declared = declared.iter().map(|key| format!("{}_{key}", stack.name));

@@ -9,7 +9,7 @@ use skep_model::{
 };
 use skep_store::{Scratch, View};
 
-use crate::handover::has_data;
+use crate::handover::has_volumes;
 use crate::reconciler::Reconciler;
 use crate::runs::has_begun;
 use crate::update::Staleness;
@@ -68,7 +68,7 @@ pub fn stranded_by_drain(view: &View, node: &Node, now: Timestamp) -> BTreeMap<S
             && task.status.state == TaskState::Running
             && task.network_of.is_none()
             && view.network_sharers(&service.spec.name).next().is_none()
-            && !has_data(view, task)
+            && !has_volumes(view, task)
             && !has_begun(view, task)
             && !service.has_open_update()
     };

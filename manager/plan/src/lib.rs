@@ -85,7 +85,7 @@ pub use driver::{Driver, planners};
 pub use enforcer::Enforcer;
 pub use forecast::{stranded_by_drain, unplaceable};
 pub use global::Global;
-pub use handover::Handovers;
+pub use handover::{Handovers, data_prevents_overlap};
 pub use history::kept_revision;
 pub use history::{
     NewRevision, Pruning, RolledBack, StackHistory, StackState, current_revision, default_target,
@@ -119,4 +119,4 @@ pub use shared_network::SharedNetworks;
 pub use steps::{Steps, cancelled_step};
 pub use take_back::taken_back;
 pub use update::{Staleness, Updater, judge_canary};
-pub use volumes::{VolumeRecords, fit_together, groups, task_data, user_of};
+pub use volumes::{VolumeRecords, copied_files, fit_together, groups, is_host_path, task_data, user_of};

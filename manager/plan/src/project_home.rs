@@ -65,14 +65,17 @@ fn own_home(view: &View, service: &Service) -> Option<NodeId> {
     home.or_else(|| node_of(view, service).filter(|_| keeps_its_node && spec.is_single()))
 }
 
-/// The node on which the service's program has last run. A successor that was only prepared has written nothing.
+/// Whether its program has run. A successor that was only prepared has written nothing.
+pub(crate) fn has_started(task: &Task) -> bool {
+    let mut states = task.timeline.iter().map(|(state, _)| *state).chain([task.status.state]);
+    task.status.state != TaskState::Rejected
+        && states.any(|state| matches!(state, TaskState::Starting | TaskState::Running))
+}
+
+/// The node on which the service's program has last run.
 pub(crate) fn last_node(view: &View, service: ServiceId) -> Option<NodeId> {
-    let has_started = |task: &&Arc<Task>| {
-        let mut states = task.timeline.iter().map(|(state, _)| *state).chain([task.status.state]);
-        task.status.state != TaskState::Rejected
-            && states.any(|state| matches!(state, TaskState::Starting | TaskState::Running))
-    };
-    view.service_tasks(service).filter(has_started).max_by_key(|task| (task.meta.created_at, task.id))?.node
+    let started = view.service_tasks(service).filter(|task| has_started(task));
+    started.max_by_key(|task| (task.meta.created_at, task.id))?.node
 }
 
 /// The same, if that node can be a home.
@@ -98,9 +101,6 @@ fn most_common(nodes: impl Iterator<Item = NodeId>) -> Option<NodeId> {
 /// The home of a stack that has no tasks.
 fn first_home(view: &View, stack: &StackSpec, origin: ProjectOrigin) -> Option<NodeId> {
     let asked = origin.node.filter(|id| view.node(*id).is_some_and(|node| takes_tasks(node)));
-    if origin.is_local && asked.is_some() {
-        return asked;
-    }
     // After `skep down`, its volumes are still there.
     let of_its_data = || {
         let records = view.volumes().filter(|it| stack.services.iter().any(|spec| spec.name == it.service));
@@ -121,6 +121,7 @@ fn first_home(view: &View, stack: &StackSpec, origin: ProjectOrigin) -> Option<N
         nodes.map(|node| node.id).min_by_key(|id| (view.active_on_node(*id), *id))
     };
     of_its_data()
+        .or(asked.filter(|_| origin.is_local))
         .or_else(of_neighbours)
         .or(asked.filter(|_| stack.services.iter().any(means_a_host)))
         .or_else(least_busy)

@@ -65,7 +65,10 @@ fn plan_service(view: &View, now: Timestamp, service: &Service, replicas: usize,
     } else {
         let why = StopReason::Scaled { replicas: replicas as u64 };
         let spec = &service.spec;
-        let is_bound = |slot| Slot::of_service(view, service, slot).records().next().is_some();
+        let is_bound = |number| {
+            let slot = Slot::of_service(view, service, number);
+            slot.records().chain(slot.host_path_records()).next().is_some()
+        };
         let has_data = !spec.binding_volumes(service.id, 1).is_empty()
             || ((spec.has_named_volumes() || spec.keeps_data())
                 && view.wanted_slots(service.id, 1).any(is_bound));

@@ -214,7 +214,7 @@ fn start(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan:
         return;
     }
     let replaces = task.restarts.as_deref().and_then(|history| history.replaces);
-    let stops_first = config_of(service).order == UpdateOrder::StopFirst;
+    let stops_first = config_of(view, service).order == UpdateOrder::StopFirst;
     let others: Vec<_> =
         in_same_slot(view, task).filter(|other| stops_first || Some(other.id) == replaces).collect();
     let turn = |it: &Task| (it.desired == TaskState::Ready, it.spec_version, it.meta.created_at, it.id);

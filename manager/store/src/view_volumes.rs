@@ -72,6 +72,17 @@ impl View {
             .filter_map(|it| tables.volumes.get(&it.2))
     }
 
+    /// The same in all its slots.
+    pub fn anonymous_volumes_of_service(
+        &self,
+        service: &str,
+    ) -> impl Iterator<Item = &Arc<Volume>> + use<'_> {
+        let tables = self.reading(&[Kind::Volume]);
+        let end = |slot, id| (service.to_owned(), slot, VolumeId::new(id));
+        let keys = tables.indexes.anonymous_volumes.range(end(0, 0)..=end(u32::MAX, u128::MAX));
+        keys.filter_map(|key| tables.volumes.get(&key.2))
+    }
+
     /// All records of volumes, by id.
     pub fn volumes(&self) -> impl Iterator<Item = &Arc<Volume>> {
         self.reading(&[Kind::Volume]).volumes.values()

@@ -7,10 +7,11 @@ use futures::StreamExt;
 use futures::stream::BoxStream;
 use parking_lot::Mutex;
 use skep_api::{DaemonFacts, DaemonHost, HostCheck, HostError};
+use skep_archive::ProjectArchive;
 use skep_engine::{DiskSpace, DiskUser, EngineEvent};
 use skep_macros::boxed_async;
 use skep_model::{Diagnosis, Finding, Inquiry, Notice, Protocol, Receiver};
-use skep_rest::Event;
+use skep_rest::{Event, NodePath};
 use tokio::sync::broadcast;
 
 use super::engine::EngineAccess;
@@ -61,6 +62,15 @@ impl DaemonHost for NodeDaemon {
             Some(engine) => engine.containers.store.port_in_use(protocol, port),
             None => skep_engine::port_in_use(protocol, port),
         }
+    }
+
+    async fn look_at_path(&self, path: String, modified: Option<u64>) -> NodePath {
+        let look = move || {
+            let Ok(real) = std::fs::canonicalize(path) else { return NodePath::default() };
+            let archive = modified.and_then(|modified| ProjectArchive::at(&real, modified).ok());
+            NodePath { exists: true, digest: archive.map(|archive| archive.digest).unwrap_or_default() }
+        };
+        self.node.env.spawn_blocking("path", look).await.unwrap_or_default()
     }
 
     async fn full_disk_advice(&self) -> Option<String> {

@@ -75,6 +75,8 @@ pub struct TaskData {
     pub directories: Vec<String>,
     /// The targets at which it gets the copy of a project file, in place of any bind mount.
     pub copies: Vec<String>,
+    /// Whether it is left running although it has never been healthy, if it has written to its volumes or directories by then.
+    pub waits_for_health_once_written: bool,
 }
 
 /// A task that was assigned before its service kept anonymous volumes and directories.
@@ -88,7 +90,7 @@ pub struct AdoptedTask {
     pub data: TaskData,
 }
 
-/// The name of the volume that stands for a directory of a project. Stored records and backups depend on the result.
+/// The name of the volume that stands for a file or directory of the host. Stored records and backups depend on the result.
 pub fn directory_volume(path: &str) -> String {
     let path = crate::clean_path(path);
     let last = path.rsplit('/').next().unwrap_or_default().chars();

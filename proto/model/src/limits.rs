@@ -6,6 +6,9 @@ use std::time::Duration;
 
 /// Longest name of a service, network or stack, in bytes.
 pub const NAME_BYTES_MAX: usize = 63;
+/// The name of a service, which is that of its stack and its own. A longer one than [`NAME_BYTES_MAX`] is no name in DNS, so
+/// other services use its alias.
+pub const SERVICE_NAME_BYTES_MAX: usize = 2 * NAME_BYTES_MAX + 1;
 /// Longest name of a standalone container, of a network of one node, or of an alias there, in bytes. DNS has room for
 /// 253 (RFC 1035), and Docker has no limit.
 pub const LOCAL_NAME_BYTES_MAX: usize = 1024;
@@ -266,6 +269,11 @@ pub const REBALANCE_READY: Duration = Duration::from_secs(30);
 pub const REBALANCE_WINDOW: Duration = Duration::from_secs(300);
 /// How long after a task's last change its node may still report a volume that the task created.
 pub const VOLUME_REPORT_WAIT: Duration = Duration::from_secs(60);
+/// How long a task waits for a node that is down, if all its data there is in paths outside its project. A large server takes
+/// several minutes to reboot.
+pub const HOST_PATH_WAIT: Duration = Duration::from_secs(600);
+/// Paths about which one call can ask the nodes.
+pub const ASKED_PATHS_MAX: usize = 256;
 /// Other nodes that can keep a copy of a volume.
 pub const VOLUME_COPIES_MAX: u32 = 8;
 /// Time between two copies of a volume.

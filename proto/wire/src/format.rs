@@ -17,7 +17,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1084,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1086,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );
@@ -63,7 +63,7 @@ fn of_object(object: &Object) -> (u32, &'static str) {
     if matches!(object, Object::StackAccess(access) if !access.auth_hosts.is_empty()) {
         return (Cluster::FORMAT_AUTH_HOSTS, "the record of a forward_auth");
     }
-    if let Some(what) = for_release_states(object) {
+    if let Some(what) = for_format_10(object) {
         return (Cluster::FORMAT_RELEASE_STATES, what);
     }
     if let Some(what) = for_pipelines(object) {
@@ -151,14 +151,20 @@ fn has_open_ports(status: &TaskStatus) -> bool {
     status.container.as_ref().is_some_and(|container| !container.open_ports.is_empty())
 }
 
-/// What format 10 has added for the states of releases, if the object has any of it.
-fn for_release_states(object: &Object) -> Option<&'static str> {
+/// What format 10 has added, if the object has any of it.
+fn for_format_10(object: &Object) -> Option<&'static str> {
     let is_monitored =
         |status: &TaskStatus| status.container.iter().any(|it| it.monitored_ms.is_some() || it.may_take_over);
     match object {
         // A setting in its spec may need a later format.
         Object::Service(own) if own.spec.needed_format().0 > Cluster::FORMAT_RELEASE_STATES => None,
         Object::Service(own) if own.releases.is_some() => Some("the state of a release"),
+        Object::Service(own)
+            if own.spec.task.container.project_files.iter().any(|it| it.writable.is_some()) =>
+        {
+            Some("a writable copy of a project's file")
+        }
+        Object::Volume(own) if !own.image.is_empty() => Some("the image that has used a volume"),
         Object::Task(own) if is_monitored(&own.status) => Some("the running time of a task"),
         Object::TaskRecord(own) if is_monitored(&own.status) => Some("the running time of a task"),
         Object::Secret(own) if !own.purged.is_empty() => Some("the record of a purge"),

@@ -94,15 +94,21 @@ mod tests {
 
     #[test]
     fn a_database_keeps_its_image_through_down_and_up() {
-        let mut shop =
-            Shop::new(&[("db", "volumes: [rows:/rows]"), ("web", "depends_on: [db], profiles: [web]")]);
+        let mut shop = Shop::new(&[
+            ("db", "volumes: [rows:/rows]"),
+            ("cron", "volumes: [rows:/rows]"),
+            ("web", "depends_on: [db], profiles: [web]"),
+        ]);
         shop.publish(1);
         assert!(shop.skep("up --pull never").failed().contains("leave out --pull never"));
         shop.skep("up").ok();
         shop.skep("down").ok();
         shop.publish(2);
-        assert!(shop.skep("up").err.contains("It starts on its earlier data"));
-        assert_eq!(shop.versions(&["db"]), "1");
+        // Not even the node remembers the older one.
+        shop.skep(&format!("pull {IMAGE}")).ok();
+        let said = shop.skep("up");
+        assert!(said.err.contains("To take that: skep up --pull always cron db"), "{said:?}");
+        assert_eq!(shop.versions(&["db", "cron"]), "11");
         shop.registry.stop();
         assert!(shop.skep("up --pull always").failed().contains("cannot pull"));
     }

@@ -55,6 +55,7 @@ const TABLE: &[(&str, &[&str])] = &[
         &[
             "skep-alerts",
             "skep-api",
+            "skep-archive",
             "skep-build",
             "skep-data",
             "skep-durable",

@@ -135,6 +135,10 @@ fn network(field: &Field<'_>, caller: Caller<'_>, out: &mut Diagnostics) -> Decl
             _ => {}
         }
     }
+    // Files switch IPv6 with a variable, and leave its subnet in.
+    if !spec.ipv6 && spec.subnet6.take().is_some() {
+        field.warn(out, "the IPv6 subnet has no effect without 'enable_ipv6: true'");
+    }
     spec.labels.insert(STACK_LABEL.to_owned(), caller.project.to_owned());
     spec.name = name;
     DeclaredNetwork { spec, external, used: false }

@@ -9,6 +9,8 @@ use skep_model::{
 };
 
 use super::declared::DeclaredObjects;
+use super::static_address::has_static_address;
+use crate::Dialect;
 use crate::keys::EXTENSION;
 use crate::reader::{Diagnostics, Field};
 
@@ -19,6 +21,7 @@ pub(super) fn routes(
     entries: &[Field<'_>],
     spec: &mut ServiceSpec,
     declared: &DeclaredObjects,
+    dialect: Dialect,
     out: &mut Diagnostics,
 ) {
     let find = |key: &str| entries.iter().find(|entry| entry.key == key);
@@ -40,12 +43,15 @@ pub(super) fn routes(
     let config = find("deploy").and_then(|deploy| deploy.node.entry("update_config"));
     let has_order = config.is_some_and(|config| config.value.entry("order").is_some());
     // Otherwise a service with one replica would answer 503 during each update.
-    if spec.is_proxied() && !has_order && (spec.canary.is_some() || can_run_twice(spec)) {
+    let keeps_address =
+        dialect == Dialect::Compose && spec.is_single() && find("networks").is_some_and(has_static_address);
+    if spec.is_proxied() && !has_order && (spec.canary.is_some() || (can_run_twice(spec) && !keeps_address)) {
         spec.update.get_or_insert_default().order = UpdateOrder::StartFirst;
     }
 }
 
-/// Whether an old and a new task can run side by side without sharing data or a place.
+/// Whether an old and a new task can run side by side without sharing data or a place. The image's volumes are not known here;
+/// managers change the order once a task has written to one.
 fn can_run_twice(spec: &ServiceSpec) -> bool {
     let writes = spec
         .task

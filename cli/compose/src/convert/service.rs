@@ -26,6 +26,17 @@ use crate::reader::{Diagnostics, Field};
 /// Label in which Docker's tools keep the image's name as written in the file.
 const IMAGE_LABEL: &str = "com.docker.stack.image";
 
+/// Other services reach it by its key, so that must be a name in DNS.
+fn check_key(field: &Field<'_>, out: &mut Diagnostics) {
+    let (length, most) = (field.key.len(), skep_model::limits::NAME_BYTES_MAX);
+    if length > most {
+        field.refuse(
+            out,
+            format!("the name has {length} characters, and DNS allows at most {most}: choose a shorter one"),
+        );
+    }
+}
+
 /// Reads one service. `names` are the sorted keys of all services in the file.
 pub(super) fn service(
     field: &Field<'_>,
@@ -34,6 +45,7 @@ pub(super) fn service(
     out: &mut Diagnostics,
 ) -> ServiceSpec {
     let mut spec = ServiceSpec { name: caller.full_name(field.key), ..ServiceSpec::default() };
+    check_key(field, out);
     let entries = field.entries(out);
     let find = |key: &str| entries.iter().find(|entry| entry.key == key);
     for entry in &entries {
@@ -60,7 +72,7 @@ pub(super) fn service(
         warn_of_contexts(entry, out);
     }
     release(&entries, &mut spec, caller, out);
-    routes(&entries, &mut spec, declared, out);
+    routes(&entries, &mut spec, declared, caller.dialect, out);
     spec.volume_policies = declared.volumes.policies_of(&spec);
     if spec.task.container.image.is_empty() && find("build").is_some_and(|entry| !entry.node.is_null()) {
         spec.task.container.image = image_name(caller, field.key);

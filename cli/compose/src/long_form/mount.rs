@@ -107,7 +107,9 @@ fn normalize(item: &mut Node, options: LoadOptions<'_>, path: &str, out: &mut Di
             continue;
         }
         if is_bind && entry.key == "source" {
+            let is_relative = !scalar.text.starts_with(['/', '~']);
             scalar.text = options.caller.absolute(&scalar.text);
+            out.relative_sources.extend(is_relative.then(|| scalar.text.clone()));
         }
         if entry.key == "target" && !scalar.text.starts_with('/') {
             let text = scalar.text.trim_start_matches("./");

@@ -176,6 +176,15 @@ fn only_a_single_replica_under_compose_gets_its_static_address() {
     assert_eq!(counts(world.up(&[&file("")]).unwrap()), (1, 0));
     assert_eq!(counts(world.up(&[&file("scale: 2")]).unwrap()), (0, 1));
     assert_eq!(counts(world.load(&[&file("")]).unwrap()), (0, 1));
+    assert_eq!(counts(world.up(&[&file("x-skep: {http: a.localhost}")]).unwrap()), (1, 0));
+}
+
+#[test]
+fn an_ipv6_subnet_has_no_effect_while_ipv6_is_off() {
+    let file = "services: {wazuh.manager: {image: a}}
+networks: {default: {enable_ipv6: false, ipam: {config: [{subnet: 'fd00:1::/64'}]}}}";
+    let loaded = World::default().up(&[file]).unwrap();
+    assert_eq!((loaded.spec.networks[0].subnet6, loaded.warnings.len()), (None, 1));
 }
 
 #[test]

@@ -141,7 +141,6 @@ networks:
 fn what_a_network_cannot_be_is_reported_with_its_place() {
     for (network, reported) in [
         ("{enable_ipv6: maybe}", "networks.app.enable_ipv6"),
-        ("{ipam: {config: [{subnet: \"fd00:1::/64\"}]}}", "enable IPv6 for the network"),
         ("{enable_ipv6: true, ipam: {config: [{subnet: \"ff02::/64\"}]}}", "is not for hosts"),
         ("{ipam: {config: [{subnet: x}]}}", "networks.app.ipam.config[0].subnet"),
         (

@@ -103,6 +103,10 @@ impl Drain {
         let held = volumes::on(client, &id).await;
         self.check(&held)?;
         self.check_services(client, &id).await?;
+        // Afterwards, their records have followed the tasks.
+        for path in held.iter().filter(|it| it.host_path) {
+            volumes::warn_of_host_path(&path.service, path.slot, &path.directory, &path.hostname);
+        }
         // The results of earlier operations say nothing about this drain.
         let earlier: BTreeSet<String> =
             held.into_iter().filter_map(|it| Some(it.protection?.operation?.id)).collect();
@@ -143,7 +147,9 @@ impl Drain {
             empty =
                 if left.is_empty() && tasks == 0 && outstanding.waiting.is_empty() { empty + 1 } else { 0 };
             if empty > if outstanding.unplaced.is_empty() { 0 } else { LOOKS_PATIENT } {
-                volumes::warn(&volumes::on(client, &id).await, false);
+                let mut unmoved = volumes::on(client, &id).await;
+                unmoved.retain(|volume| !volume.host_path);
+                volumes::warn(&unmoved, false);
                 return self.report(&outstanding);
             }
             stuck =

@@ -14,8 +14,11 @@ pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
 
 /// Warns of each volume of a node that was drained or, with `removed`, removed.
 pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
+    for SwarmVolume { hostname, service, slot, directory, .. } in volumes.iter().filter(|it| it.host_path) {
+        warn_of_host_path(service, *slot, directory, hostname);
+    }
     for SwarmVolume { name, hostname, node_state, service, slot, protection, in_use, directory, .. } in
-        volumes
+        volumes.iter().filter(|it| !it.host_path)
     {
         let protection = protection.clone().unwrap_or_default();
         let has_copy = protection.copies.iter().any(|copy| !copy.time.is_empty());
@@ -48,4 +51,10 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
         };
         output::warning(&format!("WARNING: volume {name} is on {hostname}, so {outcome}"));
     }
+}
+
+pub(super) fn warn_of_host_path(service: &str, slot: u32, path: &str, host: &str) {
+    output::warning(&format!(
+        "WARNING: what {service}.{slot} has written to {path} stays on {host}: on another node, it has that node's {path}"
+    ));
 }

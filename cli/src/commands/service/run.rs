@@ -6,13 +6,15 @@ use std::time::Duration;
 use clap::Args;
 use skep_client::{Client, Failure, Nothing};
 use skep_model::TaskMessageKind;
-use skep_rest::{ExecCreated, ExecInspect, OneOffCreate, Task};
+use skep_rest::{ExecCreated, ExecInspect, Info, OneOffCreate, Task};
 
 use super::flags::variables::read;
 use super::one;
 use crate::commands::container::exec::carry_one_off;
 use crate::commands::container::signals::{OnSignal, Signals};
 use crate::commands::project_names::service_here;
+use crate::commands::stack_services::of_stack;
+use crate::commands::up::{FOR_RUN_LABEL, Up};
 use crate::exit_code::not_run;
 use crate::output;
 
@@ -57,9 +59,9 @@ pub(crate) struct Run {
     /// As in Compose; standard input is always forwarded.
     #[arg(short = 'i', long = "interactive")]
     _interactive: bool,
-    /// As in Compose; other services are never started.
-    #[arg(long = "no-deps")]
-    _no_deps: bool,
+    /// Do not start the dependencies of a service that is not deployed yet.
+    #[arg(long)]
+    no_deps: bool,
     /// As in Compose; the container is always removed when its task leaves the history.
     #[arg(long = "rm")]
     _rm: bool,
@@ -73,6 +75,9 @@ impl Run {
         let Some((name, command)) = self.words.split_first() else { return Ok(()) };
         let request = self.request(command.strip_prefix(&["--".to_owned()]).unwrap_or(command))?;
         let short = Box::pin(service_here(client, name)).await;
+        if let Some(short) = short.as_ref().filter(|short| short.is_key) {
+            Box::pin(self.deploy_if_needed(client, name, &short.full)).await?;
+        }
         let service = one(client, short.as_ref().map_or(name, |it| &it.full)).await?;
         let mut signals = Signals::listen(OnSignal::Stops)?;
         let ExecCreated { id } = client.post(&format!("/services/{}/run", service.id), &request).await?;
@@ -89,6 +94,29 @@ impl Run {
             _ = following => {}
         }
         Err(Failure::Ended(INTERRUPTED))
+    }
+
+    /// A setup command may come before the first `skep up`, and a tool behind a profile is never started by it.
+    async fn deploy_if_needed(&self, client: &Client, key: &str, full_name: &str) -> Result<(), Failure> {
+        let Some(stack) = full_name.strip_suffix(&format!("_{key}")) else { return Ok(()) };
+        // `skep up` starts a daemon and a swarm if there are none.
+        let deployed = match of_stack(client, stack).await {
+            Err(Failure::NotRunning { .. } | Failure::Daemon { status: 503, .. })
+                if !is_in_swarm(client).await =>
+            {
+                Vec::new()
+            }
+            services => services?,
+        };
+        let own = deployed.iter().find(|service| service.spec.name == full_name);
+        if own.is_some_and(|own| !own.spec.labels.iter().any(|labels| labels.contains_key(FOR_RUN_LABEL))) {
+            return Ok(());
+        }
+        if own.is_none() {
+            output::warning(&format!("Deploying {full_name} without tasks, to run the command in it"));
+        }
+        let names = deployed.into_iter().map(|service| service.spec.name).collect();
+        Up::for_run(key, self.no_deps, names)?.run(client).await
     }
 
     fn request(&self, command: &[String]) -> Result<OneOffCreate, Failure> {
@@ -111,6 +139,10 @@ impl Run {
             detach: self.detach,
         })
     }
+}
+
+async fn is_in_swarm(client: &Client) -> bool {
+    client.get::<Info>("/info").await.is_ok_and(|info| info.swarm.local_node_state != "inactive")
 }
 
 async fn follow(client: &Client, id: &str, request: &OneOffCreate) -> Result<(), Failure> {

@@ -147,14 +147,12 @@ async fn attempt(
     if !client.is_swarm() && spec.services.iter().any(|service| !service.volume_policies.is_empty()) {
         check_daemon_protects_volumes(client).await?;
     }
-    if let Some(directory) = &deployment.project_directory {
-        Box::pin(project_files::send(client, directory, &deployment.selection.declared, &mut spec)).await?;
-    }
+    let reruns = Box::pin(project_files::resolve(client, deployment, &mut spec)).await?;
     let mut pins = images::build(client, deployment, &spec).await?;
     images::pin(client, &mut pins, &mut spec, resolve_image).await?;
     let moved = Box::pin(moved_tags::decide(client, deployment, &pins, &mut spec)).await?;
     deployed::keep_order(client, &mut spec).await?;
-    let request = request_for(client, deployment, &spec, ticket).await?;
+    let request = request_for(client, deployment, &spec, ticket, reruns).await?;
     let path = stack_path(&spec.name);
     if release.dry_run {
         return plan::show(client, &path, &request, &release.plan, &deployment.selection.left_out, &moved)
@@ -215,7 +213,9 @@ async fn request_for(
     deployment: &Deployment,
     spec: &StackSpec,
     ticket: Option<StackTicket>,
+    mut recreate: Vec<String>,
 ) -> Result<StackDeploy, Failure> {
+    recreate.extend(deployment.selection.recreate.iter().cloned());
     let Deployment { ref release, prune, with_registry_auth, .. } = *deployment;
     let origin = if deployment.has_home {
         let node_id = client.get::<Info>("/info").await?.swarm.node_id;
@@ -231,7 +231,7 @@ async fn request_for(
         if_revision: release.if_revision,
         ticket,
         accepts_unhealthy: deployment.allows_unhealthy && spec.release.is_none(),
-        recreate: deployment.selection.recreate.clone(),
+        recreate,
         ..StackDeploy::new(spec, prune)
     })
 }

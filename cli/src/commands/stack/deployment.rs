@@ -1,12 +1,12 @@
 //! What is to be deployed, and how.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::ValueEnum;
 use skep_compose::{HostPath, StackBuild};
 use skep_model::{ServiceSpec, StackSpec};
 
+use super::project_files::ProjectDirectory;
 use super::{PullRules, ReleaseFlags};
 
 /// When to ask a registry for the digest of an image's tag.
@@ -30,7 +30,7 @@ pub(crate) struct Deployment {
     /// The directories to create on this host.
     pub(crate) host_paths: Vec<HostPath>,
     /// The directory of the project, if its configuration is sent with the release.
-    pub(crate) project_directory: Option<PathBuf>,
+    pub(crate) project_directory: Option<ProjectDirectory>,
     /// Whether the services get a home.
     pub(crate) has_home: bool,
     pub(crate) prune: bool,

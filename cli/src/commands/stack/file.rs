@@ -11,6 +11,7 @@ use skep_compose::{
 use skep_model::StackSpec;
 
 use super::file_names::{compose_file, dot_env, override_of, split};
+use super::project_files::ProjectDirectory;
 use super::variables::Variables;
 use crate::output;
 
@@ -67,8 +68,9 @@ impl ComposeFile {
     }
 
     /// The directory with the project's own files; none if that would be all of the host's.
-    pub(crate) fn directory(&self) -> Option<PathBuf> {
-        self.base.parent().map(|_| self.base.clone())
+    pub(crate) fn directory(&self, outline: &Outline) -> Option<ProjectDirectory> {
+        let relative_sources = outline.relative_sources.iter().map(PathBuf::from).collect();
+        self.base.parent().map(|_| ProjectDirectory { path: self.base.clone(), relative_sources })
     }
 
     /// The key `name` of the files.

@@ -19,7 +19,10 @@ pub(super) async fn create(
     paths: &[HostPath],
     quiet: bool,
 ) -> Result<(), Failure> {
-    let missing: Vec<&HostPath> = paths.iter().filter(|wanted| is_missing(&wanted.path)).collect();
+    // Its data may be in the stack's volume.
+    let is_mounted = |wanted: &HostPath| spec.services.iter().any(|own| mounts(own, &wanted.path));
+    let missing: Vec<&HostPath> =
+        paths.iter().filter(|wanted| is_mounted(wanted) && is_missing(&wanted.path)).collect();
     if missing.is_empty() || !client.is_local() {
         return Ok(());
     }

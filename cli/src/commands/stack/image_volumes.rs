@@ -25,23 +25,23 @@ pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Resul
         let is_known = image.is_ok();
         let paths =
             anonymous(container, image.ok().and_then(|it| it.config.volumes).unwrap_or_default().into_keys());
-        for left in kept.iter().filter(|it| is_known && !paths.iter().any(|path| is_same(path, &it.target))) {
+        let is_mounted = |volume: &SwarmVolume| {
+            // On the node with the original, a deployment returns to that.
+            let copied =
+                container.project_files.iter().filter(|file| file.node != volume.node_id.parse().ok());
+            paths.iter().chain(copied.map(|file| &file.target)).any(|path| is_same(path, &volume.target))
+        };
+        for left in kept.iter().filter(|it| is_known && !is_mounted(it)) {
             let SwarmVolume { name: volume, hostname, slot, target, .. } = left;
             output::warning(&format!(
                 "WARNING: {name}.{slot} no longer has a volume at {target}. Its data stays on {hostname}, and holds the task \
                  there: give it a name with \"skep volume rename {volume} NAME\", or remove it."
             ));
         }
-        let overlap = match spec.keeps_data() && !spec.mode.is_job() {
-            true => {
-                " A volume from before the service became start-first is still used, by old and new tasks at the same time."
-            }
-            false => "",
-        };
         for path in paths.iter().filter(|_| !spec.keeps_anonymous_volumes()) {
             output::warning(&format!(
                 "WARNING: service {name} has an anonymous volume at {path}, and each new task starts with a new \
-                 one: mount a named volume there to keep its data.{overlap}"
+                 one: mount a named volume there to keep its data."
             ));
         }
     }

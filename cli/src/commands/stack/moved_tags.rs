@@ -3,13 +3,12 @@
 //! A database keeps its image until somebody asks for the newer one, because an upgrade may convert its data. Other
 //! services follow their tags: pipelines push an image and then run `skep up`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use skep_client::{Client, Failure, Query};
 use skep_model::{
-    ImageName, ImageReference, KEEP_DATA_LABEL, Mount, MountKind, Platform, PullPolicy, ServiceSpec,
-    StackSpec,
+    ImageName, ImageReference, MountKind, MountRole, Platform, PullPolicy, ServiceSpec, StackSpec,
 };
 use skep_rest::{ImageInspect, Info, PlanStep, Service, SwarmVolume};
 
@@ -55,8 +54,8 @@ impl PullRules {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct MovedTag {
     service: String,
-    /// Its key in the file.
-    key: String,
+    /// Its key in the file, and those of the services that keep the same image because it does.
+    keys: BTreeSet<String>,
     tag: String,
     outcome: Outcome,
 }
@@ -67,17 +66,17 @@ enum Outcome {
     Followed,
     /// Nobody has asked for it, and the newer image gets the data.
     FollowedWithData,
-    /// The service was removed, and with it the knowledge of the image that has written its data.
+    /// The service was removed before the image that has written its data was recorded.
     Forgotten,
 }
 
 impl MovedTag {
     fn sentence(&self) -> String {
-        let Self { key, tag, .. } = self;
+        let (tag, keys) = (&self.tag, Vec::from_iter(self.keys.iter().map(String::as_str)).join(" "));
         match self.outcome {
             Outcome::Kept => {
                 format!(
-                    "It keeps its image, although {tag} has a newer one. To take that: skep up --pull always {key}"
+                    "It keeps its image, although {tag} has a newer one. To take that: skep up --pull always {keys}"
                 )
             }
             Outcome::Forgotten => format!(
@@ -124,7 +123,7 @@ pub(super) async fn decide(
     let Some(rules) = &deployment.pull_rules else { return Ok(Vec::new()) };
     let deployed = of_stack(client, &stack.name).await?;
     let mut choice = ImageChoice { client, deployment, rules, data: None };
-    let mut moved = Vec::new();
+    let (mut moved, mut kept) = (Vec::new(), Vec::new());
     for (written, spec) in deployment.spec.services.iter().zip(&mut stack.services) {
         let (policy, tag) = (rules.of(written), &written.task.container.image);
         if let Some(reason) = pins.failure(tag).filter(|_| rules.asks_for_newest(written)) {
@@ -137,11 +136,70 @@ pub(super) async fn decide(
         if pins.is_from_registry(tag)
             && let Some(outcome) = choice.choose(tag, spec, service).await?
         {
-            let key = spec.name.strip_prefix(&format!("{}_", stack.name)).unwrap_or(&spec.name).to_owned();
-            moved.push(MovedTag { service: spec.name.clone(), key, tag: tag.clone(), outcome });
+            if outcome == Outcome::Kept && policy.is_none() {
+                kept.push((spec.clone(), tag));
+            }
+            let keys = BTreeSet::from([key_of(&stack.name, &spec.name)]);
+            moved.push(MovedTag { service: spec.name.clone(), keys, tag: tag.clone(), outcome });
+        }
+    }
+    for (database, tag) in kept {
+        let partners = deployment.spec.services.iter().filter(|written| {
+            written.task.container.image == *tag
+                && written.name != database.name
+                && rules.of(written).is_none()
+        });
+        for partner in partners {
+            let Some(spec) = stack.services.iter_mut().find(|spec| spec.name == partner.name) else {
+                continue;
+            };
+            let was_pulled =
+                PulledImages::of(client, &stack.name).has(&spec.name, &spec.task.container.image);
+            let earlier =
+                deployed.iter().find(|it| it.spec.name == spec.name).map(specs_of).unwrap_or_default();
+            if !was_pulled
+                && keep_with(&database, spec, earlier.iter().find_map(|before| image_with_tag(before, tag)))
+            {
+                moved.retain(|it| it.service != spec.name || it.outcome == Outcome::Kept);
+                for own in moved.iter_mut().filter(|it| it.service == database.name) {
+                    own.keys.insert(key_of(&stack.name, &spec.name));
+                }
+            }
         }
     }
     Ok(moved)
+}
+
+/// Gives a service the image that a database of the same tag keeps, if it writes to that one's data. Such a worker or migration
+/// would convert the data just as well. One that has run another version is not taken back.
+fn keep_with(database: &ServiceSpec, spec: &mut ServiceSpec, earlier: Option<PinnedImage>) -> bool {
+    let image = &database.task.container.image;
+    let shares_data = written_places(spec).any(|place| written_places(database).any(|other| other == place));
+    if !shares_data || earlier.is_some_and(|own| own.image != *image) {
+        return false;
+    }
+    spec.task.container.image.clone_from(image);
+    spec.task.placement.platforms.clone_from(&database.task.placement.platforms);
+    true
+}
+
+/// The named volumes, with their subpaths, and the paths of the host in which the service may keep data.
+fn written_places(spec: &ServiceSpec) -> impl Iterator<Item = (&str, &str)> {
+    let writable = spec.task.container.mounts.iter().filter(|mount| !mount.read_only);
+    writable.filter_map(|mount| match (&mount.kind, spec.role_of(mount)) {
+        (MountKind::Volume(volume), _) if !volume.name.is_empty() => {
+            Some((volume.name.as_str(), volume.subpath.as_str()))
+        }
+        (MountKind::Bind { source, .. }, MountRole::ProjectPath | MountRole::HostPath) => {
+            let is_of_host = SYSTEM_DIRECTORIES.iter().any(|it| Path::new(source).starts_with(it));
+            (!is_of_host).then_some((source.as_str(), ""))
+        }
+        _ => None,
+    })
+}
+
+fn key_of(stack: &str, service: &str) -> String {
+    service.strip_prefix(&format!("{stack}_")).unwrap_or(service).to_owned()
 }
 
 /// What the choice between a service's image and the newest one depends on.
@@ -164,23 +222,28 @@ impl ImageChoice<'_> {
         let newest = spec.task.container.image.clone();
         let never_pulls = spec.task.container.pull == PullPolicy::Never;
         let earlier = deployed.map(specs_of).unwrap_or_default();
-        let mut current = earlier.iter().find_map(|before| image_with_tag(before, tag));
-        if current.as_ref().is_some_and(|it| it.image == newest) && !never_pulls {
+        let deployed_image = earlier.iter().find_map(|before| image_with_tag(before, tag));
+        if deployed_image.as_ref().is_some_and(|it| it.image == newest) && !never_pulls {
             return Ok(None);
         }
         let data = match &mut self.data {
             Some(known) => known,
             empty => empty.insert(StoredData::read(self.client).await?),
         };
-        let (policy, has_data) = (self.rules.of(spec), data.belongs_to(spec));
-        // The image of a first release that has failed is nothing to keep.
-        let is_database = has_data
-            && is_needed(&self.deployment.selection.declared, &spec.name)
-            && !deployed.is_some_and(|it| has_failed(it) && it.proven_spec.is_none());
-        let was_pulled = PulledImages::of(self.client, &self.deployment.spec.name).has(&spec.name, &newest);
-        let keeps = keeps_image(policy, is_database) && (never_pulls || !was_pulled);
-        // Whoever says `never` brings the images to the node by hand. After `skep down`, only the node knows an older image.
-        if keeps && (never_pulls || current.is_none()) && !data.is_elsewhere(spec) {
+        let recorded_image = data.image_of(spec, tag);
+        let is_failed_first = deployed.is_some_and(|it| has_failed(it) && it.proven_spec.is_none());
+        let facts = TagFacts {
+            policy: self.rules.of(spec),
+            has_data: data.belongs_to(spec),
+            is_needed: is_needed(&self.deployment.selection.declared, &spec.name),
+            has_never_worked: is_failed_first && recorded_image.is_none(),
+            was_pulled: !never_pulls
+                && PulledImages::of(self.client, &self.deployment.spec.name).has(&spec.name, &newest),
+        };
+        let is_forgotten = deployed.is_none() && recorded_image.is_none() && data.is_recorded(spec);
+        let mut current = deployed_image.or(recorded_image);
+        // Whoever says `never` brings the images to the node by hand. Without a record, only the node knows an older image.
+        if facts.keeps_image() && (never_pulls || current.is_none()) && !data.is_elsewhere(spec) {
             current = image_on_node(self.client, tag).await.or(current);
         }
         if current.is_none() && self.rules.flag == Some(PullPolicy::Never) {
@@ -191,31 +254,51 @@ impl ImageChoice<'_> {
         }
         // Of an image without a digest, nobody knows whether it is older.
         let has_moved = current.as_ref().is_some_and(|it| it.image != newest && it.image.contains('@'));
-        if let Some(current) = current.filter(|it| keeps && it.image != newest) {
+        if let Some(current) = current.filter(|it| facts.keeps_image() && it.image != newest) {
             spec.task.container.image = current.image;
             spec.task.placement.platforms = current.platforms;
         }
-        Ok(if never_pulls {
-            None
-        } else if keeps && deployed.is_none() && data.is_recorded(spec) {
-            Some(Outcome::Forgotten)
-        } else if !has_moved {
-            None
-        } else if keeps {
-            Some(Outcome::Kept)
-        } else if has_data && policy.is_none() && !was_pulled {
-            Some(Outcome::FollowedWithData)
-        } else {
-            Some(Outcome::Followed)
-        })
+        Ok(if never_pulls { None } else { facts.outcome(has_moved, is_forgotten) })
     }
 }
 
-fn keeps_image(policy: Option<PullPolicy>, is_database: bool) -> bool {
-    match policy {
-        Some(PullPolicy::Always) => false,
-        Some(PullPolicy::Missing | PullPolicy::Never) => true,
-        None => is_database,
+/// What decides whether a service follows its tag.
+#[derive(Clone, Copy, Debug, Default)]
+struct TagFacts {
+    policy: Option<PullPolicy>,
+    has_data: bool,
+    /// Whether other services depend on it.
+    is_needed: bool,
+    /// The image of a first release that has failed is nothing to keep.
+    has_never_worked: bool,
+    /// Whether `skep pull` has asked for the newest image.
+    was_pulled: bool,
+}
+
+impl TagFacts {
+    fn keeps_image(self) -> bool {
+        let is_database = self.has_data && self.is_needed && !self.has_never_worked;
+        match self.policy {
+            _ if self.was_pulled => false,
+            Some(PullPolicy::Always) => false,
+            Some(PullPolicy::Missing | PullPolicy::Never) => true,
+            None => is_database,
+        }
+    }
+
+    /// What there is to say.
+    fn outcome(self, has_moved: bool, is_forgotten: bool) -> Option<Outcome> {
+        if self.keeps_image() && is_forgotten {
+            Some(Outcome::Forgotten)
+        } else if !has_moved {
+            None
+        } else if self.keeps_image() {
+            Some(Outcome::Kept)
+        } else if self.has_data && self.policy.is_none() && !self.was_pulled {
+            Some(Outcome::FollowedWithData)
+        } else {
+            Some(Outcome::Followed)
+        }
     }
 }
 
@@ -283,19 +366,23 @@ impl StoredData {
     }
 
     fn belongs_to(&self, spec: &ServiceSpec) -> bool {
-        let is_cache = spec.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value == "false");
-        // The swarm records anonymous volumes and the project's directories as soon as they are written.
-        let may_hold_data = |mount: &Mount| match &mount.kind {
-            _ if mount.read_only => false,
-            MountKind::Volume(volume) => !volume.name.is_empty(),
-            MountKind::Bind { source, .. } => {
-                let is_of_host = SYSTEM_DIRECTORIES.iter().any(|it| Path::new(source).starts_with(it));
-                !is_cache && !is_of_host && !spec.task.container.has_copy_of(mount)
-            }
-            MountKind::Tmpfs { .. } => false,
-        };
-        spec.task.container.mounts.iter().any(may_hold_data)
+        // The swarm records anonymous volumes as soon as they are written.
+        written_places(spec).next().is_some()
             || self.volumes.iter().any(|volume| volume.service == spec.name && !volume.target.is_empty())
+    }
+
+    /// The image with this tag that has last worked with the service's data.
+    fn image_of(&self, spec: &ServiceSpec, tag: &str) -> Option<PinnedImage> {
+        // Services that have shared a volume and an image leave one record.
+        let is_mounted = |volume: &SwarmVolume| {
+            written_places(spec).any(|(place, _)| place == volume.name || place == volume.directory)
+        };
+        let with_tag = self.volumes.iter().filter(|volume| ImageReference::is_pin_of(&volume.image, tag));
+        let record = with_tag
+            .clone()
+            .find(|it| it.service == spec.name)
+            .or_else(|| with_tag.clone().find(|it| is_mounted(it)))?;
+        Some(PinnedImage { image: record.image.clone(), platforms: spec.task.placement.platforms.clone() })
     }
 
     fn is_recorded(&self, spec: &ServiceSpec) -> bool {
@@ -310,21 +397,30 @@ impl StoredData {
 
 #[cfg(test)]
 mod tests {
-    use skep_model::VolumeMount;
+    use skep_model::{KEEP_DATA_LABEL, Mount, VolumeMount};
 
     use super::*;
 
     fn mounting(kind: MountKind, read_only: bool) -> ServiceSpec {
         let mut spec = ServiceSpec { name: "shop_db".into(), ..ServiceSpec::default() };
+        spec.labels.insert(KEEP_DATA_LABEL.into(), "true".into());
         spec.task.container.mounts.push(Mount { target: "/rows".into(), kind, read_only });
         spec
     }
 
     #[test]
     fn only_a_database_keeps_its_image_unasked() {
-        assert!(keeps_image(None, true) && !keeps_image(None, false));
-        assert!(keeps_image(Some(PullPolicy::Missing), false));
-        assert!(!keeps_image(Some(PullPolicy::Always), true));
+        let database = TagFacts { has_data: true, is_needed: true, ..TagFacts::default() };
+        assert_eq!(database.outcome(true, false), Some(Outcome::Kept));
+        assert_eq!(
+            TagFacts { is_needed: false, ..database }.outcome(true, false),
+            Some(Outcome::FollowedWithData)
+        );
+        assert_eq!(TagFacts { has_data: false, ..database }.outcome(true, false), Some(Outcome::Followed));
+        assert!(TagFacts { policy: Some(PullPolicy::Missing), ..TagFacts::default() }.keeps_image());
+        assert!(!TagFacts { policy: Some(PullPolicy::Always), ..database }.keeps_image());
+        assert!(!TagFacts { was_pulled: true, ..database }.keeps_image());
+        assert!(!TagFacts { has_never_worked: true, ..database }.keeps_image());
     }
 
     #[test]

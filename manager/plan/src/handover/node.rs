@@ -9,8 +9,8 @@ use crate::new_task::dismiss;
 use crate::reconciler::Plan;
 use crate::runs::has_begun;
 use crate::slots::{emptied_because, may_run};
-use crate::volumes::Slot;
 use crate::volumes::groups::stays_for_move;
+use crate::volumes::{HoldingPath, Slot};
 
 /// Whether the task goes on for the moment, although its node does not keep it.
 pub(crate) fn stays_for_now(view: &View, task: &Task) -> bool {
@@ -74,6 +74,13 @@ fn draining_node<'v>(view: &'v View, task: &Task) -> Option<&'v Node> {
     Some(&**view.node(task.node?)?).filter(|node| node.is_draining())
 }
 
+/// Whether data keeps the task's slot on a node.
 pub(crate) fn has_data(view: &View, task: &Task) -> bool {
+    let Some(slot) = Slot::of_task(view, task) else { return false };
+    !slot.bindings().is_empty() || HoldingPath::of(view, &slot).is_some()
+}
+
+/// Whether the task has data that a drain would not leave behind.
+pub(crate) fn has_volumes(view: &View, task: &Task) -> bool {
     Slot::of_task(view, task).is_some_and(|slot| !slot.bindings().is_empty())
 }

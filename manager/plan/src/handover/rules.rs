@@ -1,20 +1,22 @@
 //! The rules that all handovers share.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
     Availability, Change, FailureAction, HealthTest, NodeState, Service, ServiceId, ServiceSpec, Task,
-    TaskState, Timestamp, UpdateConfig, UpdateOrder, UpdateState,
+    TaskState, Timestamp, UpdateConfig, UpdateOrder, UpdateState, Volume,
 };
 use skep_store::{Scratch, View};
 
 use crate::new_task::{goal, replacement};
 use crate::scheduler::{SuitableNodes, fixed_ports};
 use crate::slots::may_run;
+use crate::volumes::user_of;
 
 /// The settings by which the service's tasks are replaced now.
-pub(crate) fn config_of(service: &Service) -> UpdateConfig {
+pub(crate) fn config_of(view: &View, service: &Service) -> UpdateConfig {
     let mut update = service.spec.update.unwrap_or_default();
     if service.is_on_trial() {
         update.failure_action = FailureAction::Rollback;
@@ -23,14 +25,29 @@ pub(crate) fn config_of(service: &Service) -> UpdateConfig {
     let rollback =
         || service.spec.rollback.unwrap_or(UpdateConfig { order: update.order, ..UpdateConfig::default() });
     let goes_back = service.update.as_ref().is_some_and(|it| it.state == UpdateState::RollbackStarted);
-    if goes_back { rollback() } else { update }
+    let mut config = if goes_back { rollback() } else { update };
+    if config.order == UpdateOrder::StartFirst && data_prevents_overlap(view, service) {
+        config.order = UpdateOrder::StopFirst;
+    }
+    config
+}
+
+/// Whether the service's tasks are replaced `stop-first` whatever its spec says, because they have written to an anonymous
+/// volume. Nobody has chosen to let two tasks write there, since most such volumes come from the image. A canary has to run
+/// beside the old tasks.
+pub fn data_prevents_overlap(view: &View, service: &Service) -> bool {
+    let spec = &service.spec;
+    let is_mounted = |record: &Arc<Volume>| user_of(view, record).is_some();
+    spec.keeps_anonymous_volumes()
+        && spec.canary.is_none()
+        && view.anonymous_volumes_of_service(&spec.name).any(is_mounted)
 }
 
 /// A task may need those that share its network, and they follow only when it has stopped.
 pub(crate) fn order_of_moves(view: &View, service: &Service) -> UpdateOrder {
     match view.network_sharers(&service.spec.name).next() {
         Some(_) => UpdateOrder::StopFirst,
-        None => config_of(service).order,
+        None => config_of(view, service).order,
     }
 }
 

@@ -73,7 +73,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
             leading_since,
             service,
             stand_in: only_serving_release(view, service),
-            parallelism: most_at_once(&config_of(service)),
+            parallelism: most_at_once(&config_of(view, service)),
             down: down.len(),
             starting: down.iter().filter(|task| is_next_up(view, task)).count(),
             moving: 0,
@@ -101,7 +101,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
 
     /// Stops the old tasks of an update if they have to go first and the new one is prepared. Returns whether it has.
     fn update(&mut self, old: &[&'v Arc<Task>], new: &[&'v Arc<Task>]) -> bool {
-        let next = match config_of(self.service).order {
+        let next = match config_of(self.view, self.service).order {
             _ if old.is_empty() => None,
             UpdateOrder::StopFirst => {
                 new.iter().find(|task| task.desired == TaskState::Ready && !task.status.state.is_ended())
@@ -207,7 +207,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
             (TaskState::Pending, Cause::Drain(_)) => !is_node_connecting(view),
             (TaskState::Pending, Cause::Rebalance) => false,
             (TaskState::Running, _) => {
-                let proof = view.task_spec(next).map(|spec| proof_time(spec, &config_of(service)));
+                let proof = view.task_spec(next).map(|spec| proof_time(spec, &config_of(view, service)));
                 has_taken_over(next, proof.unwrap_or_default(), self.leading_since, now, self.plan)
             }
             _ if order_of_moves(view, service) == UpdateOrder::StopFirst

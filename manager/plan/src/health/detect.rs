@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    RestartCondition, RunResult, Service, Task, TaskErrorKind, TaskMessageKind, TaskState, Timestamp,
-    UpdateState, Volume,
+    MountRole, RestartCondition, RunResult, Service, Task, TaskErrorKind, TaskMessageKind, TaskState,
+    Timestamp, UpdateState, Volume, directory_volume,
 };
 use skep_store::View;
 
@@ -167,8 +167,10 @@ pub fn volume_records<'a>(
     let spec = &service.spec;
     let tasks = (spec.has_named_volumes() || spec.keeps_data()).then(|| view.wanted_tasks(service.id));
     tasks.into_iter().flatten().flat_map(move |task| {
-        let mounts = spec.data_mounts(service.id, task.slot, spec).into_iter();
-        let named = mounts.filter_map(move |mount| view.slot_volume(&spec.name, task.slot, &mount.name));
+        let mounts = spec.data_mounts(service.id, task.slot, spec).into_iter().map(|mount| mount.name);
+        let paths = spec.writable_paths(service.id, task.slot, spec, MountRole::HostPath).into_iter();
+        let names = mounts.chain(paths.map(|path| directory_volume(&path)));
+        let named = names.filter_map(move |name| view.slot_volume(&spec.name, task.slot, &name));
         named.chain(view.anonymous_volumes(&spec.name, task.slot)).map(move |record| (task, record))
     })
 }

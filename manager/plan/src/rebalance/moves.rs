@@ -54,9 +54,7 @@ pub(super) fn moves_to(
         if let Some(node_load) = group.node_loads.get_mut(position) {
             node_load.active += 1;
         }
-        let is_bound =
-            crate::volumes::Slot::of_task(view, task).is_some_and(|slot| !slot.bindings().is_empty());
-        if task.status.state == TaskState::Running && !is_bound {
+        if task.status.state == TaskState::Running && !crate::handover::has_data(view, task) {
             movable.entry(position).or_default().push(task);
         }
     }

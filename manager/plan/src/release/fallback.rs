@@ -131,20 +131,34 @@ pub(crate) fn version_in_slot(view: &View, service: &Service, slot: u32, version
 }
 
 /// Whether a task that has never been healthy is left running, as Compose does: it may be importing data, or waiting for its peers.
-/// One without data fails if something better is at hand. One with data fails only in a release that says how to fail.
+/// One without data fails if something better is at hand.
 pub fn waits_for_health(view: &View, task: &Task) -> bool {
+    if has_data(view, task) {
+        return waits_for_health_with_data(view, task);
+    }
     let Some(service) = view.service(task.service).filter(|it| it.spec.follows_compose()) else {
         return false;
     };
-    let is_new = view
-        .task_spec(task)
-        .zip(proven(view, service))
-        .is_some_and(|(own, proven)| !own.equals_apart_from_settings(&proven.spec));
-    let has_policy = service.spec.stack().and_then(|name| view.stack_named(name)?.spec.release).is_some();
-    if has_data(view, task) {
-        return !(is_new && (has_policy || service.spec.update.is_some()));
-    }
     let own =
         view.wanted_in_slot(service.id, task.slot).filter(|it| it.status.state == TaskState::Running).count();
-    !(is_new || has_policy || view.task_counts(service.id).running as usize > own)
+    let has_other_replica = view.task_counts(service.id).running as usize > own;
+    !(replaces_proven(view, service, task) || has_release_policy(view, service) || has_other_replica)
+}
+
+/// The same for a task that has data. That fails only in a release that says how to fail.
+pub(crate) fn waits_for_health_with_data(view: &View, task: &Task) -> bool {
+    let Some(service) = view.service(task.service).filter(|it| it.spec.follows_compose()) else {
+        return false;
+    };
+    let says_how_to_fail = has_release_policy(view, service) || service.spec.update.is_some();
+    !(replaces_proven(view, service, task) && says_how_to_fail)
+}
+
+fn replaces_proven(view: &View, service: &Service, task: &Task) -> bool {
+    let specs = view.task_spec(task).zip(proven(view, service));
+    specs.is_some_and(|(own, proven)| !own.equals_apart_from_settings(&proven.spec))
+}
+
+fn has_release_policy(view: &View, service: &Service) -> bool {
+    service.spec.stack().and_then(|name| view.stack_named(name)?.spec.release).is_some()
 }

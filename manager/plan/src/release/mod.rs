@@ -33,6 +33,7 @@ mod transition;
 pub use commands::{DeployKind, PreStartSteps};
 pub(crate) use exposure::{PortsInForce, awaited_successor, kept_after_failure};
 pub use exposure::{defer_taken_routes, depends_on, inherited_pauses};
+pub(crate) use fallback::waits_for_health_with_data;
 pub(crate) use fallback::{
     has_new_task, is_halted, is_untried, only_serving_release, stand_in, version_after, version_for_new_slot,
     version_in_slot,

@@ -77,7 +77,7 @@ fn plan_service(view: &View, service: &Service, now: Timestamp, plan: &mut Plan)
         // With a proven release to return to, the failure has the same effect as that of an update.
         if let Some(task) = verdict.task
             && is_unproven(view, service)
-            && config_of(service).failure_action != FailureAction::Continue
+            && config_of(view, service).failure_action != FailureAction::Continue
         {
             return plan.group(halt(view, service, task, now));
         }

@@ -191,7 +191,8 @@ impl<'v> Transition<'v> {
         let Self { view, now, before: old, .. } = *self;
         let serves = |task: &Arc<Task>| {
             let is_first_attempt = task.status.state == TaskState::Running && task.restarts.is_none();
-            is_first_attempt || has_lasted(view, task, first_monitor_time(old), now, &mut Plan::default())
+            is_first_attempt
+                || has_lasted(view, task, first_monitor_time(view, old), now, &mut Plan::default())
         };
         !old.spec.mode.is_job()
             && old.awaited_steps().is_none()

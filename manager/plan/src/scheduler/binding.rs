@@ -11,7 +11,7 @@ use super::node_set::NodeSet;
 use super::partners::VolumeUsers;
 use super::volumes::{Home, from_history};
 use crate::volumes::groups::Holds;
-use crate::volumes::{Slot, home_of};
+use crate::volumes::{HoldingPath, Slot, home_of};
 
 /// What one run of the scheduler knows about data. Nothing is computed before a task needs it.
 #[derive(Debug)]
@@ -40,11 +40,24 @@ impl<'v> BoundSlot<'v> {
     ///
     /// # Errors
     /// Why it has to wait.
-    pub(super) fn home(&self, view: &View, task: &Task, now: Timestamp) -> Result<Option<Home>, TaskError> {
+    pub(super) fn home(
+        &self,
+        view: &'v View,
+        task: &Task,
+        now: Timestamp,
+    ) -> Result<Option<Home>, TaskError> {
         if task.slot != 0 && !view.cluster().is_some_and(|cluster| cluster.records_volumes()) {
             return Ok(from_history(view, task, now));
         }
+        if let Some(path) = self.holding_path(view).filter(|path| path.holds_at(now)) {
+            return Ok(Some((path.record.node, path.record.name.clone())));
+        }
         Ok(home_of(view, &self.data)?.zip(self.data.first().map(|first| first.name.clone())))
+    }
+
+    /// A slot with volumes goes where those are, and leaves its paths behind.
+    pub(super) fn holding_path(&self, view: &'v View) -> Option<HoldingPath<'v>> {
+        if self.data.is_empty() { HoldingPath::of(view, &self.slot) } else { None }
     }
 
     /// The volumes for which the slot gets a record: new ones, and those that it takes over from other services.
@@ -94,7 +107,7 @@ impl<'v> Binder<'v> {
     }
 
     /// Like [`BoundSlot::home`], but also waits for operations.
-    pub(super) fn home(&self, task: &Task, bound: &BoundSlot<'_>) -> Result<Option<Home>, TaskError> {
+    pub(super) fn home(&self, task: &Task, bound: &BoundSlot<'v>) -> Result<Option<Home>, TaskError> {
         match bound.data.iter().find_map(|record| self.holds().get(record.node, &record.name)) {
             Some(reason) => Err(reason.clone()),
             None => bound.home(self.view, task, self.now),

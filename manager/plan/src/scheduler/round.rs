@@ -100,6 +100,10 @@ impl<'v> Round<'v> {
             if bound.as_ref().is_some_and(|bound| self.binder.is_early(task, bound)) {
                 continue;
             }
+            let holding_path = bound.as_ref().and_then(|bound| bound.holding_path(self.nodes.view));
+            if let Some(end) = holding_path.and_then(|path| path.wait_end(self.now)) {
+                self.plan.wake(end);
+            }
             match self.place(group, networks, task, bound.as_ref()) {
                 Ok(placed) => self.placed.push(placed),
                 Err(error) if task.node.is_none() && mark == Some(waiting_mark(&error)) => return,

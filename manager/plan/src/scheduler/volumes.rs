@@ -13,7 +13,7 @@ use super::group::{Group, hostname};
 use super::node_set::{NodeInfo, NodeSet};
 use super::refusal::Refusal;
 use super::refusals::Refusals;
-use crate::project_home::last_node;
+use crate::project_home::{has_started, last_node};
 use crate::volumes::{Slot, binds};
 
 /// A node, and the name of a volume on it.
@@ -92,8 +92,8 @@ impl Group {
         best
     }
 
-    /// The position of a node that the slot prefers, if that can take it: where it has a project's files, or anonymous
-    /// volumes that its last task may yet write while it stops; or else its home.
+    /// The position of a node that the slot prefers, if that can take it: where it has a project's files, or paths and
+    /// anonymous volumes that its last task may yet write while it stops; or else its home.
     ///
     /// # Errors
     /// If its last task has to make room first.
@@ -120,7 +120,8 @@ impl Group {
         let with_files = rest.first().filter(has_files).and_then(|last| last.node);
         // Its `pre_start` steps need the same paths as its tasks.
         let owner = view.owner(task.service).filter(|_| spec.stays_home() && spec.uses_its_host());
-        let of_host = owner.and_then(|owner| last_node(view, owner.id));
+        let with_paths = earlier.iter().find(|it| slot.may_write_host_paths() && has_started(it));
+        let of_host = owner.and_then(|owner| last_node(view, owner.id)).or(with_paths.and_then(|it| it.node));
         // A node that rejects a task most likely lacks a path that these two have.
         let project =
             spec.project_node().filter(|_| (slot.number == 1 && rest.is_empty()) || !rejected.is_empty());

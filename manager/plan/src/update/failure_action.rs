@@ -51,5 +51,5 @@ pub(crate) fn halt(view: &View, service: &Service, task: &Task, now: Timestamp) 
     let state = service.update.as_ref().map(|update| update.state).unwrap_or_default();
     let status =
         UpdateStatus { state, started_at: now, first_failure: Some(failure), ..UpdateStatus::default() };
-    act(view, service, status, &config_of(service), because, now)
+    act(view, service, status, &config_of(view, service), because, now)
 }

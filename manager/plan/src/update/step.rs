@@ -49,7 +49,7 @@ pub(super) fn plan_service(
         let update = Some(Box::new(status.with_canary(CanaryState::Trying, "the canary is starting".into())));
         return plan.group([Change::Update(Service { update, ..service.clone() }.into())]);
     }
-    let config = config_of(service);
+    let config = config_of(view, service);
     let results = results(view, service, (&staleness, &slots), watch_time(&config));
     let overlap = Overlap::of(view, service, &config, leading_since);
     if let Some(failed) = count_failures(service, &mut status, &config, &results) {
@@ -84,7 +84,7 @@ pub(super) fn catch_up(
     let staleness = Staleness::new(view, service);
     let slots = slots(view, service, &staleness);
     if slots.iter().any(Slot::is_to_change) {
-        let config = config_of(service);
+        let config = config_of(view, service);
         let results = results(view, service, (&staleness, &slots), watch_time(&config));
         let overlap = Overlap::of(view, service, &config, leading_since);
         go_on(view, now, service, &Rollout { config, overlap, slots: &slots, results: &results }, plan);

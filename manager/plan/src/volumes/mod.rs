@@ -7,7 +7,8 @@
 //! ```text
 //! slot.rs          the volumes of a slot, and the records that bind it to them
 //! home.rs          the node to which these lead, or why the slot must wait
-//! locator.rs   finds data by its id in what nodes report
+//! host_paths.rs    the paths outside a project, which hold a slot only for a while
+//! locator.rs       finds data by its id in what nodes report
 //! records.rs       the planner that keeps the records up to date
 //! writers.rs       the task that must end before another one may use a volume
 //! groups/          backups, copies, moves, failover and restores
@@ -15,6 +16,7 @@
 
 pub mod groups;
 mod home;
+mod host_paths;
 mod locator;
 mod project_files;
 mod records;
@@ -22,6 +24,9 @@ mod slot;
 mod writers;
 
 pub(crate) use home::{binds, home_of};
+pub(crate) use host_paths::HoldingPath;
+pub use host_paths::is_host_path;
+pub use project_files::copied_files;
 pub use records::VolumeRecords;
 pub(crate) use slot::Slot;
 pub use slot::{fit_together, task_data, user_of};

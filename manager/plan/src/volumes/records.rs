@@ -4,15 +4,17 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use skep_model::{
-    BindingRule, Change, DataId, Kind, LeftCopy, Node, NodeState, NodeVolume, ObjectKey, PROJECT_PATHS_LABEL,
-    Service, SlotPath, Task, TaskId, TaskState, TaskStatus, Timestamp, Volume, limits,
+    BindingRule, Change, DataId, Kind, LeftCopy, Node, NodeState, NodeVolume, ObjectKey, Service, SlotPath,
+    Task, TaskId, TaskState, TaskStatus, Timestamp, Volume, limits,
 };
 use skep_store::View;
 
 use super::home::{binds, is_kept};
+use super::host_paths::follow_tasks;
 use super::locator::{LastSeen, VolumeLocator, is_aside};
 use super::slot::{Slot, may_run_beside, new_record, ties, user_of};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
+use crate::release::{stores_releases, version_in_slot};
 
 /// Lets records follow their data, and deletes those that say nothing any more. Adds those that the scheduler could not
 /// write: for places that have just been written, and for tasks from before there were records.
@@ -39,7 +41,7 @@ impl Reconciler for VolumeRecords {
         }
         for record in view.volumes() {
             let removal = Change::Remove { key: ObjectKey::Volume(record.id), version: record.meta.version };
-            match revised(view, record, now, &mut plan) {
+            match revised(view, record, now, &mut plan).map(|next| with_image(view, next)) {
                 Some(next) if next.id == record.id => {
                     plan.group((next != **record).then(|| Change::Update(next.into())))
                 }
@@ -57,10 +59,11 @@ impl Reconciler for VolumeRecords {
         };
         for service in services
             .iter()
-            .filter(|it| it.spec.has_named_volumes() || it.spec.labels.contains_key(PROJECT_PATHS_LABEL))
+            .filter(|it| it.spec.has_named_volumes() || (it.spec.keeps_data() && it.spec.uses_its_host()))
         {
             view.wanted_tasks(service.id)
                 .for_each(|task| plan.group(unrecorded(view, task, now).unwrap_or_default()));
+            follow_tasks(view, service, now).into_iter().for_each(|change| plan.group([change]));
         }
         let nodes: Vec<&Arc<Node>> = match view.nodes_changed_since(since) {
             Some(ids) => ids.into_iter().filter_map(|id| view.node(id)).collect(),
@@ -71,6 +74,16 @@ impl Reconciler for VolumeRecords {
             volumes.for_each(|volume| plan.group(anonymous(view, node, volume, now).unwrap_or_default()));
         }
         plan
+    }
+}
+
+/// The record with the image of the release that has its data, once the service has a proven one.
+fn with_image(view: &View, record: Volume) -> Volume {
+    let service = view.service_named(&record.service).filter(|it| it.proven != 0 && stores_releases(view));
+    let owner = service.and_then(|it| view.release(it.id, version_in_slot(view, it, record.slot, it.proven)));
+    match owner {
+        Some(release) => Volume { image: release.spec.task.container.image.clone(), ..record },
+        None => record,
     }
 }
 
@@ -172,8 +185,10 @@ fn is_needless(view: &View, record: &Volume) -> bool {
         let order = |it: &Volume| (it.since, Reverse(it.meta.created_at), it.id);
         let is_in_use =
             view.service_named(&other.service).is_some_and(|it| may_run_beside(view, &it.spec, other));
+        // A database must find its image again, although a sidecar has used its volume too.
+        let says_as_much = record.image.is_empty() || record.image == other.image;
         (other.node, &other.name) == (record.node, &record.name)
-            && (is_in_use || order(other) > order(record))
+            && (is_in_use || (order(other) > order(record) && says_as_much))
     };
     (view.node(record.node).is_none() && !is_kept(view, record))
         || (record.target.is_empty()

@@ -4,14 +4,15 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use skep_model::{
-    BindingRule, BoundVolume, Change, DataId, DataMount, LeftCopy, Meta, Mount, MountKind, Node, ObjectKey,
-    STOPPED_LABEL, Service, ServiceId, ServiceSpec, Task, TaskData, TaskError, TaskId, Timestamp, Volume,
-    clean_path,
+    BindingRule, BoundVolume, Change, DataId, DataMount, LeftCopy, Meta, Mount, MountKind, MountRole, Node,
+    ObjectKey, STOPPED_LABEL, Service, ServiceId, ServiceSpec, Task, TaskData, TaskError, TaskId, Timestamp,
+    Volume, clean_path, directory_volume,
 };
 use skep_store::View;
 
 use super::home::{is_kept, outdated};
 use crate::node_matcher::NodeMatcher;
+use crate::release::waits_for_health_with_data;
 
 /// One slot of a service, with one of its specs.
 #[derive(Debug)]
@@ -23,6 +24,8 @@ pub(crate) struct Slot<'v> {
     /// 0 for a global service, whose tasks never change nodes and need no records.
     pub(crate) number: u32,
     pub(crate) mounts: Vec<DataMount>,
+    /// The names under which nodes report its writable paths outside the project. See [`super::host_paths`].
+    pub(super) host_paths: Vec<String>,
 }
 
 impl<'v> Slot<'v> {
@@ -50,6 +53,8 @@ impl<'v> Slot<'v> {
         let hides = |mount: &Mount, target: &str| {
             clean_path(&mount.target) == clean_path(target)
                 && !matches!(&mount.kind, MountKind::Volume(volume) if volume.name.is_empty())
+                // A writable copy of it is such a volume.
+                && !spec.task.container.has_copy_of(mount)
         };
         let anonymous =
             current.keeps_data().then(|| view.anonymous_volumes(&current.name, number)).into_iter().flatten();
@@ -61,7 +66,11 @@ impl<'v> Slot<'v> {
                 binding: BindingRule::OnceWritten,
             }),
         );
-        Self { view, service, current, number, mounts }
+        let paths = spec.writable_paths(service, number, current, MountRole::HostPath);
+        let mut host_paths: Vec<String> = paths.iter().map(|path| directory_volume(path)).collect();
+        host_paths.sort();
+        host_paths.dedup();
+        Self { view, service, current, number, mounts, host_paths }
     }
 
     /// The names of the volumes that a task uses.
@@ -80,6 +89,14 @@ impl<'v> Slot<'v> {
 
     pub(crate) fn records(&self) -> impl Iterator<Item = &'v Arc<Volume>> {
         self.mounts.iter().filter_map(|mount| self.record(&mount.name))
+    }
+
+    pub(crate) fn may_write_host_paths(&self) -> bool {
+        !self.host_paths.is_empty()
+    }
+
+    pub(crate) fn host_path_records(&self) -> impl Iterator<Item = &'v Arc<Volume>> {
+        self.host_paths.iter().filter_map(|name| self.record(name))
     }
 
     /// The data that the slot must have: its own, or else what another service has, or had, under the same name.
@@ -255,6 +272,7 @@ pub(super) fn new_record(
         data: DataId::UNKNOWN,
         directory: String::new(),
         target: String::new(),
+        image: String::new(),
     }
 }
 
@@ -288,7 +306,7 @@ pub fn user_of<'v>(view: &'v View, record: &Volume) -> Option<&'v Arc<Service>> 
 pub fn task_data(view: &View, task: &Task) -> TaskData {
     let slot =
         Slot::of_task(view, task).filter(|_| view.cluster().is_some_and(|cluster| cluster.has_identities()));
-    let copies = super::project_files::copies(view, task);
+    let copies = super::copied_files(view, task).into_iter().map(|file| file.target.clone()).collect();
     let Some((slot, spec)) = slot.zip(view.task_spec(task)) else {
         return TaskData { copies, ..TaskData::default() };
     };
@@ -298,12 +316,12 @@ pub fn task_data(view: &View, task: &Task) -> TaskData {
         directory: record.directory.clone(),
         target: record.target.clone(),
     };
-    let writable = spec.task.container.mounts.iter().filter(|mount| !mount.read_only);
-    let path = |mount| spec.slot_name(slot.service, slot.number, slot.current.project_path(mount)?);
+    let paths = |role| spec.writable_paths(slot.service, slot.number, slot.current, role);
     TaskData {
         volumes: slot.records().map(bound).collect(),
         keeps_anonymous: slot.service == task.service && slot.current.keeps_anonymous_volumes(),
-        directories: writable.filter_map(path).collect(),
+        directories: [paths(MountRole::ProjectPath), paths(MountRole::HostPath)].concat(),
         copies,
+        waits_for_health_once_written: waits_for_health_with_data(view, task),
     }
 }

@@ -16,6 +16,7 @@ mod identity_test;
 mod jobs_test;
 mod migration_test;
 mod one_off_test;
+mod places_test;
 mod property_test;
 mod proven_test;
 mod pruning_test;

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use futures::stream::BoxStream;
 use skep_macros::boxed_async;
 use skep_model::{Diagnosis, Finding, HostFacts, Inquiry, Notice, Protocol, Receiver, Timestamp};
-use skep_rest::Event;
+use skep_rest::{Event, NodePath};
 
 use super::error::HostError;
 
@@ -62,6 +62,9 @@ pub trait DaemonHost: Debug + Send + Sync {
 
     /// If another process uses this port of the host: which one, and what to do.
     fn port_in_use(&self, protocol: Protocol, port: u16) -> Option<String>;
+
+    /// What the host has at a path. With a time, also its digest as a project file whose files have that time.
+    async fn look_at_path(&self, path: String, modified: Option<u64>) -> NodePath;
 
     /// If the disk is full: what takes most of it, and what to do.
     async fn full_disk_advice(&self) -> Option<String>;

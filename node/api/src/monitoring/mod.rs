@@ -2,4 +2,5 @@
 
 pub(crate) mod metrics;
 pub(crate) mod overview;
+pub(crate) mod stale_copies;
 pub(crate) mod why;

@@ -100,7 +100,11 @@ fn restarts(view: &View, service: &Service, step: &mut PlanStep) {
         causes => format!("of {causes}"),
     };
     let is_rollback = service.update.as_ref().is_some_and(|update| update.state.is_rollback());
-    let config = service.spec.rollback.filter(|_| is_rollback).or(service.spec.update).unwrap_or_default();
+    let mut config =
+        service.spec.rollback.filter(|_| is_rollback).or(service.spec.update).unwrap_or_default();
+    if skep_manager::data_prevents_overlap(view, service) {
+        config.order = UpdateOrder::StopFirst;
+    }
     let is_all = service
         .spec
         .mode

@@ -1,10 +1,12 @@
 //! What a plan says about the data of services.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use skep_manager::{fit_together, user_of};
-use skep_model::{BindingRule, MountKind, Service, Volume};
+use skep_manager::{data_prevents_overlap, fit_together, is_host_path, user_of};
+use skep_model::{
+    BindingRule, DOCKER_SOCKETS, KEEP_DATA_LABEL, MountKind, MountRole, Service, UpdateOrder, Volume,
+};
 use skep_rest::PlanStep;
 use skep_store::View;
 
@@ -14,6 +16,7 @@ pub(super) fn describe(view: &View, service: &Service, step: &mut PlanStep) {
     step.notes.extend(
         project_files(view, service).into_iter().chain(places(service)).chain(separate(view, service)),
     );
+    step.notes.extend(written_anonymous(view, service));
     for name in written_volumes(service) {
         let policy = spec.volume_policy(service.id, 1, &name);
         let backup = policy.and_then(|policy| policy.backup.as_ref());
@@ -45,13 +48,15 @@ fn written_volumes(service: &Service) -> BTreeSet<String> {
 
 /// What is sent with the release, and the read-only paths of the project that are not.
 fn project_files(view: &View, service: &Service) -> Vec<String> {
-    let container = &service.spec.task.container;
+    let (spec, container) = (&service.spec, &service.spec.task.container);
     let sent = container.project_files.iter().map(|file| {
         let host = file.node.and_then(|id| view.node(id)).map(|node| &node.description.hostname);
         let live = host.map(|host| format!(" Tasks on {host} mount the original.")).unwrap_or_default();
-        format!("{} is configuration: a read-only copy is sent with the release.{live}", file.target)
+        let kind = if container.may_write_copy(file) { "writable" } else { "read-only" };
+        format!("{} is configuration: a {kind} copy is sent with the release.{live}", file.target)
     });
-    let kept = container.mounts.iter().filter(|it| it.read_only && service.spec.project_path(it).is_some());
+    let kept =
+        container.mounts.iter().filter(|it| it.read_only && spec.role_of(it) == MountRole::ProjectPath);
     sent.chain(kept.map(|it| format!("{} is not sent: the task's node must have the path.", it.target)))
         .collect()
 }
@@ -62,38 +67,83 @@ fn places(service: &Service) -> Vec<String> {
     let writable =
         spec.task.container.mounts.iter().filter(|mount| !mount.read_only && !spec.mode.is_global());
     let notes = writable.filter_map(|mount| {
-        let what = match &mount.kind {
-            MountKind::Volume(it) if it.name.is_empty() && spec.keeps_anonymous_volumes() => {
-                "is an anonymous volume: once it is written, the task stays with it"
-            }
-            MountKind::Volume(it) if it.name.is_empty() => {
-                "is an anonymous volume: each new task starts with an empty one"
-            }
-            MountKind::Volume(it) if it.is_directory() && !spec.is_leased() => {
+        let what = match (spec.role_of(mount), &mount.kind) {
+            (MountRole::AnonymousVolume, _) => "is an anonymous volume: once it is written, the task stays with it",
+            (MountRole::BoundVolume, _) => {
                 "is a directory of the host: the task stays there, unless it is on a shared file system"
             }
-            MountKind::Bind { .. } if spec.task.container.has_copy_of(mount) => return None,
-            MountKind::Bind { .. } if spec.project_path(mount).is_some() => {
-                "is data in the project, and is not sent: if it is a directory, the task stays on the host where it writes to it"
+            (MountRole::ProjectPath, _) => {
+                "is data in the project, and is not sent: the task stays on the host where it writes to it"
             }
-            MountKind::Volume(it) if !it.is_directory() => return None,
-            MountKind::Bind { .. } if spec.stays_home() => {
-                "is a path of the host: the task stays there if it can, but may leave it behind"
+            (MountRole::HostPath, _) => {
+                "is a path of the host: once it is written, the task stays there, but a drain or the loss of the host leaves it behind"
             }
-            MountKind::Volume(_) | MountKind::Bind { .. } => {
+            (MountRole::Unkept, MountKind::Volume(volume)) if volume.name.is_empty() => {
+                "is an anonymous volume: each new task starts with an empty one"
+            }
+            (MountRole::Unkept, MountKind::Volume(volume)) if !volume.is_directory() => return None,
+            (MountRole::Unkept, MountKind::Bind { source, .. }) if DOCKER_SOCKETS.contains(&source.as_str()) => return None,
+            (MountRole::Unkept, MountKind::Volume(_) | MountKind::Bind { .. }) => {
                 "is a path of the host: a task may leave it behind"
             }
-            MountKind::Tmpfs { .. } => return None,
+            (MountRole::NamedVolume | MountRole::Configuration | MountRole::Unkept, _) => return None,
         };
         Some(format!("{} {what}.", mount.target))
     });
     notes.collect()
 }
 
+/// Notes the anonymous volumes that the service has written, which may come from its image, and what follows from them.
+pub(super) fn written_anonymous(view: &View, service: &Service) -> Vec<String> {
+    let (spec, mut notes) = (&service.spec, Vec::new());
+    let records =
+        view.anonymous_volumes_of_service(&spec.name).filter(|record| user_of(view, record).is_some());
+    let by_target: BTreeMap<&String, &Arc<Volume>> = records.map(|record| (&record.target, record)).collect();
+    let asks_for_overlap = spec.update.is_some_and(|update| update.order == UpdateOrder::StartFirst);
+    for (target, Volume { name, hostname, node, .. }) in
+        by_target.into_iter().map(|(target, it)| (target, &**it))
+    {
+        if spec
+            .task
+            .container
+            .project_files
+            .iter()
+            .any(|file| file.target == *target && file.node != Some(*node))
+        {
+            notes.push(format!(
+                "It has written to its copy at {target}, and keeps those changes. Where the project has changed the same file, \
+                 the task's goes to set-aside/ in volume {name} on {hostname}."
+            ));
+        }
+        if asks_for_overlap && data_prevents_overlap(view, service) {
+            notes.push(format!(
+                "It has data at {target}, so an old task stops before the new one starts. To say so, set order: stop-first. \
+                 If that is only a cache, set {KEEP_DATA_LABEL}: \"false\" in deploy.labels."
+            ));
+        } else if asks_for_overlap && spec.keeps_anonymous_volumes() {
+            notes.push(format!(
+                "Its canary and the old task write to the volume at {target} at the same time."
+            ));
+        }
+    }
+    notes
+}
+
 /// Notes the volumes of which several with the same name will exist.
 pub(super) fn separate(view: &View, service: &Service) -> Vec<String> {
     let mounts = |service: &Service, slot| service.spec.data_mounts(service.id, slot, &service.spec);
     let (spec, second, mut notes) = (&service.spec, mounts(service, 2), Vec::new());
+    if spec.mode.replicas() > Some(1) {
+        let paths = |slot, role| spec.writable_paths(service.id, slot, spec, role);
+        for role in [MountRole::ProjectPath, MountRole::HostPath] {
+            let shared = paths(1, role).into_iter().filter(|path| paths(2, role).contains(path));
+            notes.extend(shared.map(|path| {
+                format!(
+                    "Replicas on different nodes do not share {path}, unless it is on a shared file system."
+                )
+            }));
+        }
+    }
     for mount in mounts(service, 1)
         .into_iter()
         .filter(|it| it.binding == BindingRule::Always && !spec.mode.is_global())
@@ -123,7 +173,8 @@ pub(crate) fn abandoned(before: &View, after: &View, counts: fn(&Volume) -> bool
             after.services().flat_map(mounts).any(|mount| mount.name == record.name)
         };
         counts(record)
-            && user_of(before, record).is_some()
+            && (user_of(before, record).is_some() || is_host_path(before, record))
+            && !is_host_path(after, record)
             && user_of(after, record).is_none_or(|it| it.pruned.is_some())
             && (!record.target.is_empty()
                 || (after.service_named(&record.service).is_some_and(|it| it.pruned.is_none())

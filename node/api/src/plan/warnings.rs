@@ -41,13 +41,15 @@ pub(crate) fn deployment_warnings(
         warnings
             .extend(of_service(before, after, name).iter().map(|danger| format!("service {name}: {danger}")));
     }
-    // Under Compose, they would share one volume.
+    // What would be otherwise under Compose.
     for service in done.created.iter().chain(&done.updated).filter_map(|name| after.service_named(name)) {
+        let mut notes = super::volumes::written_anonymous(after, service);
         if service.spec.follows_compose() && after.node_count() > 1 {
-            let notes = super::volumes::separate(after, service);
-            warnings.extend(notes.iter().map(|note| format!("service {}: {note}", service.spec.name)));
+            notes.extend(super::volumes::separate(after, service));
         }
+        warnings.extend(notes.iter().map(|note| format!("service {}: {note}", service.spec.name)));
     }
+    warnings.extend(older_nodes(after, done));
     for name in &done.secrets.updated {
         let undone = before.secret_named(name).and_then(|old| undone_rotation("secret", old));
         warnings.extend(undone.map(|danger| format!("secret {name}: {danger}")));
@@ -57,6 +59,19 @@ pub(crate) fn deployment_warnings(
         warnings.extend(undone.map(|danger| format!("config {name}: {danger}")));
     }
     warnings
+}
+
+/// Nodes before 0.5 know neither Compose's rules nor that a path can be data.
+fn older_nodes(view: &View, done: &StackDeployed) -> Option<String> {
+    let mut changed = done.created.iter().chain(&done.updated).filter_map(|name| view.service_named(name));
+    let service = changed.find(|service| service.spec.follows_compose())?;
+    let is_older =
+        |version: &str| ["0.1.", "0.2.", "0.3.", "0.4."].iter().any(|old| version.starts_with(old));
+    let node = &view.nodes().find(|node| is_older(&node.description.engine_version))?.description;
+    Some(format!(
+        "service {}: on {}, which runs Skep {}, its tasks follow Swarm's rules and keep only named volumes. Upgrade that node.",
+        service.spec.name, node.hostname, node.engine_version
+    ))
 }
 
 /// The danger of giving a secret or config new content.

@@ -109,6 +109,7 @@ const REPORTS: &[Route] = routes! {
     GET "/system/df" => system::disk_usage::df, Admin All Read "system df";
     GET "/system/logs" => logs::search, Admin All Read "logs of this node";
     GET "/system/logs/services" => logs::services, Admin All Read "logs of this node";
+    GET "/system/paths" => stacks::paths::of_node, Admin All Read "paths of this node";
     GET "/system/usage" => system::usage::now, Admin All Read "usage of this node";
     GET "/system/history" => system::usage::history, Admin All Read "usage of this node";
 };
@@ -192,6 +193,7 @@ const RELEASES: &[Route] = routes! {
     DELETE "/stacks/{name}" => stacks::deploy::remove, Deploy Stack Change "stack rm";
     GET "/stacks/{name}/ticket" => stacks::deploy::ticket, Deploy Stack Read "stack deploy";
     POST "/stacks/{name}/files" => stacks::project_files::upload, Deploy Stack Host "files upload";
+    POST "/stacks/{name}/paths" => stacks::paths::of_swarm, Deploy Stack Read "stack paths";
     POST "/stacks/{name}/plan" => stacks::deploy::plan, Deploy Stack Read "stack plan";
     GET "/stacks/{name}/history" => stacks::history::history, View Stack Read "stack history";
     GET "/stacks/{name}/diff" => stacks::history::diff, View Stack Read "stack diff";

@@ -318,7 +318,7 @@ async fn the_history_names_changed_values_that_a_role_may_not_read() {
 }
 
 /// The calls that have the method of a write, but change nothing, or only continue what was recorded.
-const NO_CHANGES: [&str; 9] = [
+const NO_CHANGES: [&str; 10] = [
     "/auth",
     "/backups/verify",
     "/containers/{id}/resize",
@@ -326,6 +326,7 @@ const NO_CHANGES: [&str; 9] = [
     "/exec/{id}/resize",
     "/exec/{id}/start",
     "/session",
+    "/stacks/{name}/paths",
     "/stacks/{name}/plan",
     "/stacks/{name}/volumes/plan",
 ];

@@ -222,6 +222,7 @@ async fn resources_name_their_users_and_hide_their_contents() {
     deploy(&bench, container, json!({})).await;
     let task = bench.task("web", 1).await;
     let record = Volume {
+        image: String::new(),
         data: Default::default(),
         directory: String::new(),
         target: String::new(),

@@ -32,6 +32,9 @@ pub struct Volume {
     pub directory: String,
     /// The path in the container, if the volume is anonymous.
     pub target: String,
+    /// The image of the last release that has worked with the data; empty if none has. A service that is deployed again after
+    /// its removal keeps it.
+    pub image: String,
 }
 
 /// A copy of a volume that its slot does not use any more.
@@ -67,6 +70,12 @@ impl Volume {
             let directory = &self.directory;
             return Some(format!(
                 "{service}.{slot} no longer has its data: {directory} on {hostname} was replaced"
+            ));
+        }
+        if left.hostname != *hostname && !self.directory.is_empty() {
+            return Some(format!(
+                "{service}.{slot} started on {hostname}, and what it has written to {} stays on {}",
+                self.directory, left.hostname
             ));
         }
         let what = if left.found_another { "another copy of" } else { "an empty" };

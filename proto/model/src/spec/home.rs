@@ -1,6 +1,6 @@
 //! The node on which a project runs, and what ties a service to a host.
 
-use crate::{MountKind, NodeId, ServiceMode, ServiceSpec};
+use crate::{Mount, NodeId, ServiceMode, ServiceSpec};
 
 /// The id of the node on which the service runs unless it asks for more. `skep up` sets it. Any other value means none.
 pub const HOME_LABEL: &str = "skep.home";
@@ -36,9 +36,6 @@ impl ServiceSpec {
     }
 
     fn bind_sources(&self) -> impl Iterator<Item = &str> {
-        self.task.container.mounts.iter().filter_map(|mount| match &mount.kind {
-            MountKind::Bind { source, .. } => Some(source.as_str()),
-            _ => None,
-        })
+        self.task.container.mounts.iter().filter_map(Mount::bind_source)
     }
 }

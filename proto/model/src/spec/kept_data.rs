@@ -1,10 +1,11 @@
 //! The places in which a service keeps data, and which of them hold its tasks to a node.
 
 use crate::{
-    HOME_LABEL, Mount, MountKind, NodeId, ServiceId, ServiceSpec, UpdateOrder, VolumeMount, directory_volume,
+    DOCKER_SOCKETS, HOME_LABEL, Mount, MountKind, NodeId, ServiceId, ServiceSpec, VolumeMount,
+    directory_volume,
 };
 
-/// With the value `true`, a service's anonymous volumes and project directories count as data. `skep up` sets it.
+/// With the value `true`, a service's anonymous volumes and paths of the host count as data. `skep up` sets it.
 pub const KEEP_DATA_LABEL: &str = "skep.keep-data";
 /// The targets of the bind mounts whose sources are in the project's directory, separated by colons.
 pub const PROJECT_PATHS_LABEL: &str = "skep.project-paths";
@@ -25,10 +26,29 @@ pub enum BindingRule {
     Always,
     /// A volume that is bound to a directory: unless the node finds that on a shared file system.
     IfLocal,
-    /// An anonymous volume or a directory of the project.
+    /// An anonymous volume, or a file or directory of the project.
     OnceWritten,
     /// A directory that is only read: while another service writes there.
     WithWriter,
+}
+
+/// What a mount is to its service. Nothing else decides which mounts can hold data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MountRole {
+    NamedVolume,
+    /// A named volume that its options bind to a directory of the host.
+    BoundVolume,
+    /// A volume without a name, which belongs to its slot.
+    AnonymousVolume,
+    /// A file or directory in the project's directory.
+    ProjectPath,
+    /// Any other path of the host. It may have a database or mere logs, so its task stays as long as the node can be expected
+    /// to take it, and then goes on without it.
+    HostPath,
+    /// A path of which a copy is sent with the release.
+    Configuration,
+    /// Memory, storage that all nodes reach, or anything that the service does not keep.
+    Unkept,
 }
 
 impl VolumeMount {
@@ -44,51 +64,76 @@ impl ServiceSpec {
         !self.mode.is_global() && self.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value == "true")
     }
 
-    /// Not in a job, whose runs start afresh, and not if an old and a new task would write to them at once.
+    /// Not in a job, whose runs start afresh.
     pub fn keeps_anonymous_volumes(&self) -> bool {
-        self.keeps_data()
-            && !self.mode.is_job()
-            && self.update.is_none_or(|it| it.order == UpdateOrder::StopFirst)
+        self.keeps_data() && !self.mode.is_job()
     }
 
     pub fn project_node(&self) -> Option<NodeId> {
         self.labels.get(PROJECT_NODE_LABEL)?.parse().ok()
     }
 
-    /// The source of a mount that is in the project's directory, and is not sent with the release. A service that fails over
-    /// by itself leaves those behind.
-    pub fn project_path<'m>(&self, mount: &'m Mount) -> Option<&'m str> {
-        let MountKind::Bind { source, .. } = &mount.kind else { return None };
-        let mut targets = self.labels.get(PROJECT_PATHS_LABEL)?.split(':');
-        let is_data = self.keeps_data() && !self.task.container.has_copy_of(mount);
-        (is_data && !self.is_leased() && targets.any(|own| own == mount.target)).then_some(source)
+    /// The role of a mount of this spec, or of an earlier one of the same service.
+    ///
+    /// A service that fails over by itself must not be tied to a directory of one host.
+    pub fn role_of(&self, mount: &Mount) -> MountRole {
+        match &mount.kind {
+            MountKind::Volume(volume) if volume.name.is_empty() && self.keeps_anonymous_volumes() => {
+                MountRole::AnonymousVolume
+            }
+            MountKind::Volume(volume) if volume.name.is_empty() => MountRole::Unkept,
+            MountKind::Volume(volume) if volume.options.is_empty() => MountRole::NamedVolume,
+            MountKind::Volume(volume) if volume.is_directory() && !self.is_leased() => MountRole::BoundVolume,
+            MountKind::Volume(_) | MountKind::Tmpfs { .. } => MountRole::Unkept,
+            MountKind::Bind { .. } if self.task.container.has_copy_of(mount) => MountRole::Configuration,
+            MountKind::Bind { .. } if !self.keeps_data() => MountRole::Unkept,
+            MountKind::Bind { .. } if self.is_in_project(mount) && !self.is_leased() => {
+                MountRole::ProjectPath
+            }
+            MountKind::Bind { source, .. } if DOCKER_SOCKETS.contains(&source.as_str()) => MountRole::Unkept,
+            MountKind::Bind { .. } => MountRole::HostPath,
+        }
     }
 
-    /// The named volumes and project directories of a slot. `current` is the service's spec, which may be newer.
+    /// Whether `skep up` has found the mount's source in the project's directory.
+    pub fn is_in_project(&self, mount: &Mount) -> bool {
+        let targets = self.labels.get(PROJECT_PATHS_LABEL);
+        targets.is_some_and(|targets| targets.split(':').any(|target| target == mount.target))
+    }
+
+    /// The named volumes and project paths of a slot. `current` is the service's spec, which may be newer.
     pub fn data_mounts(&self, service: ServiceId, slot: u32, current: &Self) -> Vec<DataMount> {
         let of_mount = |mount: &Mount| {
-            let if_writable = |binding| if mount.read_only { BindingRule::WithWriter } else { binding };
-            let MountKind::Volume(volume) = &mount.kind else {
-                let path = self.slot_name(service, slot, current.project_path(mount)?)?;
-                return Some(DataMount {
-                    name: directory_volume(&path),
-                    binding: if_writable(BindingRule::OnceWritten),
-                });
+            let binding = match current.role_of(mount) {
+                MountRole::NamedVolume => BindingRule::Always,
+                MountRole::BoundVolume | MountRole::ProjectPath if mount.read_only => BindingRule::WithWriter,
+                MountRole::BoundVolume => BindingRule::IfLocal,
+                MountRole::ProjectPath => BindingRule::OnceWritten,
+                _ => return None,
             };
-            let binding = match volume.options.is_empty() {
-                true => BindingRule::Always,
-                false => (volume.is_directory() && !current.is_leased())
-                    .then(|| if_writable(BindingRule::IfLocal))?,
+            let name = match &mount.kind {
+                MountKind::Volume(volume) => self.slot_name(service, slot, &volume.name)?,
+                _ => directory_volume(&self.slot_name(service, slot, mount.bind_source()?)?),
             };
-            Some(DataMount {
-                name: self.slot_name(service, slot, &volume.name).filter(|it| !it.is_empty())?,
-                binding,
-            })
+            (!name.is_empty()).then_some(DataMount { name, binding })
         };
         let mut mounts: Vec<DataMount> = self.task.container.mounts.iter().filter_map(of_mount).collect();
         mounts.sort_by(|one, other| (&one.name, one.binding).cmp(&(&other.name, other.binding)));
         mounts.dedup_by(|one, other| one.name == other.name);
         mounts
+    }
+
+    /// The paths with this role to which a slot may write. `current` is as in [`Self::data_mounts`].
+    pub fn writable_paths(
+        &self,
+        service: ServiceId,
+        slot: u32,
+        current: &Self,
+        role: MountRole,
+    ) -> Vec<String> {
+        let mounts = self.task.container.mounts.iter();
+        let writable = mounts.filter(|mount| !mount.read_only && current.role_of(mount) == role);
+        writable.filter_map(|mount| self.slot_name(service, slot, mount.bind_source()?)).collect()
     }
 
     /// The spec, with the backups and copies that `other` gives its volumes, and with its home. A rollback must not undo those.
@@ -166,6 +211,18 @@ mod tests {
             [BindingRule::Always, BindingRule::IfLocal, BindingRule::WithWriter, BindingRule::OnceWritten]
         );
         assert_eq!(spec().with_data_protection_of(&new), new);
+    }
+
+    #[test]
+    fn a_writable_path_outside_the_project_counts_unless_the_service_opts_out() {
+        let mut spec = spec();
+        let socket = MountKind::bind("/run/docker.sock");
+        spec.task.container.mounts.push(Mount { target: "/s".into(), kind: socket, read_only: false });
+        spec.labels.insert(PROJECT_PATHS_LABEL.into(), "/d".into());
+        for (keeps, paths) in [("true", &["/etc/localtime"][..]), ("false", &[])] {
+            spec.labels.insert(KEEP_DATA_LABEL.into(), keeps.into());
+            assert_eq!(spec.writable_paths(ServiceId::new(1), 1, &spec, MountRole::HostPath), paths);
+        }
     }
 
     #[test]

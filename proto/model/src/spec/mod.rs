@@ -22,6 +22,7 @@ mod log_files;
 mod mount;
 mod neighbours;
 mod network;
+mod new_subpath;
 mod node;
 mod one_off;
 mod operator_settings;
@@ -62,12 +63,15 @@ pub use host_settings::{
     DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, HostSettings, Shares, VendorDevice,
 };
 pub use isolation::{Device, NamespaceMode, NetworkMode, SeccompMode};
-pub use kept_data::{BindingRule, DataMount, KEEP_DATA_LABEL, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL};
+pub use kept_data::{
+    BindingRule, DataMount, KEEP_DATA_LABEL, MountRole, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL,
+};
 pub use link_options::LinkOptions;
 pub use log_files::{LOG_DRIVERS, LogFiles};
 pub use mount::{Mount, MountKind, Propagation, Recursion, VolumeMount};
 pub use neighbours::{Neighbours, SharedMemory, VolumesFrom};
 pub use network::{LocalAddressing, NetworkSpec, NetworkTarget, ServiceNetwork};
+pub use new_subpath::NewSubpath;
 pub use node::{Availability, NodeSpec};
 pub use one_off::OneOff;
 pub use operator_settings::{OperatorSettings, STOPPED_LABEL, SUSPENDED_LABEL};

@@ -40,6 +40,16 @@ pub enum MountKind {
     },
 }
 
+impl Mount {
+    /// The path on the host, if it is a bind mount.
+    pub fn bind_source(&self) -> Option<&str> {
+        match &self.kind {
+            MountKind::Bind { source, .. } => Some(source),
+            MountKind::Volume(_) | MountKind::Tmpfs { .. } => None,
+        }
+    }
+}
+
 impl MountKind {
     /// A bind mount with default options.
     pub fn bind(source: impl Into<String>) -> Self {

@@ -5,7 +5,7 @@
 
 use crate::{ContainerSpec, Mount, MountKind, NodeId};
 
-/// A read-only copy of a project's file or directory.
+/// A copy of a project's file or directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct ProjectFile {
@@ -21,6 +21,9 @@ pub struct ProjectFile {
     pub digest: String,
     /// The modification time of all its files, in seconds since the epoch.
     pub modified: u64,
+    /// Whether tasks may write to the copy, if no mount of the original says so. None if a client before format 10 has sent it;
+    /// the copy is read-only then.
+    pub writable: Option<bool>,
 }
 
 impl ProjectFile {
@@ -42,6 +45,14 @@ impl ContainerSpec {
     /// Whether a project file can take the place of this mount.
     pub fn has_copy_of(&self, mount: &Mount) -> bool {
         self.project_files.iter().any(|file| file.is_copy_of(mount))
+    }
+
+    /// Whether tasks may write to the copy of this file.
+    pub fn may_write_copy(&self, file: &ProjectFile) -> bool {
+        match self.mounts.iter().find(|mount| file.is_copy_of(mount)) {
+            Some(mount) => !mount.read_only,
+            None => file.writable == Some(true),
+        }
     }
 
     /// Its own image, and those of its project files.

@@ -2,20 +2,39 @@
 
 use crate::{Invalid, limits};
 
-/// Checks the name of a service or network: at most 63 bytes of letters, digits, `-` and `_`, with a letter
+/// Checks the name of a network or the like: at most 63 bytes of letters, digits, `-` and `_`, with a letter
 /// or digit at both ends.
 ///
 /// # Errors
 /// An error for the field `path`, with what to change.
 pub fn validate_name(path: &str, name: &str) -> Result<(), Invalid> {
+    validate_name_within(path, name, limits::NAME_BYTES_MAX)
+}
+
+/// The same for the full name of a service, which may be longer. In a stack it may have dots, as in Compose.
+pub(super) fn validate_service_name(path: &str, name: &str, is_in_stack: bool) -> Result<(), Invalid> {
+    let check = |name: &str| validate_name_within(path, name, limits::SERVICE_NAME_BYTES_MAX);
+    let Some((_, ending)) = name.rsplit_once('.').filter(|_| is_in_stack) else { return check(name) };
+    if name.contains("..") || check(&name.replace('.', "-")).is_err() {
+        return check(name);
+    }
+    if ["run", "pre_start"].contains(&ending) || ending.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Err(Invalid::new(
+            path,
+            format!("'{name}' would be taken for a task: do not end it with .{ending}"),
+        ));
+    }
+    Ok(())
+}
+
+fn validate_name_within(path: &str, name: &str, bytes_max: usize) -> Result<(), Invalid> {
     if name.is_empty() {
         return Err(Invalid::new(path, "a name is required"));
     }
-    if name.len() > limits::NAME_BYTES_MAX {
+    if name.len() > bytes_max {
         let reason = format!(
-            "'{name}' has {} characters, a name has at most {}: choose a shorter one",
-            name.len(),
-            limits::NAME_BYTES_MAX
+            "'{name}' has {} characters, a name has at most {bytes_max}: choose a shorter one",
+            name.len()
         );
         return Err(Invalid::new(path, reason));
     }
@@ -42,6 +61,15 @@ pub fn validate_stack_name(name: &str) -> Result<(), Invalid> {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+
+    #[test]
+    fn a_service_of_a_stack_may_have_dots_unless_it_looks_like_a_task() {
+        let is_valid = |name, is_in_stack| validate_service_name("name", name, is_in_stack).is_ok();
+        assert!(is_valid("siem_wazuh.manager", true) && !is_valid("wazuh.manager", false));
+        for bad in ["shop_web.1", "shop_web.run", "shop_a..b", "shop_web.", "shop_a.b c"] {
+            assert!(!is_valid(bad, true), "{bad}");
+        }
+    }
 
     #[test]
     fn good_and_bad_names() {

@@ -5,10 +5,11 @@ use std::net::IpAddr;
 
 use super::container::validate_container;
 use super::dependency::validate_dependencies;
+use super::name::validate_service_name;
 use super::release::{validate_schedule, validate_steps};
 use crate::{
     Balance, Constraint, EndpointMode, EndpointSpec, Invalid, LogFiles, NetworkMode, Placement, PortConfig,
-    Resources, RestartCondition, ServiceMode, ServiceSpec, limits, validate_name,
+    Resources, RestartCondition, ServiceMode, ServiceSpec, limits,
 };
 
 /// Checks a service's spec.
@@ -16,7 +17,7 @@ use crate::{
 /// # Errors
 /// The first invalid field, and what to change.
 pub fn validate_service(spec: &ServiceSpec) -> Result<(), Invalid> {
-    validate_name("name", &spec.name)?;
+    validate_service_name("name", &spec.name, spec.stack().is_some())?;
     let container = validate_container(&spec.task.container, Some(&spec.labels));
     container.map_err(|error| error.within("task.container"))?;
     if let Some(driver) = &spec.task.log_driver {
@@ -83,7 +84,7 @@ fn validate_network_mode(spec: &ServiceSpec) -> Result<(), Invalid> {
         }
     };
     if !owner.is_empty() {
-        validate_name("task.networks", owner)?;
+        validate_service_name("task.networks", owner, spec.stack().is_some())?;
         let container = &spec.task.container;
         let of_owner = [
             ("endpoint.ports", !spec.endpoint.ports.is_empty()),

@@ -16,12 +16,14 @@ pub struct ProjectFile {
     pub image: String,
     pub digest: String,
     pub modified: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub writable: Option<bool>,
 }
 
 impl From<&model::ProjectFile> for ProjectFile {
     fn from(file: &model::ProjectFile) -> Self {
-        let model::ProjectFile { target, source, node, image, digest, modified } = file.clone();
-        Self { target, source, node_id: node.map(|id| id.to_string()), image, digest, modified }
+        let model::ProjectFile { target, source, node, image, digest, modified, writable } = file.clone();
+        Self { target, source, node_id: node.map(|id| id.to_string()), image, digest, modified, writable }
     }
 }
 
@@ -29,9 +31,9 @@ impl TryFrom<ProjectFile> for model::ProjectFile {
     type Error = Unsupported;
 
     fn try_from(file: ProjectFile) -> Result<Self, Unsupported> {
-        let ProjectFile { target, source, node_id, image, digest, modified } = file;
+        let ProjectFile { target, source, node_id, image, digest, modified, writable } = file;
         let node = node_id.map(|id| id.parse::<model::NodeId>()).transpose();
         let node = node.map_err(|error| Unsupported::value("ProjectFiles.NodeID", error))?;
-        Ok(Self { target, source, node, image, digest, modified })
+        Ok(Self { target, source, node, image, digest, modified, writable })
     }
 }

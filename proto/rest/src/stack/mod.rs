@@ -2,6 +2,7 @@
 
 mod deploy;
 mod history;
+mod paths;
 mod plan;
 
 pub use deploy::{
@@ -9,4 +10,5 @@ pub use deploy::{
     StackRevision, StackSummary, StackTicket,
 };
 pub use history::{HistoryEntry, StackDiff, StackRollback, StackRolledBack, UpdatesChanged};
+pub use paths::{NodePath, StackPath};
 pub use plan::{PlanStep, Setting, SettingChange};

@@ -135,6 +135,13 @@ pub struct SwarmVolume {
     pub service: String,
     /// Whether that service still has the slot and mounts the volume.
     pub in_use: bool,
+    /// Whether it stands for a path outside the project that the service mounts. Drains and failovers leave it behind, so it
+    /// does not count as in use.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub host_path: bool,
+    /// The image of the last release that has worked with the data.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub image: String,
     pub slot: u32,
     /// The identity of the data; empty while it is unknown.
     #[serde(rename = "DataID", skip_serializing_if = "String::is_empty")]

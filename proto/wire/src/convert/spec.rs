@@ -24,7 +24,7 @@ defaulted_words!(PullPolicy { Missing, Always, Never });
 message!(ServiceSpec { name, labels, update, rollback, depends_on, pre_start, schedule, routes, canary, volume_policies } nested { task, mode, endpoint });
 message!(Dependency { service, condition, required });
 message!(TaskSpec { networks, force_update, log_driver, network_mode, network_of } nested { container, resources, restart, placement });
-message!(ProjectFile { target, source, node, image, digest, modified });
+message!(ProjectFile { target, source, node, image, digest, modified, writable });
 message!(ContainerSpec {
     image,
     entrypoint,

@@ -32,5 +32,5 @@ message!(NodeData { volumes, removed });
 message!(NodeVolume { name, directory, dispensable, owner } defaulted { id });
 message!(SlotPath { service, slot, target });
 message!(BoundVolume { name, directory, target } defaulted { id });
-message!(TaskData { volumes, keeps_anonymous, directories, copies });
+message!(TaskData { volumes, keeps_anonymous, directories, copies, waits_for_health_once_written });
 message!(AdoptedTask { task, service, slot } defaulted { data });

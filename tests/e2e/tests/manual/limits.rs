@@ -53,7 +53,11 @@ type Rows = Vec<(&'static str, String)>;
 
 fn services() -> Rows {
     vec![
-        ("name of a service, network or stack", format!("at most {} characters", own::NAME_BYTES_MAX)),
+        ("name of a network or stack", format!("at most {} characters", own::NAME_BYTES_MAX)),
+        (
+            "name of a service, with its stack's",
+            format!("at most {} characters", own::SERVICE_NAME_BYTES_MAX),
+        ),
         ("tasks of one service", format!("at most {}", number(own::REPLICAS_MAX))),
         ("`pre_start` steps of one service", format!("at most {}", own::STEPS_MAX)),
         ("time limit of a `pre_start` step", time(own::STEP_TIMEOUT_DEFAULT)),
@@ -61,6 +65,7 @@ fn services() -> Rows {
         ("time by which a scheduled run may be late", time(own::CATCH_UP_DEFAULT)),
         ("copies of a volume on other nodes", format!("at most {}", own::VOLUME_COPIES_MAX)),
         ("time until a copy on a node that is down is replaced", time(own::COPY_NODE_WAIT)),
+        ("wait for a node that is down, for a path outside the project", time(own::HOST_PATH_WAIT)),
         (
             "freeze for a snapshot",
             format!("{}, at most {}", time(own::FREEZE_DEFAULT), time(own::FREEZE_MAX)),

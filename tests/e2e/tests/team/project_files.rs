@@ -3,7 +3,7 @@
 use std::fs;
 
 use serde_json::{Value, json};
-use skep_harness::{Cluster, Host};
+use skep_harness::{Cluster, Host, until};
 
 use super::remote::{Remote, token};
 
@@ -51,7 +51,7 @@ fn a_token_sends_configuration_that_rolls_out_and_back() {
     assert!(plan().contains("/app.conf is configuration"), "{}", plan());
     ci.skep(&["up", &shop]).ok();
     assert_eq!(read(), "1cs");
-    let refused = ci.skep(&["service", "exec", "shop_web", "sh", "-c", "echo >/app.conf"]).failed();
+    let refused = ci.skep(&["service", "exec", "shop_web", "sh", "-c", "echo >/s/a/page"]).failed();
     assert!(refused.contains("Read-only"), "{refused}");
     assert!(plan().contains("No changes"), "{}", plan());
 
@@ -67,8 +67,8 @@ fn a_token_sends_configuration_that_rolls_out_and_back() {
     ci.skep(&["stack", "rollback", "shop"]).ok();
     assert_eq!(read(), "1cs");
 
-    let refused = ci.skep(&["up", &project("'./db.sqlite:/db.sqlite'")]).failed();
-    assert!(refused.contains("Use a named volume") && refused.contains("permission denied"), "{refused}");
+    let refused = ci.skep(&["up", &project("'../rows:/rows'")]).failed();
+    assert!(refused.contains("../rows is not sent") && refused.contains("permission denied"), "{refused}");
     fs::File::create(ci.host.path("shop/site/film")).unwrap().set_len(101 << 20).unwrap();
     let refused = ci.skep(&["up", &project("")]).failed();
     assert!(refused.contains("100 MiB") && refused.contains("Copy it into the image"), "{refused}");
@@ -104,9 +104,61 @@ fn the_host_of_up_mounts_the_original_until_a_rollback() {
     };
     write(host, "app.conf", "2");
     assert_eq!(read(), ["2", "2", "1"]);
+    let stale = |command: &[&str]| {
+        let said = host.skep(command).out;
+        ["shop_here", "shop_there"]
+            .map(|name| said.contains(&format!("service {name} runs with a stale copy at /app.conf")))
+    };
+    assert_eq!(stale(&["doctor"]), [false, true]);
     assert!(host.skep(&["up", &shop]).ok().contains("shop_old is unchanged"));
     write(host, "app.conf", "3");
     assert_eq!(read(), ["3", "3", "2"]);
     host.skep(&["stack", "rollback", "shop"]).ok();
     assert_eq!(read(), ["3", "1", "1"]);
+    assert_eq!(stale(&["why", "shop"]), [true, true]);
+    host.skep(&["up", &shop]).ok();
+    assert_eq!((read(), stale(&["why", "shop"])), (["3", "3", "3"].map(String::from), [false, false]));
+}
+
+#[test]
+fn every_checkout_has_the_same_data_and_none_overwrites_what_a_task_wrote() {
+    let cluster = cluster();
+    let admin = cluster.host(0);
+    let ci = Remote::with(&cluster, token(admin, "ci --role deploy --stack shop"));
+    let mounts = "volumes: ['./data:/data', './data/db:/db', './rows.db:/rows.db', './conf.d:/app.d']";
+    let file = format!("services:\n{}", service("web", "host1", mounts));
+    let shop = write(&ci.host, "compose.yml", &file);
+    for name in ["data/of-laptop", "rows.db", "conf.d/edited", "conf.d/saved"] {
+        write(&ci.host, name, "1");
+    }
+    let first = ci.skep(&["up", &shop]);
+    assert!(first.code == 0 && first.err.contains("what it has here is not sent"), "{first:?}");
+    let inside = |script: &str| ci.skep(&["service", "exec", "shop_web", "sh", "-c", script]).ok();
+    assert_eq!(inside("cat /rows.db; echo /data/*").trim(), "/data/db");
+    inside("for file in /db/rows /rows.db /app.d/edited /app.d/saved; do printf t >$file; done");
+
+    // A colleague's checkout has no data, and another version of one file.
+    let other = ci.host.path("elsewhere/shop");
+    fs::create_dir_all(other.join("conf.d")).unwrap();
+    for (name, text) in [("compose.yml", file.as_str()), ("conf.d/edited", "2"), ("conf.d/saved", "1")] {
+        fs::write(other.join(name), text).unwrap();
+    }
+    let other = other.display().to_string();
+    let volumes = until("the written copy is known", || {
+        Some(admin.skep(&["volume", "ls", "--swarm"]).ok())
+            .filter(|listed| listed.contains("shop_web.1:/app.d"))
+    });
+    let second = ci.skep(&["up", &other]);
+    assert!(second.code == 0 && second.err.contains("set-aside/"), "{second:?}");
+    let read = "cat /data/db/rows /rows.db /app.d/edited /app.d/saved";
+    assert_eq!(inside(read), "tt2t");
+    let copy = volumes.lines().find(|line| line.contains(":/app.d")).unwrap().split(' ').next().unwrap();
+    let mount = format!("{copy}:/copy");
+    cluster.host(1).import_busybox("reader");
+    let aside = ["run", "--rm", "-v", &mount, "reader", "sh", "-c", "cat /copy/set-aside/*/content/edited"];
+    assert_eq!(cluster.host(1).skep(&aside).ok(), "t");
+
+    admin.skep(&["down", "shop"]).ok();
+    ci.skep(&["up", &shop]).ok();
+    assert_eq!(inside(read), "tt1t");
 }

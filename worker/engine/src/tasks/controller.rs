@@ -10,17 +10,17 @@ use skep_image::Image;
 
 use skep_keeper::protocol::LEASE_EXPIRED;
 use skep_model::{
-    AdoptedTask, ContainerSpec, ContainerStatus, NamedNetwork, Neighbours, NetworkMode, Redactable,
-    TaskAssignment, TaskError, TaskMessage, limits,
+    AdoptedTask, ContainerSpec, ContainerStatus, NamedNetwork, Neighbours, NetworkMode, TaskAssignment,
+    TaskError, TaskMessage, limits,
 };
 use skep_runtime::Latest;
 
 use super::compose_labels::add_compose_labels;
 use super::connections::connections;
 use super::errors::{reason, rejected, start_error, temporary, volume_rejected};
-use super::listening::{OpenPorts, PortWatch};
+use super::listening::OpenPorts;
 use super::project_files::ProjectFileCopies;
-use super::readiness::Readiness;
+use super::startup::{HOOKS_DONE, NOT_READY};
 use super::task_spec;
 use crate::containers::Containers;
 use crate::containers::creation::{ContainerRequest, PreparedContainer, with_image_volumes};
@@ -36,23 +36,18 @@ use crate::host::facts::read_host_facts;
 use crate::images::ImageRequest;
 use crate::networks::HostPort;
 use crate::networks::ports::chosen;
-use crate::volume_data::ReusedVolumes;
-
-/// Marks a container whose post-start hooks have all run.
-const HOOKS_DONE: &str = "hooked";
-/// Marks a container that clients could not reach yet. Only such a one is stopped because nothing listens.
-const NOT_READY: &str = "not-ready";
+use crate::volume_data::{CopySources, ReusedVolumes};
 
 /// Drives the container of a task.
 #[derive(Debug)]
 pub(crate) struct ContainerController {
-    engine: Arc<Engine>,
-    containers: Arc<Containers>,
-    assignment: TaskAssignment,
-    id: String,
+    pub(super) engine: Arc<Engine>,
+    pub(super) containers: Arc<Containers>,
+    pub(super) assignment: TaskAssignment,
+    pub(super) id: String,
     /// What the task is doing or waiting for, for users to see.
-    progress: Latest<TaskMessage>,
-    open_ports: Latest<OpenPorts>,
+    pub(super) progress: Latest<TaskMessage>,
+    pub(super) open_ports: Latest<OpenPorts>,
     /// Set if the container is made only at its start, because its volumes depend on what its predecessor writes last.
     is_put_off: AtomicBool,
     /// Whether the load balancer leaves the task out.
@@ -158,9 +153,11 @@ impl ContainerController {
         may_put_off: bool,
     ) -> Result<(), ControllerError> {
         let (spec, files) = self.on_node()?;
-        let mut spec = with_image_volumes(spec, &image.config).map_err(|error| rejected(error.into()))?;
-        let data = self.engine.volume_data();
-        let reused = data.reused(self.in_slot(), &spec, image.id.to_string()).await.map_err(temporary)?;
+        let spec = with_image_volumes(copies.add_volumes(spec), &image.config);
+        let mut spec = spec.map_err(|error| rejected(error.into()))?;
+        let (data, writable) = (self.engine.volume_data(), copies.writable.clone());
+        let reused = data.reused(self.in_slot(), &spec, image.id.to_string(), writable.clone());
+        let reused = reused.await.map_err(temporary)?;
         reused.mount_in(&mut spec);
         let described = self.describe(spec, image).await.map_err(rejected)?;
         let PreparedContainer { mut info, launch, spec } = copies.mount_in(described, &self.containers);
@@ -174,7 +171,7 @@ impl ContainerController {
             self.containers.cleanup.destroy(&self.id, true).await.map_err(temporary)?;
         }
         let container = self.containers.table.insert(self.connected(info)?, ContainerState::default());
-        if let Err(error) = self.create(&container, (spec, launch), files).await {
+        if let Err(error) = self.create(&container, (spec, launch), files, writable).await {
             if let Err(error) = self.containers.cleanup.destroy(&self.id, true).await {
                 tracing::warn!(container = self.id, %error, "cannot remove a container that could not be created");
             }
@@ -196,7 +193,7 @@ impl ContainerController {
         let copies = ProjectFileCopies::obtain(&self.engine.images, &self.assignment, &self.progress);
         let copies = Box::pin(copies).await?;
         image.config.volumes.retain(|path| !copies.cover(path));
-        let mut spec = with_image_volumes(spec, &image.config)?;
+        let mut spec = with_image_volumes(copies.add_volumes(spec), &image.config)?;
         ReusedVolumes::of(&container.info).mount_in(&mut spec);
         Ok(copies.mount_in(self.describe(spec, &image).await?, &self.containers).launch)
     }
@@ -285,100 +282,13 @@ impl ContainerController {
         container: &Arc<Container>,
         (spec, launch): (ContainerSpec, Launch),
         files: Vec<ContentFile>,
+        writable_copies: CopySources,
     ) -> Result<(), EngineError> {
         let early = self.containers.launcher.begin_network(&container.info, &launch);
         self.containers.factory.create(container.info.clone(), spec).await?;
+        self.engine.volume_data().update_copies(&container.info, writable_copies).await?;
         let launch = self.engine.with_contents(&self.id, launch, files).await?;
         self.containers.launcher.launch(container, launch, early).await
-    }
-
-    /// None if the task has no ports to wait for, or no process.
-    fn port_watch(&self, container: &Container) -> Option<PortWatch<'_>> {
-        let readiness = Readiness::of(&self.assignment, &container.info, &self.engine)?;
-        let (env, state) = (&self.engine.env, container.state.get());
-        let waited = Duration::from_nanos(env.now().as_nanos().saturating_sub(state.started_ns));
-        let pid = i32::try_from(state.pid?).ok()?;
-        Some(PortWatch { env, readiness, pid, waited, open: &self.open_ports, progress: &self.progress })
-    }
-
-    /// Waits until clients can reach the container, while it runs.
-    async fn until_serving(&self, container: &Container) -> Result<(), ControllerError> {
-        let Some(mut watch) = self.port_watch(container) else { return Ok(()) };
-        let directory = self.containers.directories.of(&self.id);
-        match directory.is_marked(NOT_READY) {
-            true => watch.waited = Duration::ZERO,
-            false => watch.readiness.expected.must_listen = false,
-        }
-        tokio::select! {
-            biased;
-            _ = container.state.wait_for(|state| state.phase == Phase::Exited) => Ok(()),
-            ready = watch.until_ready() => match ready {
-                Ok(()) => directory.unmark(NOT_READY).map_err(temporary),
-                Err(awaited) => Err(self.stop_failed(container, |code| TaskError::NeverReady { code, awaited }).await?),
-            },
-        }
-    }
-
-    /// Runs the post-start hooks, once per container, even if a previous daemon started it. If the container
-    /// ends meanwhile, this is not an error.
-    async fn run_hooks(&self, container: &Container) -> Result<(), ControllerError> {
-        let directory = self.containers.directories.of(&self.id);
-        if container.info.programs.post_start.is_empty() || directory.is_marked(HOOKS_DONE) {
-            return Ok(());
-        }
-        for hook in &container.info.programs.post_start {
-            let ran = tokio::select! {
-                biased;
-                _ = container.state.wait_for(|state| state.phase == Phase::Exited) => return Ok(()),
-                ran = self.containers.exec.run_hook(container, hook) => ran,
-            };
-            if let Err(output) = ran.map_err(Redactable::output) {
-                return Err(self
-                    .stop_failed(container, |code| TaskError::HookFailed { code, output })
-                    .await?);
-            }
-        }
-        directory.mark(HOOKS_DONE).map_err(temporary)
-    }
-
-    /// Waits until the first health check has passed, while the container runs.
-    async fn until_healthy(&self, container: &Container) -> Result<(), ControllerError> {
-        self.progress.set(TaskMessage::WaitingForHealth);
-        let has = |status| {
-            container.health.wait_for(move |health| health.as_ref().is_some_and(|it| it.status == status))
-        };
-        let failed = async {
-            let reason = has(HealthStatus::Unhealthy).await.unwrap_or_default().reason();
-            if self.assignment.waits_for_health {
-                self.progress
-                    .set(TaskMessage::NeverHealthy { output: Redactable::output(reason.replace('\n', " ")) });
-                std::future::pending::<()>().await;
-            }
-        };
-        tokio::select! {
-            biased;
-            _ = container.state.wait_for(|state| state.phase == Phase::Exited) => Ok(()),
-            _ = has(HealthStatus::Healthy) => Ok(()),
-            () = failed => Err(self.stop_unhealthy(container).await?),
-        }
-    }
-
-    /// Stops a container whose health checks fail, and returns the task's error.
-    async fn stop_unhealthy(&self, container: &Container) -> Result<ControllerError, ControllerError> {
-        let output = Redactable::output(container.health.get().unwrap_or_default().reason());
-        self.stop_failed(container, |code| TaskError::Unhealthy { code, output }).await
-    }
-
-    /// Stops a container after a failure, and returns the task's error, which `reason` makes from the exit code.
-    async fn stop_failed(
-        &self,
-        container: &Container,
-        reason: impl FnOnce(i32) -> TaskError,
-    ) -> Result<ControllerError, ControllerError> {
-        let grace = Duration::from_millis(container.info.stop_grace_ms);
-        self.containers.processes.stop(container, grace).await.map_err(temporary)?;
-        let exit_code = container.state.get().exit_code;
-        Ok(ControllerError::Failed { exit_code, reason: reason(exit_code.unwrap_or_default()) })
     }
 }
 

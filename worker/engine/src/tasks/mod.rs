@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! executor.rs    the node as the agent sees it
-//! controller.rs  one task; task_spec.rs fills in its templates
+//! controller.rs  one task; task_spec.rs fills in its templates; startup.rs waits until it serves
 //! readiness.rs   whether clients can reach it; listening.rs watches its ports
 //! calls.rs       logs and commands for users on other nodes
 //! ```
@@ -20,6 +20,7 @@ mod readiness;
 #[cfg(test)]
 mod readiness_test;
 mod relaunch;
+mod startup;
 mod task_spec;
 
 pub use executor::EngineExecutor;

@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use skep_image::Image;
-use skep_model::{ImageMount, ProjectFile, TaskAssignment, TaskMessage};
+use skep_model::{
+    ContainerSpec, ImageMount, Mount, MountKind, ProjectFile, TaskAssignment, TaskMessage, VolumeMount,
+};
 use skep_runtime::Latest;
 
 use crate::containers::Containers;
@@ -12,9 +14,16 @@ use crate::containers::standalone::mount_image;
 use crate::error::EngineError;
 use crate::images::ImageSearch;
 use crate::images::Images;
+use crate::volume_data::CopySources;
+use crate::volumes::CopySource;
 
-/// The mounts, each with its image and the layers of that.
-pub(super) struct ProjectFileCopies(Vec<(ImageMount, (Image, Vec<PathBuf>))>);
+#[derive(Default)]
+pub(super) struct ProjectFileCopies {
+    /// These are mounts of their images. Each has its image and the layers of that.
+    read_only: Vec<(ImageMount, (Image, Vec<PathBuf>))>,
+    /// These are anonymous volumes, so that what a task writes there is kept like any other data.
+    pub(super) writable: CopySources,
+}
 
 impl ProjectFileCopies {
     /// Finds the images on this node or on others. No registry is asked.
@@ -23,9 +32,8 @@ impl ProjectFileCopies {
         task: &TaskAssignment,
         progress: &Latest<TaskMessage>,
     ) -> Result<Self, EngineError> {
-        let files = task.spec.task.container.project_files.iter();
-        let mut copies = Vec::new();
-        for file in files.filter(|file| task.data.copies.contains(&file.target)) {
+        let (container, mut copies) = (&task.spec.task.container, Self::default());
+        for file in container.project_files.iter().filter(|file| task.data.copies.contains(&file.target)) {
             let found = match images.find(&file.image).await {
                 Ok(image) => Some(image),
                 Err(_) => images.image_of_swarm(&file.image, ImageSearch::Certain, progress).await?,
@@ -37,16 +45,39 @@ impl ProjectFileCopies {
                 ))
             })?;
             let layers = images.layers(&image).await?;
+            if container.may_write_copy(file) {
+                let layer = layers
+                    .last()
+                    .cloned()
+                    .ok_or_else(|| EngineError::State(format!("the copy of {} has no files", file.source)))?;
+                copies
+                    .writable
+                    .insert(file.target.clone(), CopySource { image_id: image.id.to_string(), layer });
+                continue;
+            }
             let subpath = ProjectFile::CONTENT.into();
             let mount = ImageMount { image: file.image.clone(), subpath, target: file.target.clone() };
-            copies.push((mount, (image, layers)));
+            copies.read_only.push((mount, (image, layers)));
         }
-        Ok(Self(copies))
+        Ok(copies)
     }
 
-    /// Whether a copy takes the place of what would be mounted at this path.
+    /// Adds the volumes for the writable copies.
+    pub(super) fn add_volumes(&self, mut spec: ContainerSpec) -> ContainerSpec {
+        for target in self.writable.keys() {
+            let volume = VolumeMount { subpath: ProjectFile::CONTENT.into(), ..VolumeMount::default() };
+            spec.mounts.push(Mount {
+                target: target.clone(),
+                kind: MountKind::Volume(volume),
+                read_only: false,
+            });
+        }
+        spec
+    }
+
+    /// Whether a read-only copy takes the place of what would be mounted at this path.
     pub(super) fn cover(&self, target: &str) -> bool {
-        self.0.iter().any(|(mount, _)| Path::new(&mount.target) == Path::new("/").join(target))
+        self.read_only.iter().any(|(mount, _)| Path::new(&mount.target) == Path::new("/").join(target))
     }
 
     pub(super) fn mount_in(
@@ -55,7 +86,14 @@ impl ProjectFileCopies {
         containers: &Containers,
     ) -> PreparedContainer {
         let directory = containers.directories.of(&container.info.id);
-        self.0.into_iter().for_each(|(mount, image)| mount_image(&mut container, &directory, &mount, image));
+        for mount in &mut container.info.mounts {
+            if let Some(source) = self.writable.get(&mount.target) {
+                mount.image_id.clone_from(&source.image_id);
+            }
+        }
+        for (mount, image) in self.read_only {
+            mount_image(&mut container, &directory, &mount, image);
+        }
         container
     }
 }

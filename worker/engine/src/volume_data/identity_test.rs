@@ -9,6 +9,7 @@ use skep_model::{
     VolumeMount, directory_volume,
 };
 
+use super::CopySources;
 use super::Source;
 use super::data_test::{LONG, Node, any, options, with_group};
 use crate::StoredMount;
@@ -151,17 +152,24 @@ async fn a_successor_reuses_a_volume_unless_it_only_has_another_images_files() {
     let (node, spec) = (Node::new().await, spec());
     let (name, data) = (node.start_anonymous(), &node.data);
     assert!(
-        data.reused(AdoptedTask { slot: 2, ..task(2) }, &spec, "v1".into()).await.unwrap().names.is_empty()
+        data.reused(AdoptedTask { slot: 2, ..task(2) }, &spec, "v1".into(), CopySources::new())
+            .await
+            .unwrap()
+            .names
+            .is_empty()
     );
-    assert_eq!(data.reused(task(2), &spec, "v1".into()).await.unwrap().names["/d"], name);
-    let fresh = data.reused(task(2), &spec, "v2".into()).await.unwrap();
+    assert_eq!(data.reused(task(2), &spec, "v1".into(), CopySources::new()).await.unwrap().names["/d"], name);
+    let fresh = data.reused(task(2), &spec, "v2".into(), CopySources::new()).await.unwrap();
     assert!(fresh.names.is_empty() && fresh.may_change);
     fs::write(data.volumes.path(&name).join("file"), "at SIGTERM").unwrap();
-    assert_eq!(data.reused(task(2), &spec, "v2".into()).await.unwrap().names["/d"], name);
+    assert_eq!(data.reused(task(2), &spec, "v2".into(), CopySources::new()).await.unwrap().names["/d"], name);
     node.write("moved", "rows").await;
     let mut bound = task(2);
     bound.data.volumes.push(BoundVolume { target: "/d/".into(), ..any("moved") });
-    assert_eq!(data.reused(bound, &spec, "v1".into()).await.unwrap().names["/d"], "moved");
+    assert_eq!(
+        data.reused(bound, &spec, "v1".into(), CopySources::new()).await.unwrap().names["/d"],
+        "moved"
+    );
 }
 
 #[tokio::test]

@@ -28,6 +28,6 @@ mod identity_test;
 pub use data::VolumeData;
 pub use point::{Point, PointOptions};
 pub use skep_snapshot::{Progress, Sent};
-pub(crate) use slots::ReusedVolumes;
+pub(crate) use slots::{CopySources, ReusedVolumes};
 pub use staging::Staging;
 pub use transfer::{SendRequest, Source};

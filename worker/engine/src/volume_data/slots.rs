@@ -1,4 +1,4 @@
-//! The data of tasks: each starts only on that of its slot, which includes anonymous volumes and project directories.
+//! The data of tasks: each starts only on that of its slot, which includes anonymous volumes and paths of the host.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -10,16 +10,19 @@ use super::data::Result;
 use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::state::Phase;
 use crate::volumes::stored_mount::StoredMount;
-use crate::volumes::{ANONYMOUS, InitialContent, Owner, Volume};
+use crate::volumes::{ANONYMOUS, CopySource, InitialContent, Owner, Volume, WritableCopy};
 
 const SERVICE_LABEL: &str = "com.docker.swarm.service.name";
+
+/// The versions of a task's writable copies, by their paths in the container.
+pub(crate) type CopySources = BTreeMap<String, CopySource>;
 
 /// The existing volumes that a task mounts in place of anonymous ones.
 #[derive(Debug, Default)]
 pub(crate) struct ReusedVolumes {
     /// By the path in the container.
     pub(crate) names: BTreeMap<String, String>,
-    /// Whether one was passed over as unwritten, although a running container can still write it.
+    /// Whether the choice, or the content of one, depends on what a running container has yet to write.
     pub(crate) may_change: bool,
 }
 
@@ -63,7 +66,11 @@ impl VolumeData {
         let task = task.clone();
         self.blocking(move |data, _| {
             for mount in &mounts {
-                data.volumes.store.claim(&mount.name, owner(&task, &mount.target), data.filling(&container));
+                data.volumes.store.claim(
+                    &mount.name,
+                    owner(&task, &mount.target),
+                    data.filling(&container, mount),
+                );
             }
             for path in &task.data.directories {
                 data.volumes.store.watch_directory(path, container.info.created_ns);
@@ -85,12 +92,32 @@ impl VolumeData {
         .await
     }
 
-    /// Chooses the volumes for a spec that includes those of its image.
+    /// Whether the container has written to a volume or to a path that counts as data.
+    pub(crate) async fn has_written(&self, container: &ContainerInfo) -> Result<bool> {
+        let mounts = container.mounts.clone();
+        self.blocking(move |data, _| Ok(mounts.iter().any(|mount| data.volumes.is_written_now(mount)))).await
+    }
+
+    /// Fills or updates the volumes that are writable copies, which are given by their targets.
+    pub(crate) async fn update_copies(&self, container: &ContainerInfo, copies: CopySources) -> Result<()> {
+        if copies.is_empty() {
+            return Ok(());
+        }
+        let mounts = container.mounts.clone();
+        self.blocking(move |data, _| {
+            let mut copied = mounts.iter().filter_map(|mount| Some((mount, copies.get(&mount.target)?)));
+            copied.try_for_each(|(mount, source)| data.volumes.update_copy(&mount.name, source))
+        })
+        .await
+    }
+
+    /// Chooses the volumes for a spec that includes those of its image and its writable copies.
     pub(crate) async fn reused(
         &self,
         task: AdoptedTask,
         spec: &ContainerSpec,
         image_id: String,
+        copies: CopySources,
     ) -> Result<ReusedVolumes> {
         let anonymous = spec.mounts.iter().filter(|mount| {
             matches!(&mount.kind, MountKind::Volume(volume) if volume.name.is_empty() && volume.options.is_empty())
@@ -104,16 +131,21 @@ impl VolumeData {
             for target in targets {
                 let mut bound =
                     task.data.volumes.iter().filter(|own| Path::new(&own.target) == Path::new(&target));
-                if let Some(volume) = bound.find_map(|own| data.volumes.get(&own.name)) {
+                let copy = copies.get(&target);
+                // A step must not put the new version under the task that still runs.
+                let is_apart = copy.is_some() && !task.data.keeps_anonymous;
+                let bound = bound.find_map(|own| data.volumes.get(&own.name)).filter(|_| !is_apart);
+                let Some(volume) = bound.or_else(|| data.of_slot(&task, &target)) else { continue };
+                let filled_from = copy.map_or(&image_id, |copy| &copy.image_id);
+                let is_kept = volume.unwritten.as_ref().is_none_or(|filled| filled.image_id == *filled_from);
+                let needs_update =
+                    copy.is_some_and(|copy| !WritableCopy::has(&data.volumes.path(&volume.name), copy));
+                if !is_kept || needs_update {
+                    let users = data.users(std::slice::from_ref(&volume.name));
+                    reused.may_change |= users.iter().any(|user| user.state.get().phase == Phase::Running);
+                }
+                if is_kept {
                     reused.names.insert(target, volume.name);
-                } else if let Some(volume) = data.of_slot(&task, &target) {
-                    if volume.unwritten.is_none_or(|filled| filled.image_id == image_id) {
-                        reused.names.insert(target, volume.name);
-                    } else {
-                        let users = data.users(&[volume.name]);
-                        reused.may_change |=
-                            users.iter().any(|user| user.state.get().phase == Phase::Running);
-                    }
                 }
             }
             Ok(reused)
@@ -132,16 +164,18 @@ impl VolumeData {
             let last = earlier.max_by_key(|container| container.info.created_ns)?;
             let is_it =
                 |mount: &&StoredMount| mount.anonymous && Path::new(&mount.target) == Path::new(target);
-            store.claim(&last.info.mounts.iter().find(is_it)?.name, owner.clone(), self.filling(&last));
+            let mount = last.info.mounts.iter().find(is_it)?;
+            store.claim(&mount.name, owner.clone(), self.filling(&last, mount));
             store.owned_by(&owner)
         })
     }
 
     /// The keeper fills volumes before the start. If a power cut has lost the time of that, every file counts as written.
-    fn filling(&self, container: &Container) -> InitialContent {
+    fn filling(&self, container: &Container, mount: &StoredMount) -> InitialContent {
         let state = container.state.get();
         let filled_ns = if state.phase == Phase::Created { self.volumes.now_ns() } else { state.started_ns };
-        InitialContent { image_id: container.info.image_id.clone(), filled_ns }
+        let image_id = if mount.image_id.is_empty() { &container.info.image_id } else { &mount.image_id };
+        InitialContent { image_id: image_id.clone(), filled_ns }
     }
 }
 

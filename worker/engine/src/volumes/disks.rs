@@ -15,7 +15,7 @@ const IN_MEMORY: &str =
 /// As in the kernel.
 const LINKS_MAX: usize = 40;
 
-/// Whether there is a directory at `path` whose files only this host keeps. The memory file system with the node's `own`
+/// Whether there is a directory or file at `path` that only this host keeps. The memory file system with the node's `own`
 /// directory is as good as a disk.
 pub(super) fn is_on_disk(path: &Path, own: &Path) -> bool {
     is_on_disk_with(&mount_table(), path, own)
@@ -53,7 +53,7 @@ pub(crate) fn inode_of(path: &Path) -> Option<(u64, u64)> {
 fn is_on_disk_with(table: &str, path: &Path, own: &Path) -> bool {
     let Some(real) = resolved(table, path) else { return false };
     let found = mount_of(table, &real);
-    real.is_dir() && (!is_among(IN_MEMORY, found.1) || found == mount_of(table, own))
+    (real.is_dir() || real.is_file()) && (!is_among(IN_MEMORY, found.1) || found == mount_of(table, own))
 }
 
 /// The path without links; none if it leads through a shared file system.

@@ -90,7 +90,8 @@ impl VolumeStore {
         }
         let (directory, mut id, is_elsewhere) = (self.root().join(name), old.id, self.is_elsewhere(&old));
         let bound = old.directory().map(Path::new).filter(|_| !is_elsewhere);
-        let inode = bound.and_then(inode_of).or(old.inode);
+        // Editors replace a single file whenever they save it.
+        let inode = bound.filter(|path| !path.is_file()).and_then(inode_of).or(old.inode);
         // Another directory is other data, so its backups must not push out those of the old one.
         let is_reset = old.inode.is_some() && inode != old.inode;
         if let Some(found) = read_id(&directory).filter(|_| !is_reset) {

@@ -8,7 +8,9 @@
 //! store.rs       the volumes, on disk and in the database
 //! mounting.rs    file systems mounted as a volume (options `type`, `device`, `o`)
 //! identity.rs    the ids of their data (data_ids.rs), and the report for managers; disks.rs: which directories are on this host
-//! watching.rs    the first write to a slot's anonymous volume or a project's directory
+//! watching.rs    the first write to a slot's anonymous volume or a path of the host
+//! subpaths.rs    creates the part of a volume that stands for a relative path
+//! writable_copy.rs  the copy of a project file to which tasks may write
 //! swap.rs        restores into a directory of the host
 //! locks.rs       one operation at a time on the same volume
 //! gates.rs       no container starts on a volume that must stand still
@@ -36,9 +38,11 @@ mod replacing;
 pub(crate) mod sizes;
 mod store;
 pub(crate) mod stored_mount;
+mod subpaths;
 mod swap;
 mod volume;
 mod watching;
+mod writable_copy;
 
 pub(crate) use data_ids::VolumeReport;
 pub(crate) use disks::inode_of;
@@ -56,3 +60,4 @@ pub(crate) use volume::VolumeUsers;
 #[cfg(test)]
 pub(crate) use volume::bind_options;
 pub(crate) use volume::{ANONYMOUS, InitialContent, Owner, data_of, volume_name};
+pub(crate) use writable_copy::{CopySource, WritableCopy};

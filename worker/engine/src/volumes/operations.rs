@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
 
 use skep_durable::Database;
-use skep_model::{ContainerSpec, Labels, MountKind, validate_volume_name, validate_volume_options};
+use skep_model::{
+    ContainerSpec, Labels, MountKind, NewSubpath, validate_volume_name, validate_volume_options,
+};
 use skep_runtime::{Env, Latest};
 
 use super::data_ids::VolumeReport;
@@ -16,7 +19,10 @@ use super::replacing::Replacement;
 use super::sizes::measured;
 use super::store::{GOING, STAGING, VolumeStore};
 use super::stored_mount::StoredMount;
+use super::subpaths::create_subpath;
 use super::volume::{Volume, VolumeUsers, volume_name};
+use super::watching::TICK_NS;
+use super::writable_copy::{CopySource, WritableCopy};
 use crate::error::EngineError;
 use crate::event::{EngineEvent, EngineEvents};
 
@@ -166,17 +172,35 @@ impl Volumes {
         let created_ns = self.env.now().as_nanos();
         for mount in &spec.mounts {
             let MountKind::Volume(volume) = &mount.kind else { continue };
+            let (name, mut labels) = (volume_name(id, volume, &mount.target), volume.labels.clone());
+            // It is about this mount, not about the volume.
+            labels.remove(NewSubpath::LABEL);
             let wanted = Volume {
-                name: volume_name(id, volume, &mount.target),
-                labels: volume.labels.clone(),
+                name: name.clone(),
+                labels,
                 options: volume.options.clone(),
                 created_ns,
                 ..Volume::default()
             };
             let wanted = if volume.name.is_empty() { wanted.unnamed() } else { wanted };
             self.ensure(wanted, true)?;
+            if let Some(new) = NewSubpath::of(volume) {
+                create_subpath(&self.path(&name), Path::new(&volume.subpath), new)
+                    .map_err(EngineError::file(format!("create {} in volume {name}", volume.subpath)))?;
+            }
         }
         Ok(())
+    }
+
+    /// Brings the writable copy of a project file in this volume to a version. Blocks.
+    pub(crate) fn update_copy(&self, name: &str, source: &CopySource) -> Result<(), EngineError> {
+        let created_ns = self.get(name).map_or(0, |volume| volume.created_ns);
+        let latest = UNIX_EPOCH + Duration::from_nanos(created_ns.saturating_sub(2 * TICK_NS));
+        let now = jiff::Timestamp::from_nanosecond(self.now_ns().into()).unwrap_or_default();
+        let stamp = now.strftime("%Y%m%d-%H%M%S%.3f").to_string();
+        let updated =
+            self.store.locks.with(name, || WritableCopy::update(&self.path(name), source, latest, &stamp));
+        updated.map_err(EngineError::file(format!("copy a project's file into volume {name}")))
     }
 
     /// The same for a container that exists already. Blocks.

@@ -25,13 +25,13 @@ pub struct StoredMount {
     /// True for a bind mount whose source is created as a directory if it is missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub created: bool,
-    /// The id of the image that is mounted; empty for other kinds.
+    /// The id of the image that is mounted, or of which the volume is a writable copy; otherwise empty.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub image_id: String,
 }
 
 impl StoredMount {
-    /// The name of its volume, or of the one that stands for its source if that is a project's directory.
+    /// The name of its volume, or of the one that stands for its source if that is a path with data.
     pub(crate) fn volume(&self) -> Option<String> {
         match self.kind.as_str() {
             "bind" => Some(skep_model::directory_volume(&self.source)),

@@ -84,7 +84,14 @@ impl Volume {
 
     /// Fails unless its data is in the node's data directory or in a directory of the host.
     pub(crate) fn check_savable(&self) -> Result<(), EngineError> {
-        if self.directory().is_some() { Ok(()) } else { self.check_plain() }
+        match self.directory() {
+            Some(path) if Path::new(path).is_file() => Err(EngineError::Invalid(format!(
+                "volume {} is the single file {path}, and only directories can be saved or restored: mount its directory",
+                self.name
+            ))),
+            Some(_) => Ok(()),
+            None => self.check_plain(),
+        }
     }
 
     /// Fails for a volume whose data is on a file system of its own.

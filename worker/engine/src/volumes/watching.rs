@@ -1,4 +1,4 @@
-//! Notices the first write to a slot's anonymous volume or to a project's directory, which makes it a named volume.
+//! Notices the first write to a slot's anonymous volume or to a path of the host, which makes it a named volume.
 //!
 //! A file counts as written if its ctime is later than the filling from the image. The kernel's clock for files lags, so
 //! that misses a write just after the start. But the image's files keep their old mtime, so a recent one counts too.
@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use nix::time::ClockId;
-use rustix::fs::{AtFlags, CWD, FileType, fstat, statat};
+use rustix::fs::{AtFlags, CWD, FileType, Stat, fstat, stat, statat};
 use rustix::io::Errno;
 use skep_files::{Cursor, Walk, WalkEvent};
 use skep_model::{SlotPath, directory_volume};
@@ -18,6 +18,7 @@ use skep_model::{SlotPath, directory_volume};
 use super::data_ids::write_id;
 use super::disks::is_on_disk;
 use super::store::VolumeStore;
+use super::stored_mount::StoredMount;
 use super::volume::bind_options;
 use super::{ANONYMOUS, InitialContent, Owner, Volume, Volumes, data_of};
 use crate::error::EngineError;
@@ -26,7 +27,7 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// How long the daemon's start waits for the first look.
 const FIRST_LOOK: Duration = Duration::from_secs(10);
 /// The most that the times of files lag behind the clock.
-const TICK_NS: u64 = 10_000_000;
+pub(super) const TICK_NS: u64 = 10_000_000;
 /// The watcher rests this many times as long as it works.
 const REST: u32 = 100;
 
@@ -158,6 +159,17 @@ impl Volumes {
         next
     }
 
+    /// Whether a slot's volume or a watched path has been written by now. Blocks.
+    pub(crate) fn is_written_now(&self, mount: &StoredMount) -> bool {
+        let Some(name) = mount.volume().filter(|_| !mount.read_only) else { return false };
+        let watched = self.store.notes().directories.get(&mount.source).copied();
+        match watched {
+            Some(times) => self.look_at_directory(&mount.source, times),
+            None => self.store.look(&name),
+        }
+        self.get(&name).is_some_and(|volume| !volume.is_anonymous() && !volume.is_elsewhere)
+    }
+
     /// The watch ends with the first write, or with a look after the last container has ended.
     fn look_at_directory(&self, path: &str, times: (u64, u64)) {
         let name = directory_volume(path);
@@ -187,6 +199,15 @@ fn is_written(directory: &Path, changed_ns: u64, modified_ns: u64) -> bool {
 
 fn find_written(directory: &Path, changed_ns: i128, modified_ns: i128) -> io::Result<bool> {
     let nanos = |seconds: i64, part: u64| i128::from(seconds) * 1_000_000_000 + i128::from(part);
+    let is_written_file = |found: &Stat| {
+        FileType::from_raw_mode(found.st_mode) == FileType::RegularFile
+            && (nanos(found.st_ctime, found.st_ctime_nsec) > changed_ns
+                || nanos(found.st_mtime, found.st_mtime_nsec) > modified_ns)
+    };
+    // A mount may be of a single file.
+    if is_written_file(&stat(directory)?) {
+        return Ok(true);
+    }
     // With the dot, the directory itself may be a link.
     let mut walk = Walk::new(Cursor::open(CWD, directory.join("."))?)?;
     let device = fstat(walk.here())?.st_dev;
@@ -197,10 +218,7 @@ fn find_written(directory: &Path, changed_ns: i128, modified_ns: i128) -> io::Re
                     Err(Errno::NOENT) => continue,
                     found => found?,
                 };
-                if FileType::from_raw_mode(found.st_mode) == FileType::RegularFile
-                    && (nanos(found.st_ctime, found.st_ctime_nsec) > changed_ns
-                        || nanos(found.st_mtime, found.st_mtime_nsec) > modified_ns)
-                {
+                if is_written_file(&found) {
                     return Ok(true);
                 }
             }

@@ -1,7 +1,20 @@
-//! Sends the configuration that a project mounts with its release ([`skep_model::ProjectFile`]).
+//! Decides what the paths of a project stand for: configuration that is sent with the release ([`skep_model::ProjectFile`]),
+//! or data that stays on a node.
+//!
+//! ```text
+//! project_paths.rs   the steps, in their order
+//! rule.rs            tells configuration from data
+//! send.rs            uploads the copies of configuration
+//! places.rs          where the data of a remote project is; pure
+//! relative_paths.rs  asks the swarm for that, and rewrites the mounts
+//! reruns.rs          the one-time services whose files have changed
+//! ```
 
-mod archive;
+mod places;
+mod project_paths;
+mod relative_paths;
+mod reruns;
 mod rule;
 mod send;
 
-pub(super) use send::send;
+pub(crate) use project_paths::{ProjectDirectory, resolve};

@@ -1,6 +1,6 @@
 //! Tells a project's configuration from its data.
 //!
-//! Copies are read-only and never written to a host's directory, so a wrong guess loses nothing. In doubt, a path is data.
+//! A copy is never written to a host's directory, and keeps what tasks write to it, so a wrong guess loses nothing. In doubt, a path is data.
 
 use std::path::Path;
 
@@ -33,8 +33,22 @@ impl<'s> ProjectMounts<'s> {
 
     /// A service that may write to this path, or above or below it.
     pub(super) fn writer(&self, path: &Path) -> Option<&'s ServiceSpec> {
-        let mut overlapping = self.0.iter().filter(|it| it.2.starts_with(path) || path.starts_with(it.2));
-        overlapping.find(|(spec, mount, source)| !self.is_only_read(spec, mount, source)).map(|it| it.0)
+        self.writers(path).next()
+    }
+
+    pub(super) fn writers(&self, path: &Path) -> impl Iterator<Item = &'s ServiceSpec> {
+        self.overlapping(path)
+            .filter(|(spec, mount, source)| !self.is_only_read(spec, mount, source))
+            .map(|it| it.0)
+    }
+
+    /// The services that mount this path, or one above or below it.
+    pub(super) fn users(&self, path: &Path) -> impl Iterator<Item = &'s ServiceSpec> {
+        self.overlapping(path).map(|it| it.0)
+    }
+
+    fn overlapping(&self, path: &Path) -> impl Iterator<Item = &(&'s ServiceSpec, &'s Mount, &'s Path)> {
+        self.0.iter().filter(move |it| it.2.starts_with(path) || path.starts_with(it.2))
     }
 
     fn is_only_read(&self, spec: &ServiceSpec, mount: &Mount, source: &Path) -> bool {

@@ -1,181 +1,200 @@
-//! Uploads the copies, and puts them into the specs.
+//! Uploads the copies of configuration, and puts them into the specs.
+//!
+//! Unchanged files are sent too: that replaces a copy that was lost, and changes no spec.
 
 use std::path::{Path, PathBuf};
 
 use http_body_util::BodyExt;
-use skep_client::{Client, Failure, body_from};
-use skep_model::{
-    Mount, MountKind, NodeId, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, ProjectFile, Propagation, ServiceSpec,
-    StackSpec,
-};
-use skep_rest::Info;
+use skep_archive::ProjectArchive;
+use skep_client::{Failure, body_from};
+use skep_model::{MountKind, ProjectFile, Propagation, ServiceSpec};
 
-use super::archive::Archive;
-use super::rule::{ProjectMounts, may_be_rewritten};
-use crate::commands::stack::deployed;
+use super::places::DataPath;
+use super::project_paths::{ProjectPaths, shown};
+use super::relative_paths::has_other_kind;
+use super::reruns::Runs;
+use super::rule::may_be_rewritten;
 use crate::commands::stack_services::stack_path;
 use crate::output;
 
-struct Sender<'a> {
-    client: &'a Client,
-    project: &'a Path,
-    stack: &'a str,
-    mounts: ProjectMounts<'a>,
-    /// The node on which this command runs.
-    node: Option<NodeId>,
-    now: u64,
+/// What becomes of a mount of a relative path.
+enum Outcome {
+    Sent(ProjectFile),
+    /// It gets a place on a node.
+    Data,
+    /// Configuration that cannot be sent. An empty place would not do, so the node must have the client's path.
+    AsWritten,
 }
 
-/// Unchanged files are sent too: that replaces a copy that was lost, and changes no spec. `declared` are all services of the
-/// file: one that is left out now may write to a path later.
-pub(crate) async fn send(
-    client: &Client,
-    project: &Path,
-    declared: &[ServiceSpec],
-    stack: &mut StackSpec,
-) -> Result<(), Failure> {
-    if stack.services.iter().all(|spec| binds(spec, project).next().is_none()) {
-        return Ok(());
-    }
-    let deployed = deployed::specs(client, &stack.name).await?;
-    let kept = deployed.values().filter(|known| stack.services.iter().all(|spec| spec.name != known.name));
-    let mounts = ProjectMounts::of(project, declared.iter().chain(kept));
-    let node = match client.is_local() {
-        true => client.get::<Info>("/info").await?.swarm.node_id.parse().ok(),
-        false => None,
-    };
-    let now = jiff::Timestamp::now().as_second().unsigned_abs();
-    let sender = Sender { client, project, stack: &stack.name, mounts, node, now };
-    for spec in &mut stack.services {
-        let files = sender.files_of(spec, deployed.get(&spec.name)).await?;
-        if files.is_empty() {
-            continue;
+impl ProjectPaths<'_> {
+    /// Returns the relative paths that are data.
+    pub(super) async fn send_configuration(
+        &self,
+        spec: &mut ServiceSpec,
+        runs: Option<&Runs>,
+    ) -> Result<Vec<DataPath>, Failure> {
+        let (requested, mut data) = (requested(spec)?, Vec::new());
+        for mount in spec.task.container.mounts.clone() {
+            let Some(relative) = self.directory.relative(&mount) else { continue };
+            let path = DataPath { service: spec.name.clone(), mount, relative };
+            let may_send =
+                !path.relative.starts_with("..") && requested.unwrap_or_else(|| !self.stays_data(&path));
+            match if may_send { self.send(&path, runs).await? } else { Outcome::Data } {
+                Outcome::Sent(file) => self.add_file(spec, file),
+                Outcome::Data => data.push(path),
+                Outcome::AsWritten => {}
+            }
         }
+        Ok(data)
+    }
+
+    /// Whether the path is kept from being sent, even if it looks like configuration. What a task may have written is never
+    /// hidden by a client's files.
+    fn stays_data(&self, path: &DataPath) -> bool {
+        let is_deployed_data = match self.known_places().deployed_mount(path) {
+            Some(mount) if mount.bind_source().is_some() => true,
+            // It may only have been missing then.
+            Some(mount) => !mount.read_only && !has_other_kind(&mount.kind, path),
+            None => false,
+        };
+        is_deployed_data || (self.node.is_some() && may_be_rewritten(&path.mount))
+    }
+
+    /// Sends the files of an awaited service that no other mounts, such as migrations: without them it would succeed in doing
+    /// nothing. Returns whether it has.
+    pub(super) async fn send_as_input(
+        &self,
+        spec: &mut ServiceSpec,
+        path: &DataPath,
+    ) -> Result<bool, Failure> {
+        let real = self.real_path(path).ok().filter(|_| self.is_input(path));
+        let Some(real) = real.filter(|_| requested(spec).is_ok_and(|asked| asked != Some(false))) else {
+            return Ok(false);
+        };
+        let Outcome::Sent(file) = self.upload(path, &real).await? else { return Ok(false) };
+        self.add_file(spec, file);
+        Ok(true)
+    }
+
+    fn is_input(&self, path: &DataPath) -> bool {
+        self.node.is_none()
+            && self.is_awaited(&path.service)
+            && self.mounts.users(path.source()).all(|user| user.name == path.service)
+    }
+
+    fn add_file(&self, spec: &mut ServiceSpec, file: ProjectFile) {
         let container = &mut spec.task.container;
-        container.mounts.retain(|mount| node.is_some() || files.iter().all(|it| it.target != mount.target));
-        container.project_files = files;
-        if binds(spec, project).next().is_none() {
-            spec.labels.retain(|key, _| key != PROJECT_PATHS_LABEL && key != PROJECT_NODE_LABEL);
-        }
-    }
-    Ok(())
-}
-
-/// The bind mounts of the project's paths, with their sources.
-fn binds<'s>(spec: &'s ServiceSpec, project: &'s Path) -> impl Iterator<Item = (&'s Mount, &'s Path)> {
-    spec.task.container.mounts.iter().filter_map(move |mount| match &mount.kind {
-        MountKind::Bind { source, .. } => {
-            Some((mount, Path::new(source))).filter(|it| it.1.starts_with(project))
-        }
-        _ => None,
-    })
-}
-
-impl Sender<'_> {
-    async fn files_of(
-        &self,
-        spec: &ServiceSpec,
-        known: Option<&ServiceSpec>,
-    ) -> Result<Vec<ProjectFile>, Failure> {
-        let requested = spec.labels.get(ProjectFile::LABEL).map(|value| value.parse::<bool>()).transpose();
-        let requested = requested.map_err(|_| {
-            Failure::Invalid(format!(
-                "service {}: the label {} must be true or false",
-                spec.name,
-                ProjectFile::LABEL
-            ))
-        })?;
-        let known = known.map(|known| &known.task.container);
-        let mut files = Vec::new();
-        for (mount, source) in binds(spec, self.project) {
-            let is_deployed_bind =
-                known.is_some_and(|it| it.mounts.contains(mount) && !it.has_copy_of(mount));
-            if requested.unwrap_or(!(is_deployed_bind || (self.node.is_some() && may_be_rewritten(mount)))) {
-                let before =
-                    known.and_then(|it| it.project_files.iter().find(|it| it.target == mount.target));
-                files.extend(self.file(&spec.name, mount, source, before).await?);
-            }
-        }
-        files.sort_by(|one, other| one.target.cmp(&other.target));
-        Ok(files)
+        container.mounts.retain(|mount| self.node.is_some() || mount.target != file.target);
+        container.project_files.push(file);
+        container.project_files.sort_by(|one, other| one.target.cmp(&other.target));
     }
 
-    /// None if it stays a bind mount.
-    async fn file(
-        &self,
-        service: &str,
-        mount: &Mount,
-        source: &Path,
-        before: Option<&ProjectFile>,
-    ) -> Result<Option<ProjectFile>, Failure> {
-        let relative = Path::new(".").join(source.strip_prefix(self.project).unwrap_or(source));
-        let unsent = format!("service {service}: {} is not sent with the release", relative.display());
-        let stays = |reason: &str| {
-            output::warning(&format!(
-                "WARNING: {unsent}, so its node must have {}: {reason}.",
-                source.display()
-            ));
-            Ok(None)
-        };
-        let original = match self.original(mount, source) {
-            Ok(original) => original,
-            Err(_) if self.node.is_some() && before.is_none() => return Ok(None),
-            Err(reason) => return stays(&reason),
-        };
-        let Archive { bytes, digest, modified } = match Archive::of(&original, before, self.now) {
-            Ok(archive) => archive,
-            Err(error) if self.node.is_some() => return stays(&error.to_string()),
-            Err(error) => {
-                return Err(Failure::Invalid(format!(
-                    "{unsent}: {error}.\nCopy it into the image, keep it in a named volume, or put it on the nodes and \
-                     mount that path. Nothing was changed."
-                )));
-            }
-        };
-        let image = match self.upload(bytes).await {
-            Err(Failure::Daemon { status: 404 | 501, .. }) => {
-                return stays("a manager runs an older version");
-            }
-            image => image?,
-        };
-        let source = if self.node.is_some() { source } else { &relative }.display().to_string();
-        Ok(Some(ProjectFile {
-            target: mount.target.clone(),
-            source,
-            node: self.node,
-            image,
-            digest,
-            modified,
-        }))
+    fn sent_before(&self, path: &DataPath) -> Option<&ProjectFile> {
+        let files = &self.deployed.get(&path.service)?.task.container.project_files;
+        files.iter().find(|file| file.target == path.mount.target)
     }
 
-    /// The real path of configuration, or why the mount is none.
-    fn original(&self, mount: &Mount, source: &Path) -> Result<PathBuf, String> {
-        if let Some(ServiceSpec { name, .. }) = self.mounts.writer(source) {
-            return Err(format!(
+    async fn send(&self, path: &DataPath, runs: Option<&Runs>) -> Result<Outcome, Failure> {
+        let before = self.sent_before(path);
+        let writer = self.mounts.writer(path.source()).filter(|_| !(before.is_some() && self.is_input(path)));
+        let real = match writer {
+            Some(ServiceSpec { name, .. }) => Err(format!(
                 "{name} may keep data there. Use a named volume for data, or add :ro if it is only read"
-            ));
+            )),
+            None => self.real_path(path),
+        };
+        let is_missing = path.source().symlink_metadata().is_err();
+        match (real, before) {
+            (Err(_), None) if self.node.is_some() || writer.is_some() || is_missing => Ok(Outcome::Data),
+            (Err(_), Some(_)) if self.node.is_none() && writer.is_some() && !is_missing => Ok(Outcome::Data),
+            (Err(reason), _) => Ok(not_sent(path, &reason)),
+            // What a one-time service has written there itself is no reason to run it again.
+            (Ok(real), Some(before))
+                if !path.mount.read_only
+                    && before.is_copy_of(&path.mount)
+                    && runs.is_some_and(|runs| !runs.has_edit_since_sent(&real, &before.digest)) =>
+            {
+                Ok(Outcome::Sent(before.clone()))
+            }
+            (Ok(real), _) => self.upload(path, &real).await,
         }
+    }
+
+    /// The real path of configuration, or why it cannot be sent.
+    fn real_path(&self, path: &DataPath) -> Result<PathBuf, String> {
         let is_private = matches!(
-            mount.kind,
+            path.mount.kind,
             MountKind::Bind { propagation: Propagation::RPrivate | Propagation::Private, .. }
         );
-        if !is_private || mount.target.contains("{{") {
+        if !is_private || path.mount.target.contains("{{") {
             return Err("it is mounted with propagation or a template".into());
         }
-        let real = source.canonicalize().map_err(|error| format!("it cannot be read here: {error}"))?;
-        if !real.starts_with(self.project) || self.mounts.writer(&real).is_some() {
+        let real =
+            path.source().canonicalize().map_err(|error| format!("it cannot be read here: {error}"))?;
+        let is_link_to_data = real != path.source() && self.mounts.writer(&real).is_some();
+        if !real.starts_with(&self.directory.path) || is_link_to_data {
             return Err("it is a link to data, or out of the project".into());
         }
         Ok(real)
     }
 
+    async fn upload(&self, path: &DataPath, real: &Path) -> Result<Outcome, Failure> {
+        let before = self.sent_before(path);
+        let ProjectArchive { bytes, digest, modified } = match ProjectArchive::of(real, before, self.now) {
+            Ok(archive) => archive,
+            Err(error) if self.node.is_some() => return Ok(not_sent(path, &error.to_string())),
+            Err(error) => {
+                return Err(Failure::Invalid(format!(
+                    "service {}: {} is not sent with the release: {error}.\nCopy it into the image, keep it in a named volume, \
+                     or put it on the nodes and mount that path. Nothing was changed.",
+                    path.service,
+                    shown(&path.relative)
+                )));
+            }
+        };
+        let image = match self.upload_archive(bytes).await {
+            Err(Failure::Daemon { status: 404 | 501, .. }) => {
+                return Ok(not_sent(path, "a manager runs an older version"));
+            }
+            image => image?,
+        };
+        let source =
+            if self.node.is_some() { path.source().display().to_string() } else { shown(&path.relative) };
+        // A copy that an older client has sent stays as it is until its next edit, so that no task restarts for the upgrade.
+        let is_older = before.is_some_and(|before| before.writable.is_none() && before.digest == digest);
+        let writable = (self.node.is_none() && !is_older).then_some(!path.mount.read_only);
+        let target = path.mount.target.clone();
+        Ok(Outcome::Sent(ProjectFile { target, source, node: self.node, image, digest, modified, writable }))
+    }
+
     /// Returns the name of the image.
-    async fn upload(&self, archive: Vec<u8>) -> Result<String, Failure> {
+    async fn upload_archive(&self, archive: Vec<u8>) -> Result<String, Failure> {
         const FAILED: &str = "cannot send the project's files";
         let path = format!("{}/files", stack_path(self.stack));
         let answer = self.client.upload(&path, body_from(std::io::Cursor::new(archive))).await?;
         let answer = answer.collect().await.map_err(|error| Failure::operation(FAILED, error))?;
         serde_json::from_slice(&answer.to_bytes()).map_err(|error| Failure::operation(FAILED, error))
     }
+}
+
+/// What the service's label says about sending.
+fn requested(spec: &ServiceSpec) -> Result<Option<bool>, Failure> {
+    let value = spec.labels.get(ProjectFile::LABEL).map(|value| value.parse::<bool>()).transpose();
+    value.map_err(|_| {
+        Failure::Invalid(format!(
+            "service {}: the label {} must be true or false",
+            spec.name,
+            ProjectFile::LABEL
+        ))
+    })
+}
+
+fn not_sent(path: &DataPath, reason: &str) -> Outcome {
+    output::warning(&format!(
+        "WARNING: service {}: {} is not sent with the release, so its node must have {}: {reason}.",
+        path.service,
+        shown(&path.relative),
+        path.source().display()
+    ));
+    Outcome::AsWritten
 }

@@ -28,9 +28,9 @@ pub fn monitor_time(view: &View, task: &Task) -> Option<Duration> {
         return None;
     }
     Some(if service.has_open_update() {
-        watch_time(&config_of(service))
+        watch_time(&config_of(view, service))
     } else {
-        first_monitor_time(service)
+        first_monitor_time(view, service)
     })
 }
 
@@ -41,8 +41,8 @@ pub(crate) fn watch_time(config: &UpdateConfig) -> Duration {
 }
 
 /// For how long tasks are monitored that replace none. Nothing is at stake but the time of whoever waits.
-pub(crate) fn first_monitor_time(service: &Service) -> Duration {
-    config_of(service).monitor.clamp(FIRST_MONITOR_MIN, limits::FIRST_MONITOR_MAX)
+pub(crate) fn first_monitor_time(view: &View, service: &Service) -> Duration {
+    config_of(view, service).monitor.clamp(FIRST_MONITOR_MIN, limits::FIRST_MONITOR_MAX)
 }
 
 /// Whether the task runs, or ran, for this long.

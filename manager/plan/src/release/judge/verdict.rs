@@ -168,7 +168,7 @@ impl<'v> Judge<'v> {
         }
         // Only its exit code says whether a migration works.
         let must_end = is_migration(view, &service.spec);
-        let monitor = first_monitor_time(service);
+        let monitor = first_monitor_time(view, service);
         view.wanted_tasks(service.id).all(|task| {
             has_ended_well(task)
                 || follows_good_run(task)
@@ -207,7 +207,7 @@ impl<'v> Judge<'v> {
             task.spec_version >= release.number
                 && attempts >= attempts_max
                 && !has_own_limit
-                && (must_end || ended_early(view, task, first_monitor_time(service)))
+                && (must_end || ended_early(view, task, first_monitor_time(view, service)))
         };
         let ended = view.service_unsettled(service.id).chain(view.failed_tasks(service.id));
         ended.filter(is_last).find(|task| !staleness.is_stale(task)).map(|task| &**task)

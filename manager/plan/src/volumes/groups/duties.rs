@@ -1,8 +1,9 @@
 //! Collects what one node has to do for all groups.
 
 use skep_model::{
-    AdoptedTask, Content, InboundVolumes, MountKind, NeededImage, NodeId, OperationKind, OrderReport,
-    Service, TaskState, VolumeCopy, VolumeDuties, VolumeGroup, VolumeGroupId, VolumeOrder, VolumeStep,
+    AdoptedTask, Content, HOME_LABEL, InboundVolumes, MountKind, NeededImage, NodeId, OperationKind,
+    OrderReport, Service, ServiceSpec, TaskState, VolumeCopy, VolumeDuties, VolumeGroup, VolumeGroupId,
+    VolumeOrder, VolumeStep,
 };
 use skep_store::View;
 
@@ -101,12 +102,14 @@ fn bind_sources(members: &Members<'_>) -> Vec<String> {
     sources.filter(|source| !source.contains("{{")).cloned().collect()
 }
 
-/// The node's tasks whose service has begun to keep data since they were made.
+/// The node's tasks that were made before their service kept all the data that it keeps now: before it began to keep any, or
+/// by a version without homes, which watched fewer places.
 fn adopted(view: &View, node: NodeId) -> Vec<AdoptedTask> {
     let mut all = Vec::new();
     for (id, version, _) in view.specs_on_node(node) {
         let Some(service) = view.service(id).filter(|service| service.spec.keeps_data()) else { continue };
-        if view.release(id, version).is_some_and(|release| !release.spec.keeps_data()) {
+        let kept_less = |spec: &ServiceSpec| !spec.keeps_data() || !spec.labels.contains_key(HOME_LABEL);
+        if view.release(id, version).is_some_and(|release| kept_less(&release.spec)) {
             let tasks =
                 view.node_tasks(node).filter(|task| (task.service, task.spec_version) == (id, version));
             all.extend(tasks.filter(|task| !task.status.state.is_ended()).map(|task| AdoptedTask {

@@ -4,7 +4,7 @@ use futures::StreamExt;
 use futures::stream::BoxStream;
 use skep_macros::boxed_async;
 use skep_model::{Check, Diagnosis, Finding, Inquiry, Notice, Protocol, Receiver};
-use skep_rest::Event;
+use skep_rest::{Event, NodePath};
 use tokio_stream::wrappers::BroadcastStream;
 
 use super::node::FakeHost;
@@ -30,6 +30,10 @@ impl DaemonHost for FakeHost {
 
     fn port_in_use(&self, _protocol: Protocol, port: u16) -> Option<String> {
         self.node().ports.get(&port).cloned()
+    }
+
+    async fn look_at_path(&self, _path: String, _modified: Option<u64>) -> NodePath {
+        NodePath::default()
     }
 
     async fn full_disk_advice(&self) -> Option<String> {

@@ -1,7 +1,8 @@
 //! Says what a service's volumes have to do with its state.
 
 use skep_manager::health::volume_records;
-use skep_model::{Availability, NodeState, Service, Volume};
+use skep_manager::is_host_path;
+use skep_model::{Availability, NodeState, Service, Volume, limits};
 use skep_store::View;
 
 /// What the operator can do for a task that waits for the node with its data.
@@ -14,6 +15,13 @@ pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
         let is_saved = group.and_then(|group| group.volume(name)).is_some_and(|own| !own.backup.target.is_empty());
         match (node.status.state, node.spec.availability) {
             _ if group.is_some_and(|group| group.active().is_some()) => None,
+            (NodeState::Down, Availability::Active | Availability::Pause) if is_host_path(view, record) => Some(format!(
+                "the task waits {} minutes for {host}, where it has written to {}. To start it elsewhere now, without those \
+                 files: skep node update --availability drain {host}",
+                limits::HOST_PATH_WAIT.as_secs() / 60,
+                record.directory
+            )),
+            (_, Availability::Drain) if is_host_path(view, record) => None,
             (NodeState::Ready, Availability::Drain) if let Some(last) = failed => Some(format!(
                 "volume {name} could not be moved ({}), and the move is tried again. To start the task where it was: skep node \
                  update --availability active {host}",

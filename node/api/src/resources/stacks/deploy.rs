@@ -6,7 +6,9 @@ use axum::Json;
 use axum::extract::Path;
 use skep_manager::access::may_reuse_images;
 use skep_manager::controlapi::Ticket;
-use skep_manager::{ProjectOrigin, RevisionRequest, StackRequest, current_revision, give_homes, stack_state};
+use skep_manager::{
+    ProjectOrigin, RevisionRequest, StackRequest, current_revision, give_homes, stack_state, stores_releases,
+};
 use skep_model::Timestamp;
 use skep_rest::{
     ContentsDeployed, PlanStep, SettingChange, StackDeploy, StackDeployed, StackInspect, StackPlan,
@@ -181,7 +183,12 @@ async fn model(
     };
     let accepts_unhealthy = request.accepts_unhealthy;
     let recreate = request.recreate.clone();
-    let spec = request.into_spec(name)?;
+    let mut spec = request.into_spec(name)?;
+    if !stores_releases(&api.managing()?.control.view()) {
+        // Older managers cannot store it. Until all are upgraded, copies are read-only as they were.
+        let files = spec.services.iter_mut().flat_map(|service| &mut service.task.container.project_files);
+        files.for_each(|file| file.writable = None);
+    }
     if let Some(other) = recreate.iter().find(|name| spec.services.iter().all(|it| it.name != **name)) {
         return Err(Refusal::malformed(format!("Recreate: the request has no service {other}")));
     }

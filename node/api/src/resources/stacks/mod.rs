@@ -2,5 +2,6 @@
 
 pub(crate) mod deploy;
 pub(crate) mod history;
+pub(crate) mod paths;
 pub(crate) mod project_files;
 pub(crate) mod volumes;

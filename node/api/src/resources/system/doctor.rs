@@ -13,12 +13,14 @@ use crate::context::uses::Uses;
 use crate::host::daemon::{DaemonHost, HostCheck};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
+use crate::monitoring::stale_copies::stale_copies;
 
 /// `GET /doctor`: has all nodes check themselves and their connections, which takes up to ten seconds. On a
 /// worker or outside a swarm it checks this host only. With `recall=1` it runs no checks, and returns at once
 /// what the nodes have recorded about their connections; with `overlaps=1` as well, only the networks that overlap
 /// addresses or routes of nodes.
 pub(crate) async fn check(
+    api: Api,
     daemon_host: Uses<dyn DaemonHost>,
     params: Params,
 ) -> Result<Json<Diagnosis>, Refusal> {
@@ -27,7 +29,15 @@ pub(crate) async fn check(
         (true, false) => Inquiry::Recall,
         (false, _) => Inquiry::Look,
     };
-    Ok(Json(daemon_host.doctor(inquiry).await?.into()))
+    let mut diagnosis = daemon_host.doctor(inquiry).await?;
+    if let (Inquiry::Look, Ok(managing)) = (inquiry, api.managing()) {
+        let view = managing.view();
+        let with_files =
+            view.services().filter(|service| !service.spec.task.container.project_files.is_empty());
+        let services: Vec<_> = with_files.map(|service| &**service).collect();
+        diagnosis.findings.extend(stale_copies(&api, &view, &services).await);
+    }
+    Ok(Json(diagnosis.into()))
 }
 
 /// `POST /doctor`: like `GET`, but every node also repairs its own network where it can. Only on managers.

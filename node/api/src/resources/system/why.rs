@@ -2,10 +2,13 @@
 
 use axum::Json;
 use axum::extract::Path;
+use skep_model::Service;
 use skep_rest::Why;
+use skep_store::View;
 
 use crate::context::api::Api;
 use crate::http::refusal::Refusal;
+use crate::monitoring::stale_copies::stale_copies;
 use crate::monitoring::why::{add_failing_routes, add_first_failure, explain, explain_url};
 
 /// `GET /why/{name}`.
@@ -16,5 +19,21 @@ pub(crate) async fn why(api: Api, Path(reference): Path<String>) -> Result<Json<
     let mut why = of_url.unwrap_or(explained)?;
     add_first_failure(&api, &view, &mut why).await;
     add_failing_routes(&api, &view, &mut why).await;
+    add_stale_copies(&api, &view, &mut why).await;
     Ok(Json(why))
+}
+
+async fn add_stale_copies(api: &Api, view: &View, why: &mut Why) {
+    let services = match why.kind.as_str() {
+        "stack" => view.stack_services(&why.name),
+        "service" => view.service_named(&why.name).into_iter().collect(),
+        _ => return,
+    };
+    let services: Vec<&Service> = services.into_iter().map(|service| &**service).collect();
+    for finding in stale_copies(api, view, &services).await {
+        why.reason = format!("{}; {}: {}", why.reason, finding.failed, finding.cause);
+        if why.next.is_empty() {
+            why.next = finding.fix;
+        }
+    }
 }

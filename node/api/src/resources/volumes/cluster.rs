@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::Json;
-use skep_manager::user_of;
+use skep_manager::{is_host_path, user_of};
 use skep_model::{DataId, Node, TaskState, Volume};
 use skep_rest::SwarmVolume;
 use skep_store::View;
@@ -99,6 +99,8 @@ fn recorded(view: &View, record: &Volume) -> SwarmVolume {
             .map_or_else(|| "removed".into(), |node| node.status.state.to_string()),
         service: record.service.clone(),
         in_use: user_of(view, record).is_some(),
+        host_path: is_host_path(view, record),
+        image: record.image.clone(),
         data_id: shown(record.data),
         directory: record.directory.clone(),
         target: record.target.clone(),

@@ -92,10 +92,11 @@ impl ContainerFiles {
         };
         let of_node = info.mounts.iter().filter(|mount| !mount.source.is_empty());
         let mounts = of_node.map(|mount| {
-            let source = match mount.image_id.as_str() {
-                "" => PathBuf::from(&mount.source),
+            let source = if mount.kind == "image" {
                 // The image of a project file has one layer.
-                id => self.images.store.layers(&self.images.store.find(id)?).pop().unwrap_or_default(),
+                self.images.store.layers(&self.images.store.find(&mount.image_id)?).pop().unwrap_or_default()
+            } else {
+                PathBuf::from(&mount.source)
             };
             let bind = Bind::new(source, PathBuf::from(&mount.target));
             Ok(Mount::Bind(Bind { readonly: mount.read_only, within: PathBuf::from(&mount.subpath), ..bind }))

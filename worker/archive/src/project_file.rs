@@ -1,4 +1,4 @@
-//! Packs a file or directory so that every checkout of it gives the same bytes.
+//! Packs a file or directory of a project so that every checkout of it gives the same bytes.
 
 use std::fs::{self, Metadata};
 use std::io;
@@ -10,16 +10,20 @@ use skep_model::{ProjectFile, limits};
 use tar::{Builder, EntryType, Header};
 
 /// A tar archive with the content at [`ProjectFile::CONTENT`].
-pub(super) struct Archive {
-    pub(super) bytes: Vec<u8>,
-    pub(super) digest: String,
-    pub(super) modified: u64,
+#[derive(Debug)]
+pub struct ProjectArchive {
+    pub bytes: Vec<u8>,
+    pub digest: String,
+    pub modified: u64,
 }
 
-impl Archive {
+impl ProjectArchive {
     /// The files keep the time of the deployed copy while they are the same. Otherwise they get a later one, because web
     /// servers tell caches by it that a file has changed.
-    pub(super) fn of(source: &Path, deployed: Option<&ProjectFile>, now: u64) -> io::Result<Self> {
+    ///
+    /// # Errors
+    /// If it is too large, or has something that cannot be read or sent.
+    pub fn of(source: &Path, deployed: Option<&ProjectFile>, now: u64) -> io::Result<Self> {
         let Some(deployed) = deployed else { return Self::at(source, now) };
         let same = Self::at(source, deployed.modified)?;
         if same.digest == deployed.digest {
@@ -28,7 +32,11 @@ impl Archive {
         Self::at(source, now.max(deployed.modified.saturating_add(1)))
     }
 
-    fn at(source: &Path, modified: u64) -> io::Result<Self> {
+    /// The archive in which all files have this time.
+    ///
+    /// # Errors
+    /// See [`Self::of`].
+    pub fn at(source: &Path, modified: u64) -> io::Result<Self> {
         let mut archive = Builder::new(Vec::new());
         let mut open = vec![(source.to_owned(), PathBuf::from(ProjectFile::CONTENT))];
         while let Some((path, name)) = open.pop() {
@@ -110,7 +118,8 @@ mod tests {
             fs::write(site.path().join(".git"), now.to_string()).unwrap();
             fs::write(site.path().join("page"), text).unwrap();
             fs::set_permissions(site.path().join("page"), fs::Permissions::from_mode(mode)).unwrap();
-            let Archive { digest, modified, .. } = Archive::of(site.path(), deployed, now).unwrap();
+            let ProjectArchive { digest, modified, .. } =
+                ProjectArchive::of(site.path(), deployed, now).unwrap();
             ProjectFile { digest, modified, ..ProjectFile::default() }
         };
         let first = checkout("a", 0o644, None, 10);
@@ -124,6 +133,12 @@ mod tests {
     fn a_socket_is_not_left_out_in_silence() {
         let run = tempfile::tempdir().unwrap();
         let _socket = std::os::unix::net::UnixListener::bind(run.path().join("php")).unwrap();
-        assert!(Archive::of(run.path(), None, 1).err().unwrap().to_string().contains("php: it is a socket"));
+        assert!(
+            ProjectArchive::of(run.path(), None, 1)
+                .err()
+                .unwrap()
+                .to_string()
+                .contains("php: it is a socket")
+        );
     }
 }

@@ -1,0 +1,109 @@
+//! Takes the paths of a project through the steps: sending, one-time services, and places for the rest.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use skep_client::{Client, Failure};
+use skep_model::{Mount, NodeId, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, ServiceSpec, StackSpec};
+use skep_rest::Info;
+
+use super::rule::ProjectMounts;
+use crate::commands::stack::{Deployment, deployed};
+
+/// Where a project's files are on the client.
+#[derive(Debug)]
+pub(crate) struct ProjectDirectory {
+    pub(crate) path: PathBuf,
+    /// The sources of bind mounts that the files give as relative paths, here as absolute ones.
+    pub(crate) relative_sources: BTreeSet<PathBuf>,
+}
+
+/// What all steps know about the project and its stack.
+pub(super) struct ProjectPaths<'a> {
+    pub(super) client: &'a Client,
+    pub(super) directory: &'a ProjectDirectory,
+    pub(super) stack: &'a str,
+    /// All services of the file: one that is left out now may write to a path later.
+    pub(super) declared: &'a [ServiceSpec],
+    pub(super) deployed: &'a BTreeMap<String, ServiceSpec>,
+    pub(super) mounts: ProjectMounts<'a>,
+    /// The node on which this command runs.
+    pub(super) node: Option<NodeId>,
+    pub(super) now: u64,
+}
+
+/// Sends the configuration, and gives the other paths their places. Returns the names of the one-time services that have to run
+/// again although their tasks are the same.
+pub(crate) async fn resolve(
+    client: &Client,
+    deployment: &Deployment,
+    stack: &mut StackSpec,
+) -> Result<Vec<String>, Failure> {
+    let Some(directory) = &deployment.project_directory else { return Ok(Vec::new()) };
+    let declared = &deployment.selection.declared;
+    let mut mounts = stack.services.iter().flat_map(|spec| &spec.task.container.mounts);
+    if !mounts.any(|mount| directory.relative(mount).is_some()) {
+        return Ok(Vec::new());
+    }
+    let deployed = deployed::specs(client, &stack.name).await?;
+    let kept = deployed.values().filter(|known| stack.services.iter().all(|spec| spec.name != known.name));
+    let mounts = ProjectMounts::of(&directory.path, declared.iter().chain(kept));
+    let node = match client.is_local() {
+        true => client.get::<Info>("/info").await?.swarm.node_id.parse().ok(),
+        false => None,
+    };
+    let now = jiff::Timestamp::now().as_second().unsigned_abs();
+    let project = ProjectPaths {
+        client,
+        directory,
+        stack: &stack.name,
+        declared,
+        deployed: &deployed,
+        mounts,
+        node,
+        now,
+    };
+    let (mut data, mut reruns) = (Vec::new(), Vec::new());
+    for spec in &mut stack.services {
+        let runs = project.runs_of(spec).await?;
+        data.extend(project.send_configuration(spec, runs.as_ref()).await?);
+        if project.runs_again(spec, runs.as_ref()) {
+            reruns.push(spec.name.clone());
+        }
+    }
+    project.place(&data, &mut stack.services).await?;
+    for spec in &mut stack.services {
+        if !spec.task.container.mounts.iter().any(|it| it.bind_source().is_some() && spec.is_in_project(it)) {
+            spec.labels.retain(|key, _| key != PROJECT_PATHS_LABEL && key != PROJECT_NODE_LABEL);
+        }
+    }
+    Ok(reruns)
+}
+
+impl ProjectDirectory {
+    /// The way from the project to a mount's source, such as `data` or `../media`. None for an absolute path outside it.
+    pub(super) fn relative(&self, mount: &Mount) -> Option<PathBuf> {
+        let source = Path::new(mount.bind_source()?);
+        if !source.starts_with(&self.path) && !self.relative_sources.contains(source) {
+            return None;
+        }
+        self.path.ancestors().enumerate().find_map(|(levels_up, above)| {
+            let down = source.strip_prefix(above).ok()?;
+            Some(
+                std::iter::repeat_n(Path::new(".."), levels_up)
+                    .chain([down])
+                    .flat_map(Path::components)
+                    .collect(),
+            )
+        })
+    }
+}
+
+/// A relative path as files spell it.
+pub(super) fn shown(relative: &Path) -> String {
+    if relative.starts_with("..") {
+        relative.display().to_string()
+    } else {
+        format!("./{}", relative.display())
+    }
+}

@@ -1,0 +1,95 @@
+//! Tells which nodes have a path. Docker's API has no such calls.
+
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::Path;
+use futures::{StreamExt, stream};
+use skep_model::{Grant, GrantKind, Node, NodeId, NodeState, limits};
+use skep_rest::{NodePath, StackPath};
+
+use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::host::daemon::DaemonHost;
+use crate::http::body::JsonBody;
+use crate::http::params::Params;
+use crate::http::refusal::{Refusal, unavailable};
+use crate::relay::reports;
+
+/// A path may lead to a file server that hangs.
+const PATIENCE: Duration = Duration::from_secs(5);
+const NODES_AT_ONCE: usize = 64;
+
+/// `GET /system/paths`: what this node has at each `path`. With `modified`, also their digests.
+pub(crate) async fn of_node(
+    daemon_host: Uses<dyn DaemonHost>,
+    params: Params,
+) -> Result<Json<Vec<NodePath>>, Refusal> {
+    let modified = params.get("modified").map(str::parse).transpose().map_err(Refusal::malformed)?;
+    let mut found = Vec::new();
+    for path in params.all("path") {
+        found.push(daemon_host.look_at_path(path.to_owned(), modified).await);
+    }
+    Ok(Json(found))
+}
+
+/// `POST /stacks/{name}/paths`: the nodes that have each of these paths. A caller learns nothing about a path that it may not
+/// mount.
+pub(crate) async fn of_swarm(
+    api: Api,
+    Path(stack): Path<String>,
+    JsonBody(paths): JsonBody<Vec<String>>,
+) -> Result<Json<Vec<StackPath>>, Refusal> {
+    if paths.len() > limits::ASKED_PATHS_MAX {
+        return Err(Refusal::malformed(format!(
+            "at most {} paths can be asked for",
+            limits::ASKED_PATHS_MAX
+        )));
+    }
+    let view = api.reading().await?.view();
+    let access = view.access_of(&stack);
+    let entry = |path: String| {
+        let is_granted = access.allows(&Grant::new(GrantKind::Bind, &format!("{path}/:ro")));
+        StackPath { allowed: api.confined().is_none() || is_granted, path, hostnames: Vec::new() }
+    };
+    let mut answer: Vec<StackPath> = paths.into_iter().map(entry).collect();
+    let asked: Vec<String> = answer.iter().filter(|it| it.allowed).map(|it| it.path.clone()).collect();
+    if asked.is_empty() {
+        return Ok(Json(answer));
+    }
+    let nodes = view.nodes().filter(|node| node.status.state == NodeState::Ready);
+    let asking: Vec<_> = nodes.map(|node| has_paths(&api, node, &asked)).collect();
+    let mut reports = stream::iter(asking).buffered(NODES_AT_ONCE);
+    while let Some((hostname, has)) = reports.next().await {
+        let entries = answer.iter_mut().filter(|entry| entry.allowed);
+        entries
+            .zip(has)
+            .filter(|(_, has)| *has)
+            .for_each(|(entry, _)| entry.hostnames.push(hostname.clone()));
+    }
+    Ok(Json(answer))
+}
+
+/// A node that cannot tell, such as an older one, may have them all.
+async fn has_paths(api: &Api, node: &Node, paths: &[String]) -> (String, Vec<bool>) {
+    let has = match look(api, node.id, paths, None).await {
+        Ok(found) => found.iter().map(|path| path.exists).collect(),
+        Err(_) => vec![true; paths.len()],
+    };
+    (node.description.hostname.clone(), has)
+}
+
+/// Asks one node.
+pub(crate) async fn look(
+    api: &Api,
+    node: NodeId,
+    paths: &[String],
+    modified: Option<u64>,
+) -> Result<Vec<NodePath>, Refusal> {
+    let escaped = |path: &String| String::from_iter(path.bytes().map(|byte| format!("%{byte:02X}")));
+    let mut pairs: Vec<String> = paths.iter().map(|path| format!("path={}", escaped(path))).collect();
+    pairs.extend(modified.map(|seconds| format!("modified={seconds}")));
+    let query = pairs.join("&");
+    let answer = api.env.timeout(PATIENCE, reports::read(api, node, &format!("/system/paths?{query}"))).await;
+    answer.map_err(|_| unavailable("the node did not answer in time"))?
+}

@@ -1,0 +1,121 @@
+//! Takes a task's container from the start of its process until it serves: hooks, the first health check, open ports.
+
+use std::time::Duration;
+
+use skep_executor::ControllerError;
+use skep_model::{Redactable, TaskError, TaskMessage};
+
+use super::controller::ContainerController;
+use super::errors::temporary;
+use super::listening::PortWatch;
+use super::readiness::Readiness;
+use crate::containers::model::container::Container;
+use crate::containers::model::health::HealthStatus;
+use crate::containers::model::state::Phase;
+
+/// Marks a container whose post-start hooks have all run.
+pub(super) const HOOKS_DONE: &str = "hooked";
+/// Marks a container that clients could not reach yet. Only such a one is stopped because nothing listens.
+pub(super) const NOT_READY: &str = "not-ready";
+
+impl ContainerController {
+    /// None if the task has no ports to wait for, or no process.
+    pub(super) fn port_watch(&self, container: &Container) -> Option<PortWatch<'_>> {
+        let readiness = Readiness::of(&self.assignment, &container.info, &self.engine)?;
+        let (env, state) = (&self.engine.env, container.state.get());
+        let waited = Duration::from_nanos(env.now().as_nanos().saturating_sub(state.started_ns));
+        let pid = i32::try_from(state.pid?).ok()?;
+        Some(PortWatch { env, readiness, pid, waited, open: &self.open_ports, progress: &self.progress })
+    }
+
+    /// Waits until clients can reach the container, while it runs.
+    pub(super) async fn until_serving(&self, container: &Container) -> Result<(), ControllerError> {
+        let Some(mut watch) = self.port_watch(container) else { return Ok(()) };
+        let directory = self.containers.directories.of(&self.id);
+        match directory.is_marked(NOT_READY) {
+            true => watch.waited = Duration::ZERO,
+            false => watch.readiness.expected.must_listen = false,
+        }
+        tokio::select! {
+            biased;
+            _ = container.state.wait_for(|state| state.phase == Phase::Exited) => Ok(()),
+            ready = watch.until_ready() => match ready {
+                Ok(()) => directory.unmark(NOT_READY).map_err(temporary),
+                Err(awaited) => Err(self.stop_failed(container, |code| TaskError::NeverReady { code, awaited }).await?),
+            },
+        }
+    }
+
+    /// Runs the post-start hooks, once per container, even if a previous daemon started it. If the container
+    /// ends meanwhile, this is not an error.
+    pub(super) async fn run_hooks(&self, container: &Container) -> Result<(), ControllerError> {
+        let directory = self.containers.directories.of(&self.id);
+        if container.info.programs.post_start.is_empty() || directory.is_marked(HOOKS_DONE) {
+            return Ok(());
+        }
+        for hook in &container.info.programs.post_start {
+            let ran = tokio::select! {
+                biased;
+                _ = container.state.wait_for(|state| state.phase == Phase::Exited) => return Ok(()),
+                ran = self.containers.exec.run_hook(container, hook) => ran,
+            };
+            if let Err(output) = ran.map_err(Redactable::output) {
+                return Err(self
+                    .stop_failed(container, |code| TaskError::HookFailed { code, output })
+                    .await?);
+            }
+        }
+        directory.mark(HOOKS_DONE).map_err(temporary)
+    }
+
+    /// Waits until the first health check has passed, while the container runs.
+    pub(super) async fn until_healthy(&self, container: &Container) -> Result<(), ControllerError> {
+        self.progress.set(TaskMessage::WaitingForHealth);
+        let has = |status| {
+            container.health.wait_for(move |health| health.as_ref().is_some_and(|it| it.status == status))
+        };
+        let failed = async {
+            let reason = has(HealthStatus::Unhealthy).await.unwrap_or_default().reason();
+            if self.waits_for_health(container).await {
+                self.progress
+                    .set(TaskMessage::NeverHealthy { output: Redactable::output(reason.replace('\n', " ")) });
+                std::future::pending::<()>().await;
+            }
+        };
+        tokio::select! {
+            biased;
+            _ = container.state.wait_for(|state| state.phase == Phase::Exited) => Ok(()),
+            _ = has(HealthStatus::Healthy) => Ok(()),
+            () = failed => Err(self.stop_unhealthy(container).await?),
+        }
+    }
+
+    /// Whether it is left running although it has never been healthy. Managers did not know yet what it would write: it may be
+    /// in the middle of a first import, which its successor would skip.
+    async fn waits_for_health(&self, container: &Container) -> bool {
+        self.assignment.waits_for_health
+            || (self.assignment.data.waits_for_health_once_written
+                && self.engine.volume_data().has_written(&container.info).await.unwrap_or(true))
+    }
+
+    /// Stops a container whose health checks fail, and returns the task's error.
+    pub(super) async fn stop_unhealthy(
+        &self,
+        container: &Container,
+    ) -> Result<ControllerError, ControllerError> {
+        let output = Redactable::output(container.health.get().unwrap_or_default().reason());
+        self.stop_failed(container, |code| TaskError::Unhealthy { code, output }).await
+    }
+
+    /// Stops a container after a failure, and returns the task's error, which `reason` makes from the exit code.
+    async fn stop_failed(
+        &self,
+        container: &Container,
+        reason: impl FnOnce(i32) -> TaskError,
+    ) -> Result<ControllerError, ControllerError> {
+        let grace = Duration::from_millis(container.info.stop_grace_ms);
+        self.containers.processes.stop(container, grace).await.map_err(temporary)?;
+        let exit_code = container.state.get().exit_code;
+        Ok(ControllerError::Failed { exit_code, reason: reason(exit_code.unwrap_or_default()) })
+    }
+}
