@@ -49,8 +49,10 @@ struct Machine {
     tunnel_key: Option<TunnelKey>,
     disk: Disk,
     is_leaving: bool,
-    /// The tasks of the containers that have a named volume.
+    /// The tasks of the containers that have a volume or a path with data.
     mounting: BTreeMap<TaskId, TaskAssignment>,
+    /// The names of the anonymous volumes and paths that each has started on.
+    places: BTreeMap<TaskId, Vec<String>>,
     /// The clock for the lease and the time at which that ends, on a machine that protects volumes.
     lease: Option<(Env, Duration)>,
     /// Only on a machine that is watched.
@@ -113,7 +115,7 @@ impl FakeExecutor {
                 self.end(task.id, 137);
                 continue;
             }
-            for name in task.spec.written_volumes(task.service, task.slot) {
+            for name in [task.spec.written_volumes(task.service, task.slot), self.places(task.id)].concat() {
                 self.machine
                     .lock()
                     .disk
@@ -122,6 +124,11 @@ impl FakeExecutor {
                     .and_modify(|it| *it.1.entry(task.id).or_default() += 1);
             }
         }
+    }
+
+    /// The names of the anonymous volumes and paths that a container has started on.
+    pub fn places(&self, task: TaskId) -> Vec<String> {
+        self.machine.lock().places.get(&task).cloned().unwrap_or_default()
     }
 
     /// All volumes with their data.
@@ -152,8 +159,9 @@ impl FakeExecutor {
         let is_live =
             |id| machine.containers.get(id).is_some_and(|it| !matches!(it.get(), FakeContainer::Ended(_)));
         let tasks = machine.mounting.iter().filter(|(id, _)| is_live(id));
+        let places = |id| machine.places.get(id).cloned().unwrap_or_default();
         tasks
-            .flat_map(|(_, it)| it.spec.binding_volumes(it.service, it.slot))
+            .flat_map(|(id, it)| [it.spec.binding_volumes(it.service, it.slot), places(id)].concat())
             .any(|name| volumes.contains(&name))
     }
 
@@ -301,6 +309,17 @@ impl FakeController {
         self.executor.machine.lock().containers.get(&self.task.id).cloned()
     }
 
+    /// Only a machine that reports identities has them.
+    fn open_places(&self) {
+        let open = |disk: &mut Disk| disk.host.map(|_| disk.open_places(&self.task)).unwrap_or_default();
+        let names = self.executor.with_disk(open);
+        if !names.is_empty() {
+            let mut machine = self.executor.machine.lock();
+            machine.mounting.insert(self.task.id, self.task.clone());
+            machine.places.insert(self.task.id, names);
+        }
+    }
+
     /// Returns whether the machine is watched.
     fn record(&self, event: FakeEvent) -> bool {
         self.executor
@@ -347,6 +366,7 @@ impl Controller for FakeController {
                 container.set(FakeContainer::Ended(128));
                 return Err(ControllerError::Rejected(TaskError::WaitingForLease));
             }
+            self.open_places();
             container.set(FakeContainer::Running);
             self.record(FakeEvent::Started);
         }
@@ -399,6 +419,7 @@ impl Controller for FakeController {
         let mut machine = self.executor.machine.lock();
         machine.containers.remove(&self.task.id);
         machine.mounting.remove(&self.task.id);
+        machine.places.remove(&self.task.id);
         Ok(())
     }
 

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use skep_model::{BoundVolume, DataId, InboundVolumes, NodeData, NodeVolume, VolumeGroupId, VolumeOrder};
+use skep_model::{
+    BoundVolume, DataId, InboundVolumes, MountKind, NodeData, NodeVolume, SlotPath, TaskAssignment,
+    VolumeGroupId, VolumeOrder, directory_volume,
+};
 
 use crate::fake_volumes::FakeData;
 
@@ -21,6 +24,9 @@ pub(crate) struct Disk {
     installed: Vec<u64>,
     removed: Vec<DataId>,
     created: u64,
+    /// The paths of the host that some volumes stand for, and the slots of the anonymous ones. Both by the history of the data.
+    directories: BTreeMap<u64, String>,
+    owners: BTreeMap<u64, SlotPath>,
 }
 
 impl Disk {
@@ -32,6 +38,8 @@ impl Disk {
         let volumes = self.volumes.iter().map(|(name, it)| NodeVolume {
             name: name.clone(),
             id: it.0,
+            directory: self.directories.get(&it.0.history).cloned().unwrap_or_default(),
+            owner: self.owners.get(&it.0.history).cloned(),
             ..NodeVolume::default()
         });
         self.host.map(|_| NodeData { volumes: volumes.collect(), removed: self.removed.clone() })
@@ -42,6 +50,44 @@ impl Disk {
         self.created += 1;
         let id = DataId { history: self.host_id() * 1_000_000 + self.created, branch: 0 };
         self.volumes.entry(name.to_owned()).or_insert((id, FakeData::new())).0 == id
+    }
+
+    /// Gives a starting task its paths and anonymous volumes, which its program writes at once. Returns their names.
+    pub(crate) fn open_places(&mut self, task: &TaskAssignment) -> Vec<String> {
+        let mut names = Vec::new();
+        for path in &task.data.directories {
+            let name = directory_volume(path);
+            let history = self.history_of(&name);
+            self.directories.insert(history, path.clone());
+            names.push(name);
+        }
+        let mounts = task.spec.task.container.mounts.iter();
+        for mount in
+            mounts.filter(|it| matches!(&it.kind, MountKind::Volume(volume) if volume.name.is_empty()))
+        {
+            let owner =
+                SlotPath { service: task.spec.name.clone(), slot: task.slot, target: mount.target.clone() };
+            let bound = task
+                .data
+                .volumes
+                .iter()
+                .find(|it| it.target == mount.target && self.volumes.contains_key(&it.name));
+            let is_own =
+                |id: &DataId| task.data.keeps_anonymous && self.owners.get(&id.history) == Some(&owner);
+            let own = self.volumes.iter().filter(|(_, (id, _))| is_own(id)).max_by_key(|(_, (id, _))| *id);
+            let known = bound.map(|it| &it.name).or(own.map(|(name, _)| name)).cloned();
+            let name = known.unwrap_or_else(|| format!("anonymous-{}", task.id));
+            let history = self.history_of(&name);
+            self.owners.extend(task.data.keeps_anonymous.then_some((history, owner)));
+            names.push(name);
+        }
+        names
+    }
+
+    /// Creates the volume if it is missing.
+    fn history_of(&mut self, name: &str) -> u64 {
+        self.create(name);
+        self.volumes.get(name).map_or(0, |(id, _)| id.history)
     }
 
     pub(crate) fn remove(&mut self, name: &str) -> Option<FakeData> {

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use skep_model::{
-    BackupPolicy, FailureAction, Mount, RestartCondition, STACK_LABEL, Schedule, ServiceMode, ServiceSpec,
-    StackSpec, UpdateConfig, VolumePolicy,
+    BackupPolicy, FailureAction, KEEP_DATA_LABEL, Mount, MountKind, PROJECT_PATHS_LABEL, RestartCondition,
+    STACK_LABEL, Schedule, ServiceMode, ServiceSpec, StackSpec, UpdateConfig, UpdateOrder, VolumeMount,
+    VolumePolicy,
 };
 
 use super::choices::Choices;
@@ -17,6 +18,11 @@ const DATABASE: &str = "app_db";
 const RENAMED: &str = "app_store";
 /// The first two are shared. Two services whose constraints exclude each other have one of the last name each.
 pub(super) const VOLUMES: [&str; 3] = ["rows", "files", "split"];
+/// The services that keep data without a named volume, each with its path on the host. The first has an anonymous volume.
+pub(super) const PLACES: [(&str, Option<&str>); 3] =
+    [("app_notes", None), ("app_site", Some("/project/data")), (LOGGER, Some("/var/log/app"))];
+/// The one whose path is outside the project.
+pub(super) const LOGGER: &str = "app_logger";
 const MOUNTS: [&[usize]; 4] = [&[0], &[0, 1], &[1], &[]];
 const POLICIES: [&str; 5] = ["none", "copies", "backup", "copies backup", "copies auto"];
 
@@ -35,6 +41,8 @@ pub(super) struct File {
     mounts: [usize; 2],
     has_sidecar: bool,
     has_split: bool,
+    /// Whether it has the services of [`PLACES`].
+    has_places: bool,
     policies: [&'static str; 3],
 }
 
@@ -57,6 +65,7 @@ impl File {
             "split",
             "policy",
             "policy",
+            "places",
         ]) {
             "release" => {
                 self.release += 1;
@@ -82,6 +91,10 @@ impl File {
             "split" => {
                 self.has_split ^= true;
                 format!("split: {}", self.has_split)
+            }
+            "places" => {
+                self.has_places ^= true;
+                format!("directories and an anonymous volume: {}", self.has_places)
             }
             _ => {
                 let volume = choices.index(3);
@@ -118,7 +131,23 @@ impl File {
             spec.task.placement.constraints.extend(others.map(|host| format!("node.hostname!=host{host}")));
             services.push(spec);
         }
+        let places = PLACES.into_iter().filter(|_| self.has_places);
+        services.extend(places.map(|(name, path)| self.with_place(name, path)));
         StackSpec { name: STACK.into(), services, ..StackSpec::default() }
+    }
+
+    /// A service as `skep up` labels it.
+    fn with_place(&self, name: &str, path: Option<&str>) -> ServiceSpec {
+        let mut spec = self.service(name, &[]);
+        let kind = path.map_or_else(|| MountKind::Volume(VolumeMount::default()), MountKind::bind);
+        spec.task.container.mounts.push(Mount { target: "/data".into(), kind, read_only: false });
+        spec.labels.insert(KEEP_DATA_LABEL.into(), "true".into());
+        if path.is_some() && name != LOGGER {
+            spec.labels.insert(PROJECT_PATHS_LABEL.into(), "/data".into());
+        } else if let Some(update) = &mut spec.update {
+            update.order = UpdateOrder::StartFirst;
+        }
+        spec
     }
 
     pub(super) fn service(&self, name: &str, volumes: &[usize]) -> ServiceSpec {

@@ -18,6 +18,7 @@ use skep_store::View;
 
 use super::file::JOB;
 use super::listing::Listing;
+use super::places::PlacesLedger;
 use crate::programs::Programs;
 use crate::world::World;
 
@@ -32,6 +33,7 @@ pub(crate) struct DataLedger {
     runs: BTreeSet<(ServiceId, u64)>,
     version: u64,
     listing: Listing,
+    places: PlacesLedger,
 }
 
 #[derive(Debug, Default)]
@@ -56,11 +58,11 @@ fn key(volume: &str, service: &str, slot: u32) -> Key {
     (volume.to_owned(), slot, service == "app_back")
 }
 
-fn includes(found: &FakeData, wanted: &FakeData) -> bool {
+pub(super) fn includes(found: &FakeData, wanted: &FakeData) -> bool {
     wanted.iter().all(|(task, count)| found.get(task) >= Some(count))
 }
 
-fn is_given_up(view: &View, node: NodeId) -> bool {
+pub(super) fn is_given_up(view: &View, node: NodeId) -> bool {
     view.node(node).is_none_or(|node| node.status.given_up)
 }
 
@@ -75,6 +77,7 @@ fn is_protected(view: &View, node: NodeId, name: &str) -> bool {
 impl DataLedger {
     /// Notes that the operator has removed a volume.
     pub(super) fn removed(&mut self, node: NodeId, name: &str, data: FakeData) {
+        self.places.given_up(name);
         self.written.retain(|(task, _), _| !data.contains_key(task));
         for (_, slot) in self.slots.iter_mut().filter(|(key, _)| name.starts_with(&key.0)) {
             let is_its_data = slot.accepted.iter().chain([&slot.data]).any(|it| includes(&data, it));
@@ -86,6 +89,7 @@ impl DataLedger {
 
     /// Notes that the operator has told the slots of a node's volume to go on without it.
     pub(super) fn given_up(&mut self, node: NodeId, name: &str) {
+        self.places.given_up(name);
         for (_, slot) in self.slots.iter_mut().filter(|(key, slot)| key.0 == name && slot.shown == Some(node))
         {
             slot.abandoned.insert(node);
@@ -100,6 +104,7 @@ impl DataLedger {
             self.listing.log_changes(view, &world.events);
             self.read(view, &world.archive.snapshots())?;
         }
+        self.places.check(world, programs, view)?;
         let machines = world.agents.machines();
         let disks: BTreeMap<_, _> = machines.iter().map(|(id, it)| (*id, it.volumes())).collect();
         let names =

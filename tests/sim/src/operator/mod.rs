@@ -6,7 +6,7 @@
 //! list.rs       the commands of a run as text, to repeat them; choices.rs: the details of one
 //! file.rs       the stack file that the operator edits
 //! commands.rs   what each command does; data.rs: those about volumes and hosts
-//! ledger.rs     the promises of the manual
+//! ledger.rs     the promises of the manual; places.rs: those about directories and anonymous volumes
 //! shop/         a second stack, whose releases may fail, with its own commands and ledger
 //! listing.rs    logs where the volumes are
 //! overlaps.rs   which commands met
@@ -21,6 +21,7 @@ mod ledger;
 mod list;
 mod listing;
 mod overlaps;
+mod places;
 mod script;
 mod shop;
 mod shrink;

@@ -1,0 +1,123 @@
+//! What the manual promises about anonymous volumes and paths of the host, checked on the hosts' disks:
+//!
+//! - A task finds all that its slot has written there, through releases, crashes, reboots and `stack rm`.
+//! - It may find less after the operator has given up the data or its node, or has asked for a restore or a failover.
+//! - A path outside the project is also left behind by a drain.
+//! - Data that no manager has heard of holds nothing, so a slot may leave it if its node or its service goes away at once, or
+//!   with a task that had its node before the data was written.
+
+use std::collections::BTreeMap;
+
+use skep_executor::fake::FakeEvent;
+use skep_executor::fake_volumes::FakeData;
+use skep_model::{Availability, NodeId, NodeState, OperationKind, TaskAssignment, TaskId};
+use skep_store::View;
+
+use super::file::{LOGGER, PLACES};
+use super::ledger::{includes, is_given_up};
+use crate::programs::Programs;
+use crate::world::World;
+
+#[derive(Debug, Default)]
+pub(super) struct PlacesLedger {
+    /// By the name of the service. Each has one slot.
+    places: BTreeMap<String, Place>,
+}
+
+#[derive(Debug)]
+struct Place {
+    /// The last task that has started, and where.
+    task: TaskId,
+    node: NodeId,
+    volume: String,
+    /// What the volume held when that task last ran.
+    data: FakeData,
+    /// The node that `volume ls --swarm` has last shown for it.
+    shown: Option<NodeId>,
+    may_be_left: bool,
+    /// The other tasks of the slot that had their nodes when this one started.
+    placed_before: Vec<TaskId>,
+}
+
+impl PlacesLedger {
+    /// Notes that the operator has told a slot to go on without this volume.
+    pub(super) fn given_up(&mut self, volume: &str) {
+        for place in self.places.values_mut().filter(|place| volume.starts_with(&place.volume)) {
+            place.may_be_left = true;
+        }
+    }
+
+    pub(super) fn check(&mut self, world: &World, programs: &Programs, view: &View) -> Result<(), String> {
+        self.places.iter_mut().for_each(|(service, place)| place.read(service, view));
+        let machines = world.agents.machines();
+        let on_disk = |node: NodeId, task: TaskId| {
+            let machine = &machines.iter().find(|(id, _)| *id == node)?.1;
+            let volume = machine.places(task).pop()?;
+            Some((machine.volumes().remove(&volume)?, volume))
+        };
+        let started = programs.events.iter().filter(|(event, _)| *event == FakeEvent::Started);
+        for (_, task) in started.filter(|(_, task)| PLACES.iter().any(|(name, _)| *name == task.spec.name)) {
+            // A node that was cut off may still start a task that has been replaced meanwhile.
+            let is_current = view.task(task.id).is_some_and(|it| it.is_wanted());
+            if let Some((found, volume)) = on_disk(task.node, task.id).filter(|_| is_current) {
+                self.started(view, task, volume, found)?;
+            }
+        }
+        for place in self.places.values_mut() {
+            if let Some((found, _)) = on_disk(place.node, place.task) {
+                place.data = found;
+            }
+        }
+        Ok(())
+    }
+
+    fn started(
+        &mut self,
+        view: &View,
+        task: &TaskAssignment,
+        volume: String,
+        found: FakeData,
+    ) -> Result<(), String> {
+        let service = &task.spec.name;
+        if let Some(before) = self.places.get(service) {
+            let is_excused =
+                before.may_be_left || (before.node != task.node && before.placed_before.contains(&task.id));
+            if !is_excused && !includes(&found, &before.data) {
+                return Err(format!(
+                    "data left behind: {service} on {} finds {found:?} in {volume}; {before:?}",
+                    task.node
+                ));
+            }
+        }
+        let placed = view.slot_tasks(task.service, task.slot).filter(|other| other.is_given());
+        let placed_before = placed.map(|other| other.id).collect();
+        let (task, node) = (task.id, task.node);
+        let place = Place { task, node, volume, data: found, shown: None, may_be_left: false, placed_before };
+        self.places.insert(service.clone(), place);
+        Ok(())
+    }
+}
+
+impl Place {
+    /// Notes what the swarm announces.
+    fn read(&mut self, service: &str, view: &View) {
+        let record = view.slot_volume(service, 1, &self.volume).filter(|record| record.data.is_known());
+        // Until the record has followed a task that has left, it shows the earlier node.
+        let record = record.filter(|record| self.shown.is_some() || record.node == self.node);
+        self.shown = record.map(|record| record.node).or(self.shown);
+        let id = self.shown.unwrap_or(self.node);
+        let node = view.node(id);
+        let is_drained = node.is_some_and(|node| node.spec.availability == Availability::Drain);
+        let takes_tasks = node.is_some_and(|node| {
+            node.status.state == NodeState::Ready
+                && node.spec.availability == Availability::Active
+                && node.keeps_tasks()
+        });
+        let has_task = view.task(self.task).is_some();
+        let operation = view.group_of(id, &self.volume).and_then(|group| group.active());
+        self.may_be_left |= is_given_up(view, id)
+            || operation.is_some_and(|operation| operation.kind != OperationKind::Move)
+            || (service == LOGGER && is_drained)
+            || (self.shown.is_none() && !(takes_tasks && has_task));
+    }
+}
