@@ -24,6 +24,14 @@ class Difference:
     is_optional: bool = False
 
 
+def finds_an_edit(trial, step):
+    """On a host, the probe's notes change the original of writable configuration, and `up` cannot tell who has made a change."""
+    if step == "edit":
+        return bool(trial.project.configuration)
+    writes_original = trial.site.name == "local" and bool({"config-file", "config-dir"} & set(trial.project.kinds))
+    return writes_original and (step.startswith("up after") or step == "second checkout")
+
+
 DIFFERENCES = [
     Difference(
         "no service in the file has `restart`", (RUNNING,), compose="0", skep="1",
@@ -36,7 +44,7 @@ DIFFERENCES = [
     # A new release has a new container. Optional, because a mount that is not sent shows the edit without one.
     Difference(
         "an edit of a mounted config file", (f"{UNMOUNTED} kept", f"{TMPFS} kept"), compose="all", skep="nothing",
-        applies=lambda trial, step: step == "edit" and bool(trial.project.configuration), is_optional=True,
+        applies=finds_an_edit, is_optional=True,
     ),
     Difference(
         "a service's name, asked from another service", ("peer's name gives its address",), compose="yes", skep="no",
