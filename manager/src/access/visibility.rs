@@ -11,7 +11,7 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::guard::labelled;
+use super::guard::{is_own_name, labelled};
 use super::redact::{redacted, without_content};
 use super::stack_of;
 use super::volumes::{overlap, patterns};
@@ -100,13 +100,22 @@ impl Visibility<'_> {
             .collect()
     }
 
+    /// Whether this is the name of a removed service of the caller's stacks. A deployment has to find its data again.
+    fn had_service(&self, name: &str) -> bool {
+        let mut stacks = name.match_indices('_').filter_map(|(at, _)| name.get(..at));
+        self.view.service_named(name).is_none()
+            && stacks.any(|stack| self.rights.covers(Some(stack)) && is_own_name(self.view, stack, name))
+    }
+
     /// All nodes, with only the stacks' volumes.
     fn nodes_and_volumes(&self) -> Vec<Object> {
         let (view, claimed) = (self.view, self.access.iter().flat_map(|it| it.volumes.clone()));
         // Specs do not name anonymous volumes and directories.
         let unnamed = view.volumes().filter(|it| !(it.target.is_empty() && it.directory.is_empty()));
         let found = unnamed
-            .filter(|it| self.specs.iter().any(|spec| spec.name == it.service))
+            .filter(|it| {
+                self.specs.iter().any(|spec| spec.name == it.service) || self.had_service(&it.service)
+            })
             .map(|it| it.name.clone());
         let names: BTreeSet<String> =
             self.specs.iter().flat_map(|spec| patterns(spec)).chain(claimed).chain(found).collect();

@@ -77,6 +77,18 @@ pub struct TaskData {
     pub copies: Vec<String>,
     /// Whether it is left running although it has never been healthy, if it has written to its volumes or directories by then.
     pub waits_for_health_once_written: bool,
+    /// For a step or a one-off command: the service whose first slot lends it anonymous volumes. Otherwise empty.
+    pub lent_by: String,
+    /// Whether those are the writable copies, or all the others. A one-off command has the release that serves, and may set up
+    /// its configuration. A step has a newer one, which must not get under the task that still runs.
+    pub borrows_copies: bool,
+}
+
+impl TaskData {
+    /// Whether an anonymous volume belongs to a slot, and so outlasts the task.
+    pub fn keeps(&self, is_copy: bool) -> bool {
+        if self.lent_by.is_empty() { self.keeps_anonymous } else { self.borrows_copies == is_copy }
+    }
 }
 
 /// A task that was assigned before its service kept anonymous volumes and directories.

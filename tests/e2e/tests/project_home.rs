@@ -80,6 +80,7 @@ volumes: {{files: }}
     image: site
     command: [sh, -c, "echo start >>/data/starts; exec busybox httpd -f -p 80"]
     x-skep: {http: {url: site.localhost, port: 80}}
+    pre_start: [{command: [sh, -c, "echo step >>/data/starts"]}]
 "#;
         write_project(host, services, &[("rows.db", "")]);
         skep("up --profile file").ok();
@@ -92,7 +93,7 @@ volumes: {{files: }}
         });
         assert!(skep("up --dry-run --force-recreate site").ok().contains("would be replaced (stop-first)"));
         skep("restart site").ok();
-        assert_eq!(skep("exec -T site cat /data/starts").ok(), "start\nstart\n");
+        assert_eq!(skep("exec -T site cat /data/starts").ok(), "step\nstart\nstart\n");
 
         assert!(skep("node drain host0").failed().contains("rows.db"));
         skep("service rm shop_file shop_site").ok();

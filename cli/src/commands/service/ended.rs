@@ -5,6 +5,7 @@ use skep_rest::{Service, Task};
 
 use super::exec::wanted_tasks;
 use super::state::Change;
+use crate::output;
 use crate::progress::is_migration;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +53,13 @@ pub(super) async fn without_scripts(
     for service in stack {
         if !may_end(service) || !is_left_alone(client, stack, service, change).await? {
             others.push(service.clone());
+        } else if change != Change::Stop
+            && ServiceExit::of(client, service).await? == Some(ServiceExit::Completed)
+        {
+            let name = &service.spec.name;
+            output::warning(&format!(
+                "Service {name} has completed, and is left as it is. To run it again: skep restart {name}"
+            ));
         }
     }
     Ok(others)
@@ -64,6 +72,11 @@ async fn is_left_alone(
     change: Change,
 ) -> Result<bool, Failure> {
     let release = service.release_status.clone().unwrap_or_default();
+    let is_server =
+        skep_model::ServiceSpec::try_from(service.spec.clone()).is_ok_and(|spec| spec.uses_ingress());
+    if is_server && !release.runs_once {
+        return Ok(false);
+    }
     if release.finished {
         return Ok(true);
     }

@@ -316,6 +316,7 @@ pub fn task_data(view: &View, task: &Task) -> TaskData {
         directory: record.directory.clone(),
         target: record.target.clone(),
     };
+    let borrows = slot.service != task.service && slot.current.keeps_anonymous_volumes();
     let paths = |role| spec.writable_paths(slot.service, slot.number, slot.current, role);
     TaskData {
         volumes: slot.records().map(bound).collect(),
@@ -323,5 +324,7 @@ pub fn task_data(view: &View, task: &Task) -> TaskData {
         directories: [paths(MountRole::ProjectPath), paths(MountRole::HostPath)].concat(),
         copies,
         waits_for_health_once_written: waits_for_health_with_data(view, task),
+        lent_by: if borrows { slot.current.name.clone() } else { String::new() },
+        borrows_copies: borrows && view.is_one_off(task.service),
     }
 }

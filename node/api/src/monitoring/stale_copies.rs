@@ -31,7 +31,11 @@ pub(crate) async fn stale_copies(api: &Api, view: &View, services: &[&Service]) 
 }
 
 async fn check(api: &Api, view: &View, service: &str, node: NodeId, file: &ProjectFile) -> Option<Finding> {
-    let found = look(api, node, std::slice::from_ref(&file.source), Some(file.modified)).await.ok()?.pop()?;
+    let found =
+        look(api, node, std::slice::from_ref(&file.source), Some(("modified", file.modified.to_string())))
+            .await
+            .ok()?
+            .pop()?;
     if !found.exists || found.digest == file.digest {
         return None;
     }

@@ -32,5 +32,13 @@ message!(NodeData { volumes, removed });
 message!(NodeVolume { name, directory, dispensable, owner } defaulted { id });
 message!(SlotPath { service, slot, target });
 message!(BoundVolume { name, directory, target } defaulted { id });
-message!(TaskData { volumes, keeps_anonymous, directories, copies, waits_for_health_once_written });
+message!(TaskData {
+    volumes,
+    keeps_anonymous,
+    directories,
+    copies,
+    waits_for_health_once_written,
+    lent_by,
+    borrows_copies
+});
 message!(AdoptedTask { task, service, slot } defaulted { data });

@@ -68,7 +68,7 @@ fn a_token_sends_configuration_that_rolls_out_and_back() {
     assert_eq!(read(), "1cs");
 
     let refused = ci.skep(&["up", &project("'../rows:/rows'")]).failed();
-    assert!(refused.contains("../rows is not sent") && refused.contains("permission denied"), "{refused}");
+    assert!(refused.contains("/rows") && refused.contains("permission denied"), "{refused}");
     fs::File::create(ci.host.path("shop/site/film")).unwrap().set_len(101 << 20).unwrap();
     let refused = ci.skep(&["up", &project("")]).failed();
     assert!(refused.contains("100 MiB") && refused.contains("Copy it into the image"), "{refused}");
@@ -161,4 +161,38 @@ fn every_checkout_has_the_same_data_and_none_overwrites_what_a_task_wrote() {
     admin.skep(&["down", "shop"]).ok();
     ci.skep(&["up", &shop]).ok();
     assert_eq!(inside(read), "tt1t");
+    ci.skep(&["service", "run", "-T", "shop_web", "sh", "-c", "printf r >/app.d/saved"]).ok();
+    assert_eq!(inside(read), "tt1r");
+
+    admin.skep(&["down", "shop"]).ok();
+    ["conf.d/edited", "conf.d/saved"].into_iter().for_each(|name| drop(write(admin, name, "1")));
+    admin.skep(&["up", &write(admin, "compose.yml", &file)]).ok();
+    let found = admin.skep(&["service", "exec", "shop_web", "cat", "/data/db/rows", "/rows.db"]).ok();
+    assert_eq!(found, "tt", "a node finds the data of a remote client");
+}
+
+#[test]
+fn a_token_finds_what_a_deployment_on_the_node_has_left() {
+    let cluster = cluster();
+    let admin = cluster.host(0);
+    let ci = Remote::with(&cluster, token(admin, "ci --role deploy --stack shop"));
+    let file =
+        format!("services:\n{}", service("db", "host0", "volumes: ['./data:/data', './conf.d:/app.d']"));
+    let [on_node, remote] = [admin, &ci.host].map(|host| {
+        write(host, "conf.d/a", "1");
+        write(host, "compose.yml", &file)
+    });
+    admin.skep(&["up", &on_node]).ok();
+    let inside = |script: &str| admin.skep(&["service", "exec", "shop_db", "sh", "-c", script]).ok();
+    inside("printf row >/data/rows");
+    until("the write is known", || {
+        admin.skep(&["volume", "ls", "--swarm"]).ok().contains("shop_db.1").then_some(())
+    });
+    admin.skep(&["down", "shop"]).ok();
+
+    let data = format!("{on_node}/data");
+    assert!(ci.skep(&["up", &remote]).failed().contains(&format!("--bind {data}")));
+    admin.skep(&["stack", "allow", "shop", "--bind", &data]).ok();
+    ci.skep(&["up", &remote]).ok();
+    assert_eq!(inside("printf 2 >/app.d/a; cat /data/rows /app.d/a"), "row2");
 }

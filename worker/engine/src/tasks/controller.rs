@@ -114,12 +114,11 @@ impl ContainerController {
 
     fn in_slot(&self) -> AdoptedTask {
         let task = &self.assignment;
-        AdoptedTask {
-            task: task.id,
-            service: task.spec.name.clone(),
-            slot: task.slot,
-            data: task.data.clone(),
-        }
+        let (service, slot) = match task.data.lent_by.as_str() {
+            "" => (task.spec.name.clone(), task.slot),
+            lender => (lender.to_owned(), 1),
+        };
+        AdoptedTask { task: task.id, service, slot, data: task.data.clone() }
     }
 
     /// Gets what the container needs, and makes it unless it exists.

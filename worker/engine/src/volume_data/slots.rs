@@ -56,7 +56,7 @@ impl VolumeData {
     /// If the daemon is shutting down.
     pub async fn adopt(&self, task: &AdoptedTask) -> Result<()> {
         let Some(container) = self.table.get(&self.table.id_for(task.task)) else { return Ok(()) };
-        let is_kept = |mount: &&StoredMount| mount.anonymous && task.data.keeps_anonymous;
+        let is_kept = |mount: &&StoredMount| mount.anonymous && task.data.keeps(!mount.image_id.is_empty());
         let mounts: Vec<StoredMount> = container.info.mounts.iter().filter(is_kept).cloned().collect();
         if container.state.get().phase == Phase::Making
             || (mounts.is_empty() && task.data.directories.is_empty())
@@ -132,10 +132,11 @@ impl VolumeData {
                 let mut bound =
                     task.data.volumes.iter().filter(|own| Path::new(&own.target) == Path::new(&target));
                 let copy = copies.get(&target);
-                // A step must not put the new version under the task that still runs.
-                let is_apart = copy.is_some() && !task.data.keeps_anonymous;
-                let bound = bound.find_map(|own| data.volumes.get(&own.name)).filter(|_| !is_apart);
-                let Some(volume) = bound.or_else(|| data.of_slot(&task, &target)) else { continue };
+                let is_slots = task.data.keeps(copy.is_some());
+                let bound =
+                    bound.find_map(|own| data.volumes.get(&own.name)).filter(|_| is_slots || copy.is_none());
+                let of_slot = || if is_slots { data.of_slot(&task, &target) } else { None };
+                let Some(volume) = bound.or_else(of_slot) else { continue };
                 let filled_from = copy.map_or(&image_id, |copy| &copy.image_id);
                 let is_kept = volume.unwritten.as_ref().is_none_or(|filled| filled.image_id == *filled_from);
                 let needs_update =
@@ -155,9 +156,6 @@ impl VolumeData {
 
     /// The slot's volume at a path. If it has none, it gets that of its last container. Blocks.
     fn of_slot(&self, task: &AdoptedTask, target: &str) -> Option<Volume> {
-        if !task.data.keeps_anonymous {
-            return None;
-        }
         let (store, owner) = (&self.volumes.store, owner(task, target));
         store.owned_by(&owner).or_else(|| {
             let earlier = self.table.all().into_iter().filter(|container| has_run_in_slot(container, task));

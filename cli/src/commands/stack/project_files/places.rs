@@ -17,6 +17,13 @@ pub(super) struct DataPath {
     pub(super) relative: PathBuf,
 }
 
+impl DataPath {
+    /// Its path on the client.
+    pub(super) fn source(&self) -> &Path {
+        Path::new(self.mount.bind_source().unwrap_or_default())
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Place {
     /// At this path of a node.
@@ -50,7 +57,7 @@ fn way_down(relative: &Path) -> PathBuf {
 #[derive(Debug)]
 pub(super) struct KnownPlaces<'a> {
     pub(super) project: &'a Path,
-    pub(super) volume: String,
+    pub(super) stack: &'a str,
     pub(super) declared: &'a [ServiceSpec],
     pub(super) deployed: &'a BTreeMap<String, ServiceSpec>,
 }
@@ -86,7 +93,9 @@ impl<'a> KnownPlaces<'a> {
 
     fn subpath_of<'m>(&self, mount: &'m Mount) -> Option<&'m Path> {
         match &mount.kind {
-            MountKind::Volume(volume) if volume.name == self.volume => Some(Path::new(&volume.subpath)),
+            MountKind::Volume(volume) if volume.name == stack_volume(self.stack) => {
+                Some(Path::new(&volume.subpath))
+            }
             _ => None,
         }
     }
@@ -99,26 +108,39 @@ impl<'a> KnownPlaces<'a> {
             .filter_map(|mount| self.subpath_of(mount))
             .any(|other| own.starts_with(other) || other.starts_with(&own))
     }
-}
 
-/// The directory in which the path's service had data before it was removed. `all` are the paths of the project.
-pub(super) fn recorded_directory(
-    path: &DataPath,
-    all: &[DataPath],
-    volumes: &[SwarmVolume],
-) -> Option<PathBuf> {
-    let ends_like = |directory: &Path, path: &DataPath| {
-        let down = way_down(&path.relative);
-        directory.ends_with(&down).then(|| down.components().count()).filter(|length| *length > 0)
-    };
-    let records = volumes.iter().filter(|it| it.service == path.service && !it.directory.is_empty());
-    let unused = records.filter(|it| !it.in_use && !it.host_path).map(|it| Path::new(&it.directory));
-    // `/shop/db/data` is `./db/data` rather than `./data`.
-    let mut own = unused.filter(|directory| {
-        let longest = all.iter().filter_map(|other| ends_like(directory, other)).max();
-        longest.is_some() && ends_like(directory, path) == longest
-    });
-    own.next().map(Path::to_owned)
+    /// The directory in which the path's service has written: before it was removed or renamed, or at another target. `all` are
+    /// the paths of the project, and `taken` the places of the others.
+    pub(super) fn recorded_directory(
+        &self,
+        path: &DataPath,
+        all: &[DataPath],
+        volumes: &[SwarmVolume],
+        taken: &[Option<Place>],
+    ) -> Option<PathBuf> {
+        let ends_like = |directory: &Path, path: &DataPath| {
+            let down = way_down(&path.relative);
+            directory.ends_with(&down).then(|| down.components().count()).filter(|length| *length > 0)
+        };
+        let is_former = |service: &str| {
+            let is_of_stack = service.strip_prefix(self.stack).is_some_and(|rest| rest.starts_with('_'));
+            is_of_stack && self.declared.iter().all(|spec| spec.name != service)
+        };
+        let is_own =
+            |it: &&SwarmVolume| !it.directory.is_empty() && !it.host_path && it.service == path.service;
+        let is_left = |it: &&SwarmVolume| {
+            !it.directory.is_empty() && !it.host_path && !it.in_use && is_former(&it.service)
+        };
+        let records = volumes.iter().filter(is_own).chain(volumes.iter().filter(is_left));
+        let fits = |directory: &&Path| {
+            // `/shop/db/data` is `./db/data` rather than `./data`.
+            let longest = all.iter().filter_map(|other| ends_like(directory, other)).max();
+            let is_other_path = directory.starts_with(self.project) && *directory != path.source();
+            let is_taken = taken.contains(&Some(Place::Host(directory.to_path_buf())));
+            longest.is_some() && ends_like(directory, path) == longest && !is_other_path && !is_taken
+        };
+        records.map(|it| Path::new(&it.directory)).find(fits).map(Path::to_owned)
+    }
 }
 
 /// The place that follows for a path from that of another one, if one contains the other.
@@ -153,8 +175,7 @@ mod tests {
         known.task.container.mounts.push(Mount { target: "/d".into(), kind, read_only: false });
         let deployed = BTreeMap::from([(known.name.clone(), known)]);
         let project = Path::new("/home/bob/shop");
-        let places =
-            KnownPlaces { project, volume: stack_volume("shop"), declared: &[], deployed: &deployed };
+        let places = KnownPlaces { project, stack: "shop", declared: &[], deployed: &deployed };
         places.deployed_mount(&path(relative)).is_some()
     }
 
@@ -193,14 +214,23 @@ mod tests {
     }
 
     #[test]
-    fn a_removed_service_returns_to_its_directory() {
-        let record = SwarmVolume {
-            service: "shop_db".into(),
-            directory: "/srv/shop/db/data".into(),
-            ..SwarmVolume::default()
+    fn a_removed_or_renamed_service_returns_to_its_directory() {
+        let deployed = BTreeMap::new();
+        let places = KnownPlaces {
+            project: Path::new("/home/bob/shop"),
+            stack: "shop",
+            declared: &[],
+            deployed: &deployed,
         };
         let all = [path("data"), path("db/data")];
-        let found = all.clone().map(|path| recorded_directory(&path, &all, std::slice::from_ref(&record)));
-        assert_eq!(found, [None, Some("/srv/shop/db/data".into())]);
+        for (service, is_found) in [("shop_db", true), ("shop_pg", true), ("blog_db", false)] {
+            let records = [SwarmVolume {
+                service: service.into(),
+                directory: "/srv/shop/db/data".into(),
+                ..SwarmVolume::default()
+            }];
+            let found = all.clone().map(|path| places.recorded_directory(&path, &all, &records, &[]));
+            assert_eq!(found, [None, is_found.then(|| "/srv/shop/db/data".into())]);
+        }
     }
 }

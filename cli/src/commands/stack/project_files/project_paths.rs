@@ -1,4 +1,4 @@
-//! Takes the paths of a project through the steps: sending, one-time services, and places for the rest.
+//! Takes the paths of a project through the steps: sending, places for the rest, and one-time services.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -63,16 +63,17 @@ pub(crate) async fn resolve(
         node,
         now,
     };
-    let (mut data, mut reruns) = (Vec::new(), Vec::new());
+    let (mut data, mut runs, mut reruns) = (Vec::new(), Vec::new(), Vec::new());
     for spec in &mut stack.services {
-        let runs = project.runs_of(spec).await?;
-        data.extend(project.send_configuration(spec, runs.as_ref()).await?);
+        let own = project.runs_of(spec).await?;
+        data.extend(project.send_configuration(spec, own.as_ref()).await?);
+        runs.push(own);
+    }
+    project.place(&data, &mut stack.services).await?;
+    for (spec, runs) in stack.services.iter_mut().zip(runs) {
         if project.runs_again(spec, runs.as_ref()) {
             reruns.push(spec.name.clone());
         }
-    }
-    project.place(&data, &mut stack.services).await?;
-    for spec in &mut stack.services {
         if !spec.task.container.mounts.iter().any(|it| it.bind_source().is_some() && spec.is_in_project(it)) {
             spec.labels.retain(|key, _| key != PROJECT_PATHS_LABEL && key != PROJECT_NODE_LABEL);
         }

@@ -3,27 +3,20 @@
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use skep_client::Failure;
-use skep_model::{MountKind, NewSubpath, ServiceSpec, VolumeMount, limits};
+use skep_client::{Failure, Query};
+use skep_model::{MountKind, NewSubpath, ProjectFile, ServiceSpec, VolumeMount, limits};
 use skep_rest::{StackPath, SwarmVolume};
 
-use super::places::{DataPath, KnownPlaces, Place, place_beside, recorded_directory, stack_volume, subpath};
+use super::places::{DataPath, KnownPlaces, Place, place_beside, stack_volume, subpath};
 use super::project_paths::{ProjectPaths, shown};
 use crate::commands::stack_services::stack_path;
 use crate::output;
-
-impl DataPath {
-    /// Its path on the client.
-    pub(super) fn source(&self) -> &Path {
-        Path::new(self.mount.bind_source().unwrap_or_default())
-    }
-}
 
 impl ProjectPaths<'_> {
     pub(super) fn known_places(&self) -> KnownPlaces<'_> {
         KnownPlaces {
             project: &self.directory.path,
-            volume: stack_volume(self.stack),
+            stack: self.stack,
             declared: self.declared,
             deployed: self.deployed,
         }
@@ -42,18 +35,19 @@ impl ProjectPaths<'_> {
             paths.iter().map(|path| self.deployed_place(&known, path)).collect();
         follow_nested(paths, &mut places);
         if places.contains(&None) {
-            let volumes = self.swarm_volumes().await?;
-            if self.node.is_none() {
-                self.find_on_nodes(paths, &volumes, &mut places).await?;
-            }
-            warn_of_unused_volume(&known.volume, &volumes, &places);
+            self.find_earlier_data(paths, &mut places).await?;
+        }
+        if self.node.is_none() {
+            self.find_on_nodes(paths, &mut places).await?;
         }
         for (path, place) in paths.iter().zip(places) {
             let Some(spec) = services.iter_mut().find(|spec| spec.name == path.service) else { continue };
             match place {
-                Some(Place::Host(there)) => move_to_host_path(spec, path, &there),
+                Some(Place::Host(there)) if there != path.source() => {
+                    self.move_to_host_path(spec, path, &there).await?
+                }
                 Some(Place::StackVolume) => self.move_to_volume(spec, path, &known).await?,
-                None => {}
+                Some(Place::Host(_)) | None => {}
             }
         }
         Ok(())
@@ -77,53 +71,110 @@ impl ProjectPaths<'_> {
         }
     }
 
-    /// Decides the places that are still open: where a node has the data or the client's own path, or else in the volume.
-    async fn find_on_nodes(
+    /// Finds the data that the project had before `skep down`: in a directory that a task has written, or in the stack's volume.
+    async fn find_earlier_data(
         &self,
         paths: &[DataPath],
-        volumes: &[SwarmVolume],
         places: &mut [Option<Place>],
     ) -> Result<(), Failure> {
-        for (path, place) in paths.iter().zip(&mut *places).filter(|(_, place)| place.is_none()) {
-            *place = recorded_directory(path, paths, volumes).map(Place::Host);
+        let (known, volumes, taken) = (self.known_places(), self.swarm_volumes().await?, places.to_vec());
+        for (path, place) in open(paths, places) {
+            let recorded = known.recorded_directory(path, paths, &volumes, &taken);
+            *place = recorded.filter(|there| self.node.is_none() || there == path.source()).map(Place::Host);
         }
         follow_nested(paths, places);
-        let open = paths.iter().zip(&*places).filter(|(_, place)| place.is_none());
-        let asked: Vec<String> = open.map(|(path, _)| path.source().display().to_string()).collect();
-        let answers = self.ask_nodes(&asked).await?;
-        for (path, place) in paths.iter().zip(&mut *places).filter(|(_, place)| place.is_none()) {
+        let name = stack_volume(self.stack);
+        if volumes.iter().all(|volume| volume.name != name) {
+            return Ok(());
+        }
+        let in_volume = |path: &DataPath| subpath(&path.relative).display().to_string();
+        // A remote client has sent the others, which only a node keeps as they are.
+        let was_data = |path: &&DataPath| {
+            self.mounts.writer(path.source()).is_some()
+                || path.relative.starts_with("..")
+                || !has_content(path.source())
+        };
+        let asked = Vec::from_iter(open(paths, places).map(|(path, _)| path).filter(was_data).map(in_volume));
+        let answers = self.ask_nodes(&asked, Some(&name)).await?;
+        for (path, place) in open(paths, places) {
+            if answers.iter().any(|answer| answer.path == in_volume(path) && !answer.hostnames.is_empty()) {
+                *place = Some(Place::StackVolume);
+            }
+        }
+        follow_nested(paths, places);
+        if self.node.is_some() && !places.contains(&Some(Place::StackVolume)) && self.deployed.is_empty() {
+            output::warning(&format!(
+                "WARNING: volume {name} has data from a remote client's deployment, but this one uses the host's own directories."
+            ));
+        }
+        Ok(())
+    }
+
+    /// Decides the places that are still open: where a node has the client's own path, or else in the volume.
+    async fn find_on_nodes(&self, paths: &[DataPath], places: &mut [Option<Place>]) -> Result<(), Failure> {
+        let asked = Vec::from_iter(open(paths, places).map(|(path, _)| path.source().display().to_string()));
+        let answers = self.ask_nodes(&asked, None).await?;
+        for (path, place) in open(paths, places) {
             let answer = answers.iter().find(|answer| Path::new(&answer.path) == path.source());
-            // To leave the project takes the grant for that path, which the deployment asks for.
             let is_outside = path.relative.starts_with("..");
-            let is_hosts = answer.is_none_or(|it| !it.hostnames.is_empty() || (!it.allowed && is_outside))
-                // An empty place is of no use for files that are only read.
-                || (is_outside && has_content(path.source()) && is_only_read(path, paths));
-            if is_hosts {
+            // An empty place is of no use for files that are only read.
+            let needs_files = is_outside && has_content(path.source()) && is_only_read(path, paths);
+            let is_on_node = needs_files || answer.is_none_or(|answer| !answer.hostnames.is_empty());
+            if is_on_node {
                 output::warning(&format!(
                     "WARNING: service {}: {} is not sent with the release, so its node must have {}.",
                     path.service,
                     shown(&path.relative),
                     path.source().display()
                 ));
+            }
+            // To leave the project takes the grant for that path, which the deployment then asks for.
+            if is_on_node || (is_outside && answer.is_some_and(|answer| !answer.allowed)) {
                 *place = Some(Place::Host(path.source().to_owned()));
             }
         }
         follow_nested(paths, places);
-        for place in places {
-            place.get_or_insert(Place::StackVolume);
+        open(paths, places).for_each(|(_, place)| *place = Some(Place::StackVolume));
+        Ok(())
+    }
+
+    /// For a path that another checkout has deployed.
+    async fn move_to_host_path(
+        &self,
+        spec: &mut ServiceSpec,
+        path: &DataPath,
+        there: &Path,
+    ) -> Result<(), Failure> {
+        let has_files = has_content(path.source());
+        if has_files && self.is_input(path) {
+            let is_written =
+                self.swarm_volumes().await?.iter().any(|volume| Path::new(&volume.directory) == there);
+            if !is_written && self.send_as_input(spec, path).await? {
+                return Ok(());
+            }
         }
+        let (service, relative, there) = (&path.service, shown(&path.relative), there.display().to_string());
+        output::warning(&if has_files {
+            format!(
+                "WARNING: service {service} keeps {relative} in {there}, as before. What it has here is not sent."
+            )
+        } else {
+            format!("Service {service} keeps {relative} in {there}, as before")
+        });
+        let mut kind = path.mount.kind.clone();
+        if let MountKind::Bind { source, .. } = &mut kind {
+            *source = there;
+        }
+        set_kind(spec, path, kind);
         Ok(())
     }
 
     /// Has no answers from an older daemon, which could not create the paths either.
-    async fn ask_nodes(&self, paths: &[String]) -> Result<Vec<StackPath>, Failure> {
+    async fn ask_nodes(&self, paths: &[String], volume: Option<&str>) -> Result<Vec<StackPath>, Failure> {
+        let call = Query::new(format!("{}/paths", stack_path(self.stack))).with_some("volume", volume);
         let mut answers = Vec::new();
         for some in paths.chunks(limits::ASKED_PATHS_MAX) {
-            match self
-                .client
-                .post::<Vec<StackPath>>(&format!("{}/paths", stack_path(self.stack)), &some)
-                .await
-            {
+            match self.client.post::<Vec<StackPath>>(call.as_str(), &some).await {
                 Err(failure) if failure.is_not_found() => break,
                 answer => answers.extend(answer?),
             }
@@ -140,6 +191,18 @@ impl ProjectPaths<'_> {
         if let Some(deployed) =
             known.deployed_mount(path).filter(|deployed| !has_other_kind(&deployed.kind, path))
         {
+            if self.mounts.writer(path.source()).is_none()
+                && has_content(path.source())
+                && !spec.labels.contains_key(ProjectFile::LABEL)
+            {
+                output::warning(&format!(
+                    "WARNING: service {}: {} is not sent, because it is deployed as data. To send it, add :ro, or set {}: \"true\" \
+                     in deploy.labels.",
+                    path.service,
+                    shown(&path.relative),
+                    ProjectFile::LABEL
+                ));
+            }
             set_kind(spec, path, deployed.kind.clone());
             return Ok(());
         }
@@ -147,17 +210,17 @@ impl ProjectPaths<'_> {
         if is_new && has_files && self.send_as_input(spec, path).await? {
             return Ok(());
         }
-        let (service, relative, volume) = (&path.service, shown(&path.relative), &known.volume);
+        let (service, relative, volume) = (&path.service, shown(&path.relative), stack_volume(self.stack));
         output::warning(&if has_files {
             format!(
                 "WARNING: service {service}: {relative} may be written, so it is data, and what it has here is not sent. It is \
-                 kept in volume {volume}. If it is only read, add :ro."
+                 kept in volume {volume}, where \"skep service cp\" can put files. If no service writes there, mount it with :ro."
             )
         } else {
             format!("Service {service} keeps {relative} in volume {volume}")
         });
         let volume = VolumeMount {
-            name: volume.clone(),
+            name: volume,
             subpath: subpath(&path.relative).display().to_string(),
             labels: [(NewSubpath::LABEL.into(), new_subpath(path.source()).to_string())].into(),
             ..VolumeMount::default()
@@ -167,6 +230,14 @@ impl ProjectPaths<'_> {
     }
 }
 
+/// The paths that have no place yet.
+fn open<'p>(
+    paths: &'p [DataPath],
+    places: &'p mut [Option<Place>],
+) -> impl Iterator<Item = (&'p DataPath, &'p mut Option<Place>)> {
+    paths.iter().zip(places).filter(|(_, place)| place.is_none())
+}
+
 /// Gives each open path the place that follows from a path above or below it.
 fn follow_nested(paths: &[DataPath], places: &mut [Option<Place>]) {
     let decided: Vec<(PathBuf, Place)> = paths
@@ -174,7 +245,7 @@ fn follow_nested(paths: &[DataPath], places: &mut [Option<Place>]) {
         .zip(&*places)
         .filter_map(|(path, place)| Some((path.relative.clone(), place.clone()?)))
         .collect();
-    for (path, place) in paths.iter().zip(places).filter(|(_, place)| place.is_none()) {
+    for (path, place) in open(paths, places) {
         *place = decided.iter().find_map(|(other, there)| place_beside(&path.relative, other, there));
     }
 }
@@ -184,32 +255,6 @@ fn is_only_read(path: &DataPath, all: &[DataPath]) -> bool {
         other.source().starts_with(path.source()) || path.source().starts_with(other.source())
     };
     all.iter().filter(overlaps).all(|other| other.mount.read_only)
-}
-
-fn warn_of_unused_volume(name: &str, volumes: &[SwarmVolume], places: &[Option<Place>]) {
-    let unused = volumes.iter().find(|volume| volume.name == name && !volume.in_use);
-    if let Some(volume) = unused.filter(|_| !places.contains(&Some(Place::StackVolume))) {
-        output::warning(&format!(
-            "WARNING: a remote client has deployed this project before, and its data is in volume {name} on {}. This deployment \
-             uses the host's own directories.",
-            volume.hostname
-        ));
-    }
-}
-
-fn move_to_host_path(spec: &mut ServiceSpec, path: &DataPath, there: &Path) {
-    let mut kind = path.mount.kind.clone();
-    if let MountKind::Bind { source, .. } = &mut kind
-        && there != path.source()
-    {
-        *source = there.display().to_string();
-        output::warning(&format!(
-            "Service {} keeps {} in {source}, as before",
-            path.service,
-            shown(&path.relative)
-        ));
-    }
-    set_kind(spec, path, kind);
 }
 
 fn set_kind(spec: &mut ServiceSpec, path: &DataPath, kind: MountKind) {

@@ -1,7 +1,7 @@
 //! Finds the one-time services whose files have been edited since they last ran, such as a migration's.
 //!
 //! On a node, such a service mounts the original, and may write there too. A change during one of its runs counts as its own, so
-//! that a seed is not repeated. Where another service may write as well, only scripts count.
+//! that a seed is not repeated. Where another service may write as well, only the scripts in directories of migrations count.
 
 use std::fs::{self, Metadata};
 use std::ops::RangeInclusive;
@@ -22,6 +22,10 @@ const DIGEST_LABEL: &str = "skep.project-digest";
 const SCRIPTS: [&str; 13] =
     ["cs", "exs", "go", "java", "js", "php", "pl", "py", "rb", "sh", "sql", "ts", "xml"];
 
+/// The beginnings of the names of the directories in which tools keep them. Servers do write scripts, such as compiled templates, but not
+/// there.
+const MIGRATIONS: [&str; 5] = ["alembic", "changelog", "drizzle", "migrat", "sql"];
+
 /// The runs of a service that has completed. Times are in nanoseconds.
 #[derive(Debug)]
 pub(super) struct Runs(Vec<Run>);
@@ -38,16 +42,15 @@ struct Run {
 #[derive(Debug)]
 struct Input<'a> {
     path: &'a Path,
-    only_scripts: bool,
+    only_migrations: bool,
 }
 
 impl ProjectPaths<'_> {
-    /// None unless this is a node, and the service has completed and is not running.
+    /// None unless the service has completed and is not running.
     pub(super) async fn runs_of(&self, spec: &ServiceSpec) -> Result<Option<Runs>, Failure> {
         let has_files =
             spec.task.container.mounts.iter().any(|mount| self.directory.relative(mount).is_some());
-        if self.node.is_none() || !has_files || !may_run_once(spec) || !self.deployed.contains_key(&spec.name)
-        {
+        if !has_files || !may_run_once(spec) || !self.deployed.contains_key(&spec.name) {
             return Ok(None);
         }
         let filters = Filters::default().with("service", &spec.name).json();
@@ -66,7 +69,7 @@ impl ProjectPaths<'_> {
         let edited = runs.and_then(|runs| inputs.iter().find(|input| runs.has_edit_since_last(input)));
         let is_server =
             !spec.endpoint.ports.is_empty() || spec.is_proxied() || spec.task.container.health.is_some();
-        let is_first = known.is_none() && self.node.is_some() && may_run_once(spec) && !is_server;
+        let is_first = known.is_none() && may_run_once(spec) && !is_server;
         let needs_digest = edited.is_some() || (is_first && !inputs.is_empty());
         let digest = if needs_digest { Some(digest_of(&inputs)) } else { before.cloned() };
         let edited = edited.filter(|_| digest.as_ref() != before).map(|input| input.path.to_owned());
@@ -84,7 +87,7 @@ impl ProjectPaths<'_> {
             spec.task.container.mounts.iter().filter(|mount| self.directory.relative(mount).is_some());
         let unsent = mounts.filter(|mount| spec.role_of(mount) != MountRole::Configuration);
         let paths = unsent.filter_map(|mount| mount.bind_source().map(Path::new));
-        paths.map(|path| Input { path, only_scripts: self.has_other_writer(path, &spec.name) }).collect()
+        paths.map(|path| Input { path, only_migrations: self.has_other_writer(path, &spec.name) }).collect()
     }
 
     fn has_other_writer(&self, path: &Path, service: &str) -> bool {
@@ -129,7 +132,7 @@ impl Runs {
     /// Whether the original of a project file has been edited since the version with this digest was sent.
     pub(super) fn has_edit_since_sent(&self, path: &Path, digest: &str) -> bool {
         let with_it = self.0.iter().filter(|run| run.digests.iter().any(|own| own == digest));
-        self.has_edit(&Input { path, only_scripts: false }, with_it.map(|run| *run.time.start()).min())
+        self.has_edit(&Input { path, only_migrations: false }, with_it.map(|run| *run.time.start()).min())
     }
 
     fn has_edit(&self, input: &Input<'_>, since: Option<i128>) -> bool {
@@ -170,10 +173,17 @@ fn entries(input: &Input<'_>) -> impl Iterator<Item = (PathBuf, Metadata)> {
         open.extend(inside);
         Some((path, metadata))
     });
-    let is_script =
-        |path: &Path| path.extension().is_some_and(|own| SCRIPTS.iter().any(|known| own == *known));
-    let only_scripts = input.only_scripts;
-    all.filter(move |(path, metadata)| !only_scripts || (metadata.is_file() && is_script(path)))
+    let (only_migrations, above) =
+        (input.only_migrations, input.path.parent().unwrap_or(input.path).to_owned());
+    all.filter(move |(path, metadata)| {
+        !only_migrations || (metadata.is_file() && is_migration(path.strip_prefix(&above).unwrap_or(path)))
+    })
+}
+
+fn is_migration(path: &Path) -> bool {
+    let directories = path.parent().map(|parent| parent.to_string_lossy().to_lowercase()).unwrap_or_default();
+    path.extension().is_some_and(|own| SCRIPTS.iter().any(|known| own == *known))
+        && MIGRATIONS.iter().any(|word| directories.split('/').any(|name| name.starts_with(word)))
 }
 
 #[cfg(test)]
@@ -186,16 +196,19 @@ mod tests {
         fs::write(directory.path().join("rows.db"), "1").unwrap();
         let now = jiff::Timestamp::now().as_nanosecond();
         let minutes = |count: i128| now + count * 60_000_000_000;
-        let has_edit = |from, to, only_scripts| {
+        let has_edit = |from, to, only_migrations| {
             let run = Run { time: minutes(from)..=minutes(to), has_completed: true, digests: Vec::new() };
-            Runs(vec![run]).has_edit_since_last(&Input { path: directory.path(), only_scripts })
+            Runs(vec![run]).has_edit_since_last(&Input { path: directory.path(), only_migrations })
         };
         assert!(has_edit(-20, -10, false));
         assert!(!has_edit(-10, 10, false), "it was written during the run");
         assert!(!has_edit(10, 20, false), "the run has seen it");
         assert!(!has_edit(-20, -10, true), "a server may have written it");
-        fs::write(directory.path().join("V2.sql"), "2").unwrap();
-        assert!(has_edit(-20, -10, true));
+        for (name, counts) in [("cache/view.php", false), ("migrations/V2.sql", true)] {
+            fs::create_dir(directory.path().join(name).parent().unwrap()).unwrap();
+            fs::write(directory.path().join(name), "2").unwrap();
+            assert_eq!(has_edit(-20, -10, true), counts, "{name}");
+        }
     }
 
     #[test]
@@ -203,7 +216,7 @@ mod tests {
         let digest = |text: &str| {
             let directory = tempfile::tempdir().unwrap();
             fs::write(directory.path().join("V1.sql"), text).unwrap();
-            digest_of(&[Input { path: directory.path(), only_scripts: false }])
+            digest_of(&[Input { path: directory.path(), only_migrations: false }])
         };
         assert_eq!(digest("a"), digest("a"));
         assert_ne!(digest("a"), digest("b"));

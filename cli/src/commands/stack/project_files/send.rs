@@ -40,7 +40,11 @@ impl ProjectPaths<'_> {
             let may_send =
                 !path.relative.starts_with("..") && requested.unwrap_or_else(|| !self.stays_data(&path));
             match if may_send { self.send(&path, runs).await? } else { Outcome::Data } {
-                Outcome::Sent(file) => self.add_file(spec, file),
+                Outcome::Sent(file) => {
+                    if runs.is_none() || !self.keep_other_clients(spec, &path, &file).await {
+                        self.add_file(spec, file);
+                    }
+                }
                 Outcome::Data => data.push(path),
                 Outcome::AsWritten => {}
             }
@@ -53,8 +57,8 @@ impl ProjectPaths<'_> {
     fn stays_data(&self, path: &DataPath) -> bool {
         let is_deployed_data = match self.known_places().deployed_mount(path) {
             Some(mount) if mount.bind_source().is_some() => true,
-            // It may only have been missing then.
-            Some(mount) => !mount.read_only && !has_other_kind(&mount.kind, path),
+            // It may only have been missing then, or have lacked `:ro`.
+            Some(mount) => !path.mount.read_only && !has_other_kind(&mount.kind, path),
             None => false,
         };
         is_deployed_data || (self.node.is_some() && may_be_rewritten(&path.mount))
@@ -67,7 +71,7 @@ impl ProjectPaths<'_> {
         spec: &mut ServiceSpec,
         path: &DataPath,
     ) -> Result<bool, Failure> {
-        let real = self.real_path(path).ok().filter(|_| self.is_input(path));
+        let real = self.real_path(path).ok().filter(|_| self.node.is_none() && self.is_input(path));
         let Some(real) = real.filter(|_| requested(spec).is_ok_and(|asked| asked != Some(false))) else {
             return Ok(false);
         };
@@ -76,10 +80,27 @@ impl ProjectPaths<'_> {
         Ok(true)
     }
 
-    fn is_input(&self, path: &DataPath) -> bool {
-        self.node.is_none()
-            && self.is_awaited(&path.service)
+    pub(super) fn is_input(&self, path: &DataPath) -> bool {
+        self.is_awaited(&path.service)
             && self.mounts.users(path.source()).all(|user| user.name == path.service)
+    }
+
+    /// Leaves a one-time service's file as it is deployed, if that has the same content but comes from a node and not from a
+    /// remote client, or the reverse. Any change of its spec would run the service again.
+    async fn keep_other_clients(&self, spec: &mut ServiceSpec, path: &DataPath, file: &ProjectFile) -> bool {
+        let before = self.sent_before(path).filter(|it| it.node != file.node && it.digest == file.digest);
+        let Some((before, known)) = before.zip(self.deployed.get(&spec.name)) else { return false };
+        let original = known.task.container.mounts.iter().find(|mount| before.is_copy_of(mount));
+        // A token may lack the grant for the original.
+        if original.is_some() && self.client.is_confined().await {
+            return false;
+        }
+        let container = &mut spec.task.container;
+        let own = container.mounts.iter().position(|mount| mount.target == file.target);
+        own.into_iter().for_each(|own| drop(container.mounts.splice(own..=own, original.cloned())));
+        container.project_files.push(before.clone());
+        container.project_files.sort_by(|one, other| one.target.cmp(&other.target));
+        true
     }
 
     fn add_file(&self, spec: &mut ServiceSpec, file: ProjectFile) {
@@ -161,7 +182,8 @@ impl ProjectPaths<'_> {
         let source =
             if self.node.is_some() { path.source().display().to_string() } else { shown(&path.relative) };
         // A copy that an older client has sent stays as it is until its next edit, so that no task restarts for the upgrade.
-        let is_older = before.is_some_and(|before| before.writable.is_none() && before.digest == digest);
+        let is_older =
+            before.is_some_and(|it| it.node.is_none() && it.writable.is_none() && it.digest == digest);
         let writable = (self.node.is_none() && !is_older).then_some(!path.mount.read_only);
         let target = path.mount.target.clone();
         Ok(Outcome::Sent(ProjectFile { target, source, node: self.node, image, digest, modified, writable }))

@@ -11,33 +11,42 @@ use skep_rest::{NodePath, StackPath};
 use crate::context::api::Api;
 use crate::context::uses::Uses;
 use crate::host::daemon::DaemonHost;
+use crate::host::volumes::VolumeHost;
 use crate::http::body::JsonBody;
 use crate::http::params::Params;
 use crate::http::refusal::{Refusal, unavailable};
 use crate::relay::reports;
+use crate::resources::volumes::local;
 
 /// A path may lead to a file server that hangs.
 const PATIENCE: Duration = Duration::from_secs(5);
 const NODES_AT_ONCE: usize = 64;
 
-/// `GET /system/paths`: what this node has at each `path`. With `modified`, also their digests.
+/// `GET /system/paths`: what this node has at each `path`. With `modified`, also their digests. With `volume`, the paths
+/// are in that.
 pub(crate) async fn of_node(
     daemon_host: Uses<dyn DaemonHost>,
+    volume_host: Uses<dyn VolumeHost>,
     params: Params,
 ) -> Result<Json<Vec<NodePath>>, Refusal> {
     let modified = params.get("modified").map(str::parse).transpose().map_err(Refusal::malformed)?;
+    let root = match params.get("volume") {
+        Some(name) => format!("{}/", local::inspect(volume_host, Path(name.to_owned())).await?.mountpoint),
+        None => String::new(),
+    };
     let mut found = Vec::new();
     for path in params.all("path") {
-        found.push(daemon_host.look_at_path(path.to_owned(), modified).await);
+        found.push(daemon_host.look_at_path(format!("{root}{path}"), modified).await);
     }
     Ok(Json(found))
 }
 
 /// `POST /stacks/{name}/paths`: the nodes that have each of these paths. A caller learns nothing about a path that it may not
-/// mount.
+/// mount. With `volume`, which is for admins, the paths are in that.
 pub(crate) async fn of_swarm(
     api: Api,
     Path(stack): Path<String>,
+    params: Params,
     JsonBody(paths): JsonBody<Vec<String>>,
 ) -> Result<Json<Vec<StackPath>>, Refusal> {
     if paths.len() > limits::ASKED_PATHS_MAX {
@@ -47,9 +56,10 @@ pub(crate) async fn of_swarm(
         )));
     }
     let view = api.reading().await?.view();
-    let access = view.access_of(&stack);
+    let (access, volume) = (view.access_of(&stack), params.get("volume"));
     let entry = |path: String| {
-        let is_granted = access.allows(&Grant::new(GrantKind::Bind, &format!("{path}/:ro")));
+        let is_granted =
+            volume.is_none() && access.allows(&Grant::new(GrantKind::Bind, &format!("{path}/:ro")));
         StackPath { allowed: api.confined().is_none() || is_granted, path, hostnames: Vec::new() }
     };
     let mut answer: Vec<StackPath> = paths.into_iter().map(entry).collect();
@@ -57,8 +67,12 @@ pub(crate) async fn of_swarm(
     if asked.is_empty() {
         return Ok(Json(answer));
     }
-    let nodes = view.nodes().filter(|node| node.status.state == NodeState::Ready);
-    let asking: Vec<_> = nodes.map(|node| has_paths(&api, node, &asked)).collect();
+    let nodes = view.nodes().filter(|node| match volume {
+        // One that is down cannot tell, and may well have the data.
+        Some(name) => node.has_volume(name),
+        None => node.status.state == NodeState::Ready,
+    });
+    let asking: Vec<_> = nodes.map(|node| has_paths(&api, node, &asked, volume)).collect();
     let mut reports = stream::iter(asking).buffered(NODES_AT_ONCE);
     while let Some((hostname, has)) = reports.next().await {
         let entries = answer.iter_mut().filter(|entry| entry.allowed);
@@ -71,24 +85,24 @@ pub(crate) async fn of_swarm(
 }
 
 /// A node that cannot tell, such as an older one, may have them all.
-async fn has_paths(api: &Api, node: &Node, paths: &[String]) -> (String, Vec<bool>) {
-    let has = match look(api, node.id, paths, None).await {
+async fn has_paths(api: &Api, node: &Node, paths: &[String], volume: Option<&str>) -> (String, Vec<bool>) {
+    let has = match look(api, node.id, paths, volume.map(|name| ("volume", name.to_owned()))).await {
         Ok(found) => found.iter().map(|path| path.exists).collect(),
         Err(_) => vec![true; paths.len()],
     };
     (node.description.hostname.clone(), has)
 }
 
-/// Asks one node.
+/// Asks one node. `parameter` is another one of [`of_node`].
 pub(crate) async fn look(
     api: &Api,
     node: NodeId,
     paths: &[String],
-    modified: Option<u64>,
+    parameter: Option<(&str, String)>,
 ) -> Result<Vec<NodePath>, Refusal> {
     let escaped = |path: &String| String::from_iter(path.bytes().map(|byte| format!("%{byte:02X}")));
     let mut pairs: Vec<String> = paths.iter().map(|path| format!("path={}", escaped(path))).collect();
-    pairs.extend(modified.map(|seconds| format!("modified={seconds}")));
+    pairs.extend(parameter.map(|(key, value)| format!("{key}={}", escaped(&value))));
     let query = pairs.join("&");
     let answer = api.env.timeout(PATIENCE, reports::read(api, node, &format!("/system/paths?{query}"))).await;
     answer.map_err(|_| unavailable("the node did not answer in time"))?
