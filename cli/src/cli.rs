@@ -9,7 +9,7 @@ use skep_client::contexts::DaemonSelection;
 use skep_client::{Failure, TlsFlags};
 
 use crate::commands::Command;
-use crate::{exit_code, help, hints, missing, output};
+use crate::{exit_code, help, hints, missing, output, project_flags};
 
 /// Runs containers on one host or on a cluster of hosts, from your compose files.
 #[derive(Debug, Parser)]
@@ -56,7 +56,7 @@ pub fn run() -> ExitCode {
 /// The exit code to end with: after printing help or the version, or after printing what is wrong.
 fn parse() -> Result<Cli, ExitCode> {
     let parsed = Cli::command()
-        .try_get_matches()
+        .try_get_matches_from(project_flags::after_command(std::env::args_os().collect()))
         .and_then(|matches| Ok(Cli { only_reads: only_reads(&matches), ..Cli::from_arg_matches(&matches)? }));
     parsed.map_err(|error| {
         let code = match error.kind() {

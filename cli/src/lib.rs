@@ -24,6 +24,7 @@ mod hints;
 mod missing;
 mod output;
 mod progress;
+mod project_flags;
 #[cfg(test)]
 #[cfg(feature = "daemon")]
 mod surface;

@@ -35,8 +35,8 @@ pub(crate) struct Down {
     yes: bool,
     #[command(flatten)]
     project: ProjectFlags,
-    /// Name of the stack, or its compose file [default: the files that `skep up` reads]. With files, only the
-    /// services in them are removed.
+    /// Name of the stack, its compose file, or one service of this project [default: the files that `skep up` reads]. With
+    /// files, only the services in them are removed.
     #[arg(conflicts_with = "files")]
     stack: Option<String>,
 }
@@ -55,17 +55,7 @@ impl Down {
                     "--to-docker needs the project's files: run it in their directory, without a name",
                 ));
             }
-            // For Compose, the word is a service.
-            if self.volumes
-                && self.project.open(None).is_ok_and(|here| here.name != name && here.declares(name))
-            {
-                return Err(Failure::Invalid(format!(
-                    "{name} is a service of this project, but skep down takes a whole stack. To delete a stack of that name, run \
-                     this in another directory."
-                )));
-            }
-            let volumes = down_volumes::of_services(name, &of_stack(client, name).await?);
-            return self.with_volumes(client, name, &volumes, Box::pin(self.whole(client, name))).await;
+            return Box::pin(self.named(client, name)).await;
         }
         let project = self.project.open(self.stack.as_deref().map(Path::new))?;
         project.check_removal(client).await?;
@@ -101,6 +91,27 @@ impl Down {
             output::line(format!("To remove the whole stack: skep down {name}"))
         };
         self.with_volumes(client, name, &volumes, Box::pin(removal)).await
+    }
+
+    /// For Compose, the word is a service. A stack of that name comes first.
+    async fn named(&self, client: &Client, name: &str) -> Result<(), Failure> {
+        let here = self.project.open(None).ok().filter(|here| here.name != name && here.declares(name));
+        if self.volumes && here.is_some() {
+            return Err(Failure::Invalid(format!(
+                "{name} is a service of this project, but skep down --volumes takes a whole stack. To delete a stack of that \
+                 name, run this in another directory."
+            )));
+        }
+        let services = of_stack(client, name).await?;
+        if let Some(here) = here.filter(|_| services.is_empty()) {
+            let mut own = of_stack(client, &here.name).await?;
+            own.retain(|service| service.spec.name == format!("{}_{name}", here.name));
+            if !own.is_empty() {
+                return remove_services(client, &own, self.timeout).await;
+            }
+        }
+        let volumes = down_volumes::of_services(name, &services);
+        self.with_volumes(client, name, &volumes, Box::pin(self.whole(client, name))).await
     }
 
     async fn whole(&self, client: &Client, name: &str) -> Result<(), Failure> {

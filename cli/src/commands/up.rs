@@ -18,7 +18,8 @@ use super::migration::{self, DOCKER_SOCKET};
 use super::project_names::label_container_names;
 use super::stack::{
     CleanExits, Deployment, Project, ProjectFlags, PullRules, ReleaseFlags, ResolveImage, Selection, deploy,
-    follow_compose, print_addresses, remove_services, warn_of_image_volumes, with_dependencies,
+    follow_compose, print_addresses, refuse_written_volumes, remove_services, warn_of_image_volumes,
+    with_dependencies,
 };
 use crate::commands::host_check;
 use crate::commands::stack_services::of_stack;
@@ -38,6 +39,9 @@ pub(crate) struct Up {
     /// Replace the tasks of the services even if nothing has changed.
     #[arg(long)]
     force_recreate: bool,
+    /// As in Compose. Anonymous volumes follow their image anyway until they are written; this fails if one has been.
+    #[arg(short = 'V', long)]
+    renew_anon_volumes: bool,
     /// Leave out the services that the named ones depend on.
     #[arg(long)]
     no_deps: bool,
@@ -171,6 +175,9 @@ impl Up {
         self.select(&mut deployment, &chosen, &outline.services);
         for note in follow_compose(client, &mut deployment.spec, &outline).await?.notes(dry_run) {
             tell(is_silent, &note)?;
+        }
+        if self.renew_anon_volumes {
+            refuse_written_volumes(client, &deployment.spec).await?;
         }
         let clean_exits = CleanExits::of(&deployment.spec, &outline);
         if self.from_docker.is_none() {

@@ -60,6 +60,28 @@ mod tests {
     }
 
     #[test]
+    fn the_other_commands_of_compose_take_short_names_too() {
+        let host = Host::started();
+        host.import_busybox("busybox");
+        let skep = |line: &str| host.skep_at(&host.path("shop"), line);
+        write(
+            &host,
+            &format!(
+                "web: {{{SERVICE}, ports: ['8080:80'], volumes: [/cache], restart: 'no'}}, db: {{{SERVICE}}}"
+            ),
+        );
+        skep("-f compose.yml up -V").ok();
+        assert_eq!(skep("port web 80").ok(), "0.0.0.0:8080\n");
+        skep("cp compose.yml web:/cache/file").ok();
+        assert!(skep("exec -T web cat /cache/file").ok().starts_with("services:"));
+        until("the volume is data", || skep("up -V --dry-run").err.contains("does not renew").then_some(()));
+        skep("kill web").ok();
+        until("it has ended", || skep("service ps shop_web").ok().contains("137").then_some(()));
+        skep("down web").ok();
+        assert_eq!(skep("service ls --format {{.Name}}").ok(), "shop_db\n");
+    }
+
+    #[test]
     fn builds_use_other_services_profiles_and_secrets_from_dot_env() {
         let host = Host::started();
         host.import_busybox("busybox");

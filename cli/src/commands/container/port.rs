@@ -1,51 +1,75 @@
 //! `skep port`.
 
 use clap::Args;
+use serde_json::Value;
 use skep_client::{Client, Failure, Query};
+use skep_rest::{ContainerInspect, PortConfig, Service};
 
+use crate::commands::project_names::service_here;
 use crate::output;
 
 /// List the published ports of a container, or those of one port.
 #[derive(Debug, Args)]
 pub(crate) struct Port {
-    /// Its name or id.
+    /// Its name or id; in a project's directory also a service.
     container: String,
     /// A port of the container, like 80 or 53/udp.
     #[arg(value_name = "PORT[/udp]")]
     port: Option<String>,
 }
 
+/// A port of a container as in `80/tcp`, and an address at which it is published.
+type Published = (String, String);
+
 impl Port {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let path = format!("/containers/{}/json", Query::segment(&self.container));
-        let container: skep_rest::ContainerInspect = client.get(&path).await?;
-        let ports = container.network_settings.get("Ports").and_then(serde_json::Value::as_object);
-        let wanted = self
-            .port
-            .as_ref()
-            .map(|port| if port.contains('/') { port.clone() } else { format!("{port}/tcp") });
-        let mut found = false;
-        for (target, places) in ports.into_iter().flatten() {
-            if wanted.as_ref().is_some_and(|wanted| wanted != target) {
-                continue;
-            }
-            for place in places.as_array().into_iter().flatten() {
-                let text = |key: &str| place.get(key).and_then(serde_json::Value::as_str).unwrap_or_default();
-                let address = if text("HostIp").contains(':') {
-                    format!("[{}]", text("HostIp"))
-                } else {
-                    text("HostIp").to_owned()
-                };
-                let place = format!("{address}:{}", text("HostPort"));
-                output::line(if wanted.is_some() { place } else { format!("{target} -> {place}") })?;
-                found = true;
-            }
+        let mut ports = match Box::pin(service_here(client, &self.container)).await {
+            Some(service) => of_service(client, &service.full).await?,
+            None => of_container(client, &self.container).await?,
+        };
+        let Some(wanted) = self.port else {
+            return ports.iter().try_for_each(|(target, place)| output::line(format!("{target} -> {place}")));
+        };
+        let wanted = if wanted.contains('/') { wanted } else { format!("{wanted}/tcp") };
+        ports.retain(|(target, _)| *target == wanted);
+        if ports.is_empty() {
+            return Err(Failure::Invalid(format!(
+                "No public port '{wanted}' published for {}",
+                self.container
+            )));
         }
-        match wanted {
-            Some(port) if !found => {
-                Err(Failure::Invalid(format!("No public port '{port}' published for {}", self.container)))
-            }
-            _ => Ok(()),
+        ports.iter().try_for_each(|(_, place)| output::line(place))
+    }
+}
+
+async fn of_container(client: &Client, name: &str) -> Result<Vec<Published>, Failure> {
+    let container: ContainerInspect =
+        client.get(&format!("/containers/{}/json", Query::segment(name))).await?;
+    let mut ports = Vec::new();
+    for (target, places) in
+        container.network_settings.get("Ports").and_then(Value::as_object).into_iter().flatten()
+    {
+        for place in places.as_array().into_iter().flatten() {
+            let text = |key: &str| place.get(key).and_then(Value::as_str).unwrap_or_default();
+            ports.push((target.clone(), address(text("HostIp"), text("HostPort"))));
         }
     }
+    Ok(ports)
+}
+
+/// A service's ports are those of all its tasks, so a slot makes no difference.
+async fn of_service(client: &Client, name: &str) -> Result<Vec<Published>, Failure> {
+    let without_slot =
+        name.rsplit_once('.').filter(|(_, slot)| slot.parse::<u32>().is_ok()).map_or(name, |it| it.0);
+    let service: Service = client.get(&format!("/services/{}", Query::segment(without_slot))).await?;
+    let published = service.endpoint.ports.iter().filter(|port| port.published_port != 0);
+    let shown = |port: &PortConfig| {
+        let host = if port.host_ip.is_empty() { "0.0.0.0" } else { &port.host_ip };
+        (format!("{}/{}", port.target_port, port.protocol), address(host, &port.published_port.to_string()))
+    };
+    Ok(published.map(shown).collect())
+}
+
+fn address(host: &str, port: &str) -> String {
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }

@@ -2,7 +2,7 @@
 //! left their data behind.
 
 use skep_client::{Client, Failure, Query};
-use skep_model::{ContainerSpec, MountKind};
+use skep_model::{ContainerSpec, MountKind, StackSpec};
 use skep_rest::{ImageInspect, SwarmVolume};
 
 use super::deployed;
@@ -46,6 +46,19 @@ pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Resul
         }
     }
     Ok(())
+}
+
+/// For `skep up -V`. A written volume is data, which only a command of its own deletes.
+pub(crate) async fn refuse_written_volumes(client: &Client, stack: &StackSpec) -> Result<(), Failure> {
+    let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
+    let mut anonymous = volumes.iter().filter(|it| !it.target.is_empty());
+    match anonymous.find(|it| stack.services.iter().any(|spec| spec.name == it.service)) {
+        Some(SwarmVolume { name, hostname, service, target, .. }) => Err(Failure::Invalid(format!(
+            "{service} has written to its anonymous volume at {target}, so -V does not renew it. Nothing was changed.\nTo delete \
+             that data: skep service rm {service}, and then skep volume rm --node {hostname} {name}"
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// The paths of a container's anonymous volumes, with those that its image declares.

@@ -46,7 +46,7 @@ pub(super) use deployment::Selection;
 pub(super) use deployment::{Deployment, ResolveImage};
 use file::ComposeFile;
 pub(crate) use file::invalid_file;
-pub(super) use image_volumes::warn_of_image_volumes;
+pub(super) use image_volumes::{refuse_written_volumes, warn_of_image_volumes};
 pub(super) use images::pin;
 pub(super) use import::Engine;
 pub(super) use moved_tags::PullRules;

@@ -7,6 +7,7 @@ use skep_model::units::decimal_size;
 use super::copy::Copy;
 use super::holder::RemoteKind;
 use super::side::CopyLocation;
+use crate::commands::project_names::service_here;
 use crate::output;
 
 /// Copy files between a container and this machine.
@@ -36,7 +37,15 @@ pub(crate) struct CopyFlags {
 
 impl Cp {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        self.flags.run(client, RemoteKind::Container, &self.source, &self.destination).await
+        let (mut sides, mut kind) = ([self.source, self.destination], RemoteKind::Container);
+        for side in &mut sides {
+            if let CopyLocation::Container { name, path } = CopyLocation::of(side)
+                && let Some(service) = Box::pin(service_here(client, &name)).await
+            {
+                (*side, kind) = (format!("{}:{path}", service.full), RemoteKind::Task);
+            }
+        }
+        self.flags.run(client, kind, &sides[0], &sides[1]).await
     }
 }
 

@@ -52,11 +52,11 @@ impl ProjectPaths<'_> {
         Ok(data)
     }
 
-    /// Whether the path is kept from being sent, even if it looks like configuration. What a task may have written is never
-    /// hidden by a client's files.
+    /// Whether the path is kept from being sent, even if it looks like configuration: it is deployed as data, or a program on
+    /// this node may rewrite it.
     fn stays_data(&self, path: &DataPath) -> bool {
         let is_deployed_data = match self.known_places().deployed_mount(path) {
-            Some(mount) if mount.bind_source().is_some() => true,
+            Some(mount) if mount.bind_source().is_some() => *mount == path.mount,
             // It may only have been missing then, or have lacked `:ro`.
             Some(mount) => !path.mount.read_only && !has_other_kind(&mount.kind, path),
             None => false,
