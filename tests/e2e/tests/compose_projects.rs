@@ -61,9 +61,8 @@ mod tests {
         let built =
             "build: {dockerfile_inline: \"FROM busybox\\nVOLUME /cache /data\"}, command: [sleep, '1000']";
         // Such a service does not keep its anonymous volumes.
-        let overlaps = "deploy: {update_config: {order: start-first}}";
-        let web =
-            format!("web: {{{built}, {overlaps}, stop_grace_period: 1s, volumes: ['./data/web:/data']}}");
+        let cache = "deploy: {labels: {skep.keep-data: 'false'}}";
+        let web = format!("web: {{{built}, {cache}, stop_grace_period: 1s, volumes: ['./data/web:/data']}}");
         let debug = format!("debug: {{{SLEEPS}, profiles: [debug]}}");
         let project = write(&app, "compose.yml", &format!("services: {{{web}, {debug}}}"));
         write(&app, ".env", "COMPOSE_REMOVE_ORPHANS=true\nCOMPOSE_MENU=false");

@@ -30,7 +30,7 @@ const IMAGE_LABEL: &str = "com.docker.stack.image";
 fn check_key(field: &Field<'_>, out: &mut Diagnostics) {
     let (length, most) = (field.key.len(), skep_model::limits::NAME_BYTES_MAX);
     if length > most {
-        field.refuse(
+        field.refuse_key(
             out,
             format!("the name has {length} characters, and DNS allows at most {most}: choose a shorter one"),
         );
