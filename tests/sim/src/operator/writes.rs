@@ -64,6 +64,7 @@ mod tests {
             &[
                 "POST /stacks/{name}/plan",
                 "POST /stacks/{name}/files",
+                "POST /stacks/{name}/paths",
                 "POST /stacks/{name}/volumes/plan",
                 "POST /doctor",
                 "POST /jobs/{id}/pull",
