@@ -113,7 +113,8 @@ impl Place {
                 && node.spec.availability == Availability::Active
                 && node.keeps_tasks()
         });
-        let has_task = view.task(self.task).is_some();
+        // The task of a removed service is still there while it stops.
+        let has_task = view.task(self.task).is_some_and(|task| view.service(task.service).is_some());
         let operation = view.group_of(id, &self.volume).and_then(|group| group.active());
         self.may_be_left |= is_given_up(view, id)
             || operation.is_some_and(|operation| operation.kind != OperationKind::Move)
