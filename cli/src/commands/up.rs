@@ -134,6 +134,11 @@ impl Up {
         Ok(Self { for_run: Some(deployed), ..up.map_err(|error| Failure::Invalid(error.to_string()))? })
     }
 
+    /// Starts a daemon and a swarm as far as there are none, and prints nothing on standard output.
+    pub(crate) async fn start_swarm(client: &Client) -> Result<(), Failure> {
+        ensure_swarm(client, true, &[]).await
+    }
+
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let dry_run = self.release.dry_run;
         // Read the file first: an invalid file must not leave a daemon running.
@@ -144,9 +149,8 @@ impl Up {
         let (mut spec, outline) = (file.spec(name)?, file.outline(name));
         scale(&mut spec, &self.scale)?;
         let builds = if self.no_build { Vec::new() } else { file.builds(name)? };
-        if !dry_run && !client.is_swarm() {
-            start(client, self.quiet, &self.generic).await?;
-            host_check::after(client, manage(client, self.quiet)).await?;
+        if !dry_run {
+            ensure_swarm(client, self.quiet, &self.generic).await?;
         }
         project.check_data(client, &spec).await?;
         file.keep_data(client, &mut spec).await?;
@@ -183,7 +187,7 @@ impl Up {
         if self.from_docker.is_none() {
             Box::pin(migration::refuse_second_writer(client, &deployment.spec)).await?;
         }
-        let has_orphans = !deployment.prune && (self.prune || self.remove_orphans || project.removes_orphans);
+        let has_orphans = !deployment.prune && self.removes_orphans(&project);
         let orphans = if has_orphans { orphans(client, &mut deployment).await? } else { Vec::new() };
         // Otherwise some addresses are still about to go.
         let prints_addresses = orphans.is_empty() && self.from_docker.is_none();
@@ -214,6 +218,11 @@ impl Up {
             return Err(Failure::Usage("--from-docker moves the whole project: name no services"));
         }
         Ok((project, chosen))
+    }
+
+    /// A one-off command removes nothing, whatever the project's variables say.
+    fn removes_orphans(&self, project: &Project) -> bool {
+        self.for_run.is_none() && (self.prune || self.remove_orphans || project.removes_orphans)
     }
 
     fn pull_rules(&self, chosen: &[String], outline: &Outline) -> PullRules {
@@ -301,6 +310,14 @@ async fn orphans(client: &Client, deployment: &mut Deployment) -> Result<Vec<Ser
     others.retain(|it| !deployment.prune && !left_out.contains(&it.spec.name));
     left_out.extend(others.iter().map(|it| it.spec.name.clone()));
     Ok(others)
+}
+
+async fn ensure_swarm(client: &Client, quiet: bool, generic: &[String]) -> Result<(), Failure> {
+    if client.is_swarm() {
+        return Ok(());
+    }
+    start(client, quiet, generic).await?;
+    host_check::after(client, manage(client, quiet)).await
 }
 
 /// Makes sure that a daemon runs.

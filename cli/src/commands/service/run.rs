@@ -99,12 +99,14 @@ impl Run {
     /// A setup command may come before the first `skep up`, and a tool behind a profile is never started by it.
     async fn deploy_if_needed(&self, client: &Client, key: &str, full_name: &str) -> Result<(), Failure> {
         let Some(stack) = full_name.strip_suffix(&format!("_{key}")) else { return Ok(()) };
-        // `skep up` starts a daemon and a swarm if there are none.
         let deployed = match of_stack(client, stack).await {
             Err(Failure::NotRunning { .. } | Failure::Daemon { status: 503, .. })
                 if !is_in_swarm(client).await =>
             {
-                Vec::new()
+                output::warning("This host is in no running swarm, so one is started, as by \"skep up\"");
+                Up::start_swarm(client).await?;
+                // A daemon that was only stopped still has its services.
+                of_stack(client, stack).await?
             }
             services => services?,
         };
