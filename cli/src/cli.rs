@@ -55,8 +55,10 @@ pub fn run() -> ExitCode {
 /// # Errors
 /// The exit code to end with: after printing help or the version, or after printing what is wrong.
 fn parse() -> Result<Cli, ExitCode> {
-    let parsed = Cli::command()
-        .try_get_matches_from(project_flags::after_command(std::env::args_os().collect()))
+    let program = Cli::command();
+    let line = project_flags::after_command(std::env::args_os().collect(), &program);
+    let parsed = program
+        .try_get_matches_from(line)
         .and_then(|matches| Ok(Cli { only_reads: only_reads(&matches), ..Cli::from_arg_matches(&matches)? }));
     parsed.map_err(|error| {
         let code = match error.kind() {

@@ -33,10 +33,18 @@ pub(crate) async fn service_here(client: &Client, name: &str) -> Option<ShortNam
 fn in_project(name: &str) -> Option<ShortName> {
     let project = ProjectFlags::default().open(None).ok()?;
     let outline = project.file.outline(&project.name);
-    let without_slot = name.rsplit_once('.').filter(|(_, slot)| slot.parse::<u32>().is_ok()).map(|it| it.0);
-    let is_key = outline.services.iter().any(|key| key == name || Some(key.as_str()) == without_slot);
+    let (without_slot, _) = split_slot(name);
+    let is_key = outline.services.iter().any(|key| key == name || key == without_slot);
     let key = if is_key { name } else { outline.container_names.get(name)? };
     Some(ShortName { full: format!("{}_{key}", project.name), is_key })
+}
+
+/// The service and the slot of a name such as `db.2`.
+pub(crate) fn split_slot(name: &str) -> (&str, Option<u32>) {
+    match name.rsplit_once('.').map(|(service, slot)| (service, slot.parse())) {
+        Some((service, Ok(slot))) => (service, Some(slot)),
+        _ => (name, None),
+    }
 }
 
 /// The full names for a command that also takes stacks. Without names, it means the project's stack.

@@ -42,9 +42,9 @@ pub(super) fn routes(
     }
     let config = find("deploy").and_then(|deploy| deploy.node.entry("update_config"));
     let has_order = config.is_some_and(|config| config.value.entry("order").is_some());
-    // Otherwise a service with one replica would answer 503 during each update.
     let keeps_address =
         dialect == Dialect::Compose && spec.is_single() && find("networks").is_some_and(has_static_address);
+    // Otherwise a service with one replica would answer 503 during each update.
     if spec.is_proxied() && !has_order && (spec.canary.is_some() || (can_run_twice(spec) && !keeps_address)) {
         spec.update.get_or_insert_default().order = UpdateOrder::StartFirst;
     }

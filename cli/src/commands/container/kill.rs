@@ -5,7 +5,7 @@ use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::Info;
 
 use crate::commands::each;
-use crate::commands::project_names::service_here;
+use crate::commands::project_names::{service_here, split_slot};
 use crate::commands::service::exec::wanted_tasks;
 use crate::output;
 
@@ -40,12 +40,11 @@ impl Kill {
 
 /// The ids of the running containers of a service, or of one slot as in `shop_db.2`. All must be on this node.
 async fn containers_of(client: &Client, name: &str) -> Result<Vec<String>, Failure> {
-    let with_slot =
-        name.rsplit_once('.').and_then(|(service, slot)| Some((service, slot.parse::<u32>().ok()?)));
-    let mut tasks = wanted_tasks(client, with_slot.map_or(name, |(service, _)| service)).await?;
+    let (service, slot) = split_slot(name);
+    let mut tasks = wanted_tasks(client, service).await?;
     tasks.retain(|task| {
         matches!(task.status.known_state(), "starting" | "running")
-            && with_slot.is_none_or(|(_, slot)| task.slot == slot)
+            && slot.is_none_or(|slot| task.slot == slot)
     });
     let here = client.get::<Info>("/info").await?.swarm.node_id;
     if tasks.iter().any(|task| task.node_id != here) {

@@ -5,7 +5,8 @@ use serde_json::Value;
 use skep_client::{Client, Failure, Query};
 use skep_rest::{ContainerInspect, PortConfig, Service};
 
-use crate::commands::project_names::service_here;
+use crate::commands::project_names::{service_here, split_slot};
+use crate::commands::service::exec::wanted_tasks;
 use crate::output;
 
 /// List the published ports of a container, or those of one port.
@@ -57,17 +58,27 @@ async fn of_container(client: &Client, name: &str) -> Result<Vec<Published>, Fai
     Ok(ports)
 }
 
-/// A service's ports are those of all its tasks, so a slot makes no difference.
 async fn of_service(client: &Client, name: &str) -> Result<Vec<Published>, Failure> {
-    let without_slot =
-        name.rsplit_once('.').filter(|(_, slot)| slot.parse::<u32>().is_ok()).map_or(name, |it| it.0);
-    let service: Service = client.get(&format!("/services/{}", Query::segment(without_slot))).await?;
-    let published = service.endpoint.ports.iter().filter(|port| port.published_port != 0);
+    let (name, slot) = split_slot(name);
+    let service: Service = client.get(&format!("/services/{}", Query::segment(name))).await?;
+    let (mut published, unnumbered): (Vec<PortConfig>, Vec<PortConfig>) =
+        service.endpoint.ports.into_iter().partition(|port| port.published_port != 0);
+    // In host mode, each task's node chooses such a port.
+    if !unnumbered.is_empty() {
+        let tasks = wanted_tasks(client, name).await?;
+        let chosen = tasks
+            .iter()
+            .filter(|task| slot.is_none_or(|slot| task.slot == slot))
+            .flat_map(|task| task.status.ports());
+        published.extend(chosen.filter(|port| {
+            unnumbered.iter().any(|own| own.target_port == port.target_port && own.protocol == port.protocol)
+        }));
+    }
     let shown = |port: &PortConfig| {
         let host = if port.host_ip.is_empty() { "0.0.0.0" } else { &port.host_ip };
         (format!("{}/{}", port.target_port, port.protocol), address(host, &port.published_port.to_string()))
     };
-    Ok(published.map(shown).collect())
+    Ok(published.iter().map(shown).collect())
 }
 
 fn address(host: &str, port: &str) -> String {
