@@ -9,6 +9,7 @@ use skep_store::View;
 use super::group::Group;
 use super::node_set::NodeSet;
 use super::partners::VolumeUsers;
+use super::unreported::UnreportedWrites;
 use super::volumes::{Home, from_history};
 use crate::volumes::groups::Holds;
 use crate::volumes::{HoldingPath, Slot, home_of};
@@ -22,6 +23,7 @@ pub(super) struct Binder<'v> {
     mounters: OnceCell<VolumeUsers<'v>>,
     /// The volumes that got their first record in this run, each with the service and spec version that it is for.
     new: BTreeMap<String, (ServiceId, u64)>,
+    unreported: UnreportedWrites<'v>,
 }
 
 /// A slot with the data that it must have.
@@ -78,7 +80,14 @@ impl<'v> BoundSlot<'v> {
 
 impl<'v> Binder<'v> {
     pub(super) fn new(view: &'v View, now: Timestamp) -> Self {
-        Self { view, now, holds: OnceCell::new(), mounters: OnceCell::new(), new: BTreeMap::new() }
+        Self {
+            view,
+            now,
+            holds: OnceCell::new(),
+            mounters: OnceCell::new(),
+            new: BTreeMap::new(),
+            unreported: UnreportedWrites::default(),
+        }
     }
 
     fn holds(&self) -> &Holds {
@@ -93,8 +102,11 @@ impl<'v> Binder<'v> {
         mounters.map(|all| all.partners(self.view, slot.current, slot.number)).unwrap_or_default()
     }
 
-    /// Whether the task's place depends on a record that only the next run can see.
+    /// Whether the task's place depends on a record or a task that only the next run can see.
     pub(super) fn is_early(&self, task: &Task, bound: &BoundSlot<'v>) -> bool {
+        if self.unreported.is_early(task) {
+            return true;
+        }
         let is_new =
             |name: &String| self.new.get(name).is_some_and(|own| *own != (task.service, task.spec_version));
         let of_partners = || {
@@ -133,7 +145,8 @@ impl<'v> Binder<'v> {
             return group.send_home(nodes, home).map(Some);
         }
         let has_preference = slot.current.keeps_data() || slot.current.home().is_some();
-        let preferred = if has_preference { group.preferred(nodes, task, slot)? } else { None };
+        let writing = self.unreported.node_of(view, task, slot);
+        let preferred = if has_preference { group.preferred(nodes, task, slot, writing)? } else { None };
         let suits_all = |position: &usize| {
             let fits = |node| {
                 partners
@@ -154,6 +167,7 @@ impl<'v> Binder<'v> {
     /// The changes that go with the task's assignment.
     pub(super) fn bind(&mut self, task: &Task, bound: &BoundSlot<'_>, node: &Node) -> Vec<Change> {
         self.note(task, bound.unrecorded());
+        self.unreported.note_placed(task, &bound.slot);
         bound.slot.bind(&bound.data, task.id, node, self.now)
     }
 

@@ -26,6 +26,7 @@ mod shared_network;
 #[cfg(test)]
 mod spread_test;
 mod suitable_nodes;
+mod unreported;
 mod volumes;
 #[cfg(test)]
 mod volumes_test;

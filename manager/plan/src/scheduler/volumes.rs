@@ -93,7 +93,8 @@ impl Group {
     }
 
     /// The position of a node that the slot prefers, if that can take it: where it has a project's files, or paths and
-    /// anonymous volumes that its last task may yet write while it stops; or else its home.
+    /// anonymous volumes that its last task may yet write while it stops; or else its home. `writing` is the node on which it may have data
+    /// that is not reported yet.
     ///
     /// # Errors
     /// If its last task has to make room first.
@@ -102,6 +103,7 @@ impl Group {
         nodes: &mut NodeSet<'_>,
         task: &Task,
         slot: &Slot<'_>,
+        writing: Option<NodeId>,
     ) -> Result<Option<usize>, TaskError> {
         let (view, spec) = (nodes.view, slot.current);
         let mut earlier: Vec<_> =
@@ -126,7 +128,7 @@ impl Group {
         let project =
             spec.project_node().filter(|_| (slot.number == 1 && rest.is_empty()) || !rejected.is_empty());
         let home = spec.home().filter(|_| spec.stays_home() || !rejected.is_empty());
-        for node in [with_files, of_host, project, home].into_iter().flatten() {
+        for node in [writing, with_files, of_host, project, home].into_iter().flatten() {
             let position = nodes.position(node).filter(|_| !rejected.iter().any(|it| it.node == Some(node)));
             let Some(position) = position.filter(|it| self.may_fit(nodes, *it)) else { continue };
             if self.refusal(nodes, position).is_none() {

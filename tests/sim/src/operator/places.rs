@@ -3,8 +3,7 @@
 //! - A task finds all that its slot has written there, through releases, crashes, reboots and `stack rm`.
 //! - It may find less after the operator has given up the data or its node, or has asked for a restore or a failover.
 //! - A path outside the project is also left behind by a drain.
-//! - Data that no manager has heard of holds nothing, so a slot may leave it if its node or its service goes away at once, or
-//!   with a task that had its node before the data was written.
+//! - Data that no manager has heard of holds nothing, so a slot may leave it if its node or its service goes away at once.
 
 use std::collections::BTreeMap;
 
@@ -35,8 +34,6 @@ struct Place {
     /// The node that `volume ls --swarm` has last shown for it.
     shown: Option<NodeId>,
     may_be_left: bool,
-    /// The other tasks of the slot that had their nodes when this one started.
-    placed_before: Vec<TaskId>,
 }
 
 impl PlacesLedger {
@@ -60,7 +57,7 @@ impl PlacesLedger {
             // A node that was cut off may still start a task that has been replaced meanwhile.
             let is_current = view.task(task.id).is_some_and(|it| it.is_wanted());
             if let Some((found, volume)) = on_disk(task.node, task.id).filter(|_| is_current) {
-                self.started(view, task, volume, found)?;
+                self.started(task, volume, found)?;
             }
         }
         for place in self.places.values_mut() {
@@ -71,28 +68,19 @@ impl PlacesLedger {
         Ok(())
     }
 
-    fn started(
-        &mut self,
-        view: &View,
-        task: &TaskAssignment,
-        volume: String,
-        found: FakeData,
-    ) -> Result<(), String> {
+    fn started(&mut self, task: &TaskAssignment, volume: String, found: FakeData) -> Result<(), String> {
         let service = &task.spec.name;
-        if let Some(before) = self.places.get(service) {
-            let is_excused =
-                before.may_be_left || (before.node != task.node && before.placed_before.contains(&task.id));
-            if !is_excused && !includes(&found, &before.data) {
-                return Err(format!(
-                    "data left behind: {service} on {} finds {found:?} in {volume}; {before:?}",
-                    task.node
-                ));
-            }
+        if let Some(before) = self.places.get(service)
+            && !before.may_be_left
+            && !includes(&found, &before.data)
+        {
+            return Err(format!(
+                "data left behind: {service} on {} finds {found:?} in {volume}; {before:?}",
+                task.node
+            ));
         }
-        let placed = view.slot_tasks(task.service, task.slot).filter(|other| other.is_given());
-        let placed_before = placed.map(|other| other.id).collect();
         let (task, node) = (task.id, task.node);
-        let place = Place { task, node, volume, data: found, shown: None, may_be_left: false, placed_before };
+        let place = Place { task, node, volume, data: found, shown: None, may_be_left: false };
         self.places.insert(service.clone(), place);
         Ok(())
     }
@@ -113,8 +101,7 @@ impl Place {
                 && node.spec.availability == Availability::Active
                 && node.keeps_tasks()
         });
-        // The task of a removed service is still there while it stops.
-        let has_task = view.task(self.task).is_some_and(|task| view.service(task.service).is_some());
+        let has_task = view.task(self.task).is_some();
         let operation = view.group_of(id, &self.volume).and_then(|group| group.active());
         self.may_be_left |= is_given_up(view, id)
             || operation.is_some_and(|operation| operation.kind != OperationKind::Move)

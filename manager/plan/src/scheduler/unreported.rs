@@ -1,0 +1,72 @@
+//! Keeps the tasks of a slot together while no manager can know yet whether one of them has written data.
+//!
+//! A node reports a first write a second or two later. A successor that went elsewhere in that time would start without the data.
+
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use skep_model::{MountRole, NodeId, ServiceId, Task, TaskState};
+use skep_store::View;
+
+use crate::volumes::Slot;
+
+#[derive(Debug, Default)]
+pub(super) struct UnreportedWrites<'v> {
+    /// The slots of which this run has placed a task.
+    placed: BTreeSet<(ServiceId, u32)>,
+    /// Where removed services still have tasks, by the service's name and the slot.
+    departing: OnceCell<BTreeMap<(&'v str, u32), NodeId>>,
+}
+
+impl<'v> UnreportedWrites<'v> {
+    pub(super) fn note_placed(&mut self, task: &Task, slot: &Slot<'_>) {
+        if slot.current.keeps_data() {
+            self.placed.insert((task.service, task.slot));
+        }
+    }
+
+    /// Whether another task of the slot has got its node in this run. Only the next run can see which.
+    pub(super) fn is_early(&self, task: &Task) -> bool {
+        self.placed.contains(&(task.service, task.slot))
+    }
+
+    /// The node on which an earlier task of the slot may be writing its first data.
+    pub(super) fn node_of(&self, view: &'v View, task: &Task, slot: &Slot<'v>) -> Option<NodeId> {
+        let spec = slot.current;
+        if !spec.keeps_data() {
+            return None;
+        }
+        let may_write = spec.task.container.mounts.iter().any(|mount| {
+            !mount.read_only
+                && matches!(
+                    spec.role_of(mount),
+                    MountRole::AnonymousVolume | MountRole::ProjectPath | MountRole::HostPath
+                )
+        });
+        let alive = view
+            .slot_tasks(task.service, task.slot)
+            .filter(|it| it.is_given() && !it.status.state.is_ended());
+        // Until it runs, nobody knows whether its image has a `VOLUME`.
+        let writers = alive.filter(|other| may_write || other.status.state < TaskState::Running);
+        match writers.min_by_key(|other| (other.meta.created_at, other.id)) {
+            Some(first) => first.node,
+            None if may_write => self
+                .departing
+                .get_or_init(|| departing(view))
+                .get(&(spec.name.as_str(), slot.number))
+                .copied(),
+            None => None,
+        }
+    }
+}
+
+fn departing(view: &View) -> BTreeMap<(&str, u32), NodeId> {
+    let removed = view.services_with_tasks().filter(|id| view.owner(*id).is_none());
+    let mut tasks =
+        Vec::from_iter(removed.flat_map(|id| view.service_tasks(id)).filter(|task| task.is_given()));
+    tasks.sort_by_key(|task| (!task.status.state.is_ended(), task.meta.created_at, task.id));
+    tasks
+        .into_iter()
+        .filter_map(|task| Some(((view.task_spec(task)?.name.as_str(), task.slot), task.node?)))
+        .collect()
+}
