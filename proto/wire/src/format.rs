@@ -17,7 +17,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1086,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1088,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );
@@ -165,6 +165,9 @@ fn for_format_10(object: &Object) -> Option<&'static str> {
             Some("a writable copy of a project's file")
         }
         Object::Volume(own) if !own.image.is_empty() => Some("the image that has used a volume"),
+        Object::Volume(own) if !own.stack.is_empty() || !own.path_in_file.is_empty() => {
+            Some("the name of a directory in its project")
+        }
         Object::Task(own) if is_monitored(&own.status) => Some("the running time of a task"),
         Object::TaskRecord(own) if is_monitored(&own.status) => Some("the running time of a task"),
         Object::Secret(own) if !own.purged.is_empty() => Some("the record of a purge"),

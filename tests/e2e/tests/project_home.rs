@@ -138,8 +138,40 @@ volumes: {{files: }}
             "{second:?}"
         );
         until("the second schema is seen", || (read() == ["12", "s"]).then_some(()));
-        skep("up").ok();
+        let third = skep("up");
+        assert!(third.code == 0 && third.err.contains("shop_migrate does not run again: ./"), "{third:?}");
+        assert!(third.err.contains("skep up --force-recreate migrate"), "{third:?}");
+
+        // The application is an orphan now.
+        write_project(
+            host,
+            services.split("  app:").next().unwrap(),
+            &[(".env", "COMPOSE_REMOVE_ORPHANS=true")],
+        );
         assert_eq!((skep("service run -T tool").ok().as_str(), log()), ("12", 2));
+        skep("service inspect shop_app").ok();
+    }
+
+    #[test]
+    fn a_migration_outside_the_project_is_applied_whatever_its_name() {
+        let cluster = Cluster::new(1, 0);
+        let host = cluster.host(0);
+        host.import_busybox("busybox");
+        let skep = |line: &str| host.skep_at(&host.path("shop"), line);
+        let services = r#"
+  migrate: {<<: *quick, command: [sh, -c, "cat /schema/*.hcl >/schema/applied"], volumes: ["../schema:/schema"]}
+  app:
+    <<: *quick
+    command: [busybox, httpd, -f]
+    ports: [{target: 80, mode: host}]
+    depends_on: {migrate: {condition: service_completed_successfully}}
+"#;
+        for (name, applied) in [("../schema/1.hcl", "x"), ("../schema/2.hcl", "xx")] {
+            write_project(host, services, &[(name, "x")]);
+            skep("up").ok();
+            assert_eq!(fs::read_to_string(host.path("schema/applied")).unwrap(), applied);
+        }
+        assert!(skep("port app 80").ok().starts_with("0.0.0.0:"));
     }
 
     #[test]

@@ -152,7 +152,8 @@ async fn attempt(
     images::pin(client, &mut pins, &mut spec, resolve_image).await?;
     let moved = Box::pin(moved_tags::decide(client, deployment, &pins, &mut spec)).await?;
     deployed::keep_order(client, &mut spec).await?;
-    let request = request_for(client, deployment, &spec, ticket, reruns).await?;
+    let request = request_for(client, deployment, &spec, ticket, reruns.due.clone()).await?;
+    reruns.report_skipped(&spec, &request.recreate);
     let path = stack_path(&spec.name);
     if release.dry_run {
         return plan::show(client, &path, &request, &release.plan, &deployment.selection.left_out, &moved)

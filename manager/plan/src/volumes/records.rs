@@ -10,7 +10,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::home::{binds, is_kept};
-use super::host_paths::follow_tasks;
+use super::host_paths::{follow_tasks, is_host_path};
 use super::locator::{LastSeen, VolumeLocator, is_aside};
 use super::slot::{Slot, may_run_beside, new_record, ties, user_of};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
@@ -41,7 +41,9 @@ impl Reconciler for VolumeRecords {
         }
         for record in view.volumes() {
             let removal = Change::Remove { key: ObjectKey::Volume(record.id), version: record.meta.version };
-            match revised(view, record, now, &mut plan).map(|next| with_image(view, next)) {
+            match revised(view, record, now, &mut plan)
+                .map(|next| with_path_in_file(view, with_image(view, next)))
+            {
                 Some(next) if next.id == record.id => {
                     plan.group((next != **record).then(|| Change::Update(next.into())))
                 }
@@ -85,6 +87,21 @@ fn with_image(view: &View, record: Volume) -> Volume {
         Some(release) => Volume { image: release.spec.task.container.image.clone(), ..record },
         None => record,
     }
+}
+
+/// The record with what its stack calls the directory. That outlasts the service, whose spec says it until then.
+fn with_path_in_file(view: &View, record: Volume) -> Volume {
+    if record.directory.is_empty() || !stores_releases(view) {
+        return record;
+    }
+    let Some(spec) = view.service_named(&record.service).map(|service| &service.spec) else { return record };
+    let Some(stack) = spec.stack() else { return record };
+    let path = match spec.relative_path_of(&record.directory) {
+        Some(relative) => relative,
+        None if is_host_path(view, &record) => &record.directory,
+        None => return record,
+    };
+    Volume { stack: stack.to_owned(), path_in_file: path.to_owned(), ..record }
 }
 
 /// Whether the slot of a renamed volume has other data under the new name, in any service. That stays the slot's.
@@ -187,7 +204,10 @@ fn is_needless(view: &View, record: &Volume) -> bool {
             view.service_named(&other.service).is_some_and(|it| may_run_beside(view, &it.spec, other));
         // A database must find its image again, although a sidecar has used its volume too.
         let says_as_much = record.image.is_empty() || record.image == other.image;
+        // Another stack has its own name for the directory.
+        let is_of_same_stack = record.stack.is_empty() || record.stack == other.stack;
         (other.node, &other.name) == (record.node, &record.name)
+            && is_of_same_stack
             && (is_in_use || (order(other) > order(record) && says_as_much))
     };
     (view.node(record.node).is_none() && !is_kept(view, record))

@@ -273,6 +273,8 @@ pub(super) fn new_record(
         directory: String::new(),
         target: String::new(),
         image: String::new(),
+        stack: String::new(),
+        path_in_file: String::new(),
     }
 }
 

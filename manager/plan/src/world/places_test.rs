@@ -129,3 +129,25 @@ fn the_record_remembers_the_proven_image() {
     world.remove_service();
     assert_eq!(image(&world), "web:2");
 }
+
+#[test]
+fn a_successor_joins_a_task_whose_first_write_may_not_be_reported_yet() {
+    let mut spec = with_path(UpdateOrder::StartFirst);
+    spec.task.container.mounts[0].kind = MountKind::Volume(skep_model::VolumeMount::default());
+    let mut world = World::has_written(spec, None);
+    assert!(world.overlaps_in_release());
+    assert_eq!(world.count(|task| task.node == Some(NodeId::new(1))), 2);
+}
+
+#[test]
+fn the_record_remembers_what_the_file_calls_its_directory() {
+    let mut spec = with_path(UpdateOrder::StopFirst);
+    spec.labels.insert(skep_model::STACK_LABEL.into(), "shop".into());
+    spec.note_relative_path(PATH, "../pg");
+    let volume = NodeVolume { directory: PATH.into(), ..written(directory_volume(PATH)) };
+    let mut world = World::has_written(spec, Some(volume));
+    world.remove_service();
+    let view = world.view();
+    let record = view.volumes().next().unwrap();
+    assert_eq!((record.stack.as_str(), record.path_in_file.as_str()), ("shop", "../pg"));
+}

@@ -223,6 +223,8 @@ async fn resources_name_their_users_and_hide_their_contents() {
     let task = bench.task("web", 1).await;
     let record = Volume {
         image: String::new(),
+        stack: String::new(),
+        path_in_file: String::new(),
         data: Default::default(),
         directory: String::new(),
         target: String::new(),

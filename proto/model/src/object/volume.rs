@@ -35,6 +35,10 @@ pub struct Volume {
     /// The image of the last release that has worked with the data; empty if none has. A service that is deployed again after
     /// its removal keeps it.
     pub image: String,
+    /// The stack whose file has named `directory`; empty if `path_in_file` is.
+    pub stack: String,
+    /// What that file calls it, such as `./data` or `/srv/pg`. Empty if an older client has deployed it.
+    pub path_in_file: String,
 }
 
 /// A copy of a volume that its slot does not use any more.

@@ -1,5 +1,7 @@
 //! The places in which a service keeps data, and which of them hold its tasks to a node.
 
+use std::collections::BTreeSet;
+
 use crate::{
     DOCKER_SOCKETS, HOME_LABEL, Mount, MountKind, NodeId, ServiceId, ServiceSpec, VolumeMount,
     directory_volume,
@@ -11,6 +13,10 @@ pub const KEEP_DATA_LABEL: &str = "skep.keep-data";
 pub const PROJECT_PATHS_LABEL: &str = "skep.project-paths";
 /// The id of a node that has the project's directory.
 pub const PROJECT_NODE_LABEL: &str = "skep.project-node";
+
+/// What the project's file calls the paths of the host that a service mounts, so that every checkout finds them again. Each line
+/// is like `../media:/home/ann/media`.
+pub const RELATIVE_PATHS_LABEL: &str = "skep.relative-paths";
 
 /// A volume that a slot uses.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,6 +107,20 @@ impl ServiceSpec {
         targets.is_some_and(|targets| targets.split(':').any(|target| target == mount.target))
     }
 
+    /// The relative path for which this path of the host stands. See [`RELATIVE_PATHS_LABEL`].
+    pub fn relative_path_of(&self, source: &str) -> Option<&str> {
+        let mut lines = self.labels.get(RELATIVE_PATHS_LABEL)?.lines();
+        lines.find_map(|line| line.strip_suffix(source)?.strip_suffix(':'))
+    }
+
+    /// Notes the answer of [`Self::relative_path_of`].
+    pub fn note_relative_path(&mut self, source: &str, relative: &str) {
+        let label = self.labels.entry(RELATIVE_PATHS_LABEL.into()).or_default();
+        let new = format!("{relative}:{source}");
+        let lines: BTreeSet<&str> = label.lines().chain([new.as_str()]).collect();
+        *label = Vec::from_iter(lines).join("\n");
+    }
+
     /// The named volumes and project paths of a slot. `current` is the service's spec, which may be newer.
     pub fn data_mounts(&self, service: ServiceId, slot: u32, current: &Self) -> Vec<DataMount> {
         let of_mount = |mount: &Mount| {
@@ -161,9 +181,11 @@ impl ServiceSpec {
 
     /// Takes the labels about kept data and its home from `other`, as far as it has none of its own.
     pub fn inherit_data_labels(&mut self, other: &Self) {
-        for key in [KEEP_DATA_LABEL, PROJECT_PATHS_LABEL, PROJECT_NODE_LABEL, HOME_LABEL]
-            .into_iter()
-            .filter(|_| other.keeps_data())
+        if !other.keeps_data() {
+            return;
+        }
+        for key in
+            [KEEP_DATA_LABEL, PROJECT_PATHS_LABEL, RELATIVE_PATHS_LABEL, PROJECT_NODE_LABEL, HOME_LABEL]
         {
             if let Some(value) = other.labels.get(key) {
                 self.labels.entry(key.into()).or_insert_with(|| value.clone());

@@ -65,6 +65,7 @@ pub use host_settings::{
 pub use isolation::{Device, NamespaceMode, NetworkMode, SeccompMode};
 pub use kept_data::{
     BindingRule, DataMount, KEEP_DATA_LABEL, MountRole, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL,
+    RELATIVE_PATHS_LABEL,
 };
 pub use link_options::LinkOptions;
 pub use log_files::{LOG_DRIVERS, LogFiles};

@@ -149,6 +149,12 @@ pub struct SwarmVolume {
     /// The host's directory that has the files, unless they are in the node's data directory.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub directory: String,
+    /// The stack whose file has named that directory.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub stack: String,
+    /// What that file calls it, such as `./data`. Empty if an older client has deployed it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub path_in_file: String,
     /// The path in the container, if the volume is anonymous.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub target: String,

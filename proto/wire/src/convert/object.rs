@@ -74,7 +74,7 @@ message!(TaskRecord {
     id, made_at, service, service_name, spec_version, image, slot, node, node_name, desired, timeline,
     dismissed,
 } nested { meta, status });
-message!(Volume { id, name, service, slot, node, hostname, task, since, left, directory, target, image } nested { meta } defaulted { data });
+message!(Volume { id, name, service, slot, node, hostname, task, since, left, directory, target, image, stack, path_in_file } nested { meta } defaulted { data });
 message!(LeftCopy { hostname, at, found_another });
 message!(RestartHistory { attempts, recent, replaces, not_before });
 

@@ -192,6 +192,15 @@ fn a_token_finds_what_a_deployment_on_the_node_has_left() {
 
     let data = format!("{on_node}/data");
     assert!(ci.skep(&["up", &remote]).failed().contains(&format!("--bind {data}")));
+    write(&ci.host, "compose.yml", &file.replace("  db:", "  renamed:"));
+    assert!(
+        ci.skep(&["up", &remote]).failed().contains(&format!("--bind {data}")),
+        "the path belongs to the stack"
+    );
+    write(&ci.host, "compose.yml", &file.replace("./data:", "./shop/data:"));
+    let other_path = ci.skep(&["up", "--dry-run", &remote]);
+    assert!(other_path.err.contains("keeps ./shop/data in volume"), "{other_path:?}");
+    write(&ci.host, "compose.yml", &file);
     admin.skep(&["stack", "allow", "shop", "--bind", &data]).ok();
     ci.skep(&["up", &remote]).ok();
     assert_eq!(inside("printf 2 >/app.d/a; cat /data/rows /app.d/a"), "row2");

@@ -8,13 +8,17 @@
 //! places.rs          where the data of a remote project is; pure
 //! relative_paths.rs  asks the swarm for that, and rewrites the mounts
 //! reruns.rs          the one-time services whose files have changed
+//! runs.rs            tells an edit of those files from what a task may have written
+//! inputs.rs          reads them
 //! ```
 
+mod inputs;
 mod places;
 mod project_paths;
 mod relative_paths;
 mod reruns;
 mod rule;
+mod runs;
 mod send;
 
 pub(crate) use project_paths::{ProjectDirectory, resolve};

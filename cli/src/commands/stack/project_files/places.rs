@@ -1,11 +1,13 @@
 //! Decides where the data at a relative path is, when the client's own directories mean nothing to the nodes.
 //!
-//! It is in one volume of the stack, whatever checkout deploys it. But a path that a node has already keeps that place.
+//! It is in one volume of the stack, whatever checkout deploys it. But a path that a node has already keeps that place. The
+//! swarm records for which relative path such a place stands. Older versions did not, so their paths are recognised by their endings,
+//! but only for the same service: a guess must never give a service another one's data.
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use skep_model::{Mount, MountKind, MountRole, ServiceSpec};
+use skep_model::{Mount, MountKind, MountRole, RELATIVE_PATHS_LABEL, ServiceSpec};
 use skep_rest::SwarmVolume;
 
 /// A mount of a relative path that is not sent.
@@ -48,6 +50,15 @@ pub(super) fn subpath(relative: &Path) -> PathBuf {
     Path::new(&top).components().chain(way_down(relative).components()).collect()
 }
 
+/// A relative path as files spell it.
+pub(super) fn shown(relative: &Path) -> String {
+    if relative.starts_with("..") {
+        relative.display().to_string()
+    } else {
+        format!("./{}", relative.display())
+    }
+}
+
 /// The path without its `..`.
 fn way_down(relative: &Path) -> PathBuf {
     relative.components().filter(|part| matches!(part, Component::Normal(_))).collect()
@@ -83,12 +94,21 @@ impl<'a> KnownPlaces<'a> {
         if known.role_of(mount) == MountRole::Configuration {
             return false;
         }
-        if source.starts_with(self.project) || mount.bind_source() == path.mount.bind_source() {
-            return mount.bind_source() == path.mount.bind_source();
+        if source == path.source() {
+            return true;
         }
-        // Without labels, a service does not say which of its paths were in the project.
-        let was_in_project = known.is_in_project(mount) || !known.keeps_data();
-        source.ends_with(way_down(&path.relative)) && (was_in_project || path.relative.starts_with(".."))
+        if known.labels.contains_key(RELATIVE_PATHS_LABEL) {
+            return known.relative_path_of(&source.to_string_lossy()) == Some(&shown(&path.relative));
+        }
+        // A service that keeps its data says at least which of its paths are in the project.
+        let was_absolute =
+            known.keeps_data() && !known.is_in_project(mount) && !path.relative.starts_with("..");
+        known.name == path.service && !was_absolute && self.looks_like(source, path)
+    }
+
+    /// Whether the directory could be this path in another checkout.
+    fn looks_like(&self, directory: &Path, path: &DataPath) -> bool {
+        !directory.starts_with(self.project) && directory.ends_with(way_down(&path.relative))
     }
 
     fn subpath_of<'m>(&self, mount: &'m Mount) -> Option<&'m Path> {
@@ -109,8 +129,8 @@ impl<'a> KnownPlaces<'a> {
             .any(|other| own.starts_with(other) || other.starts_with(&own))
     }
 
-    /// The directory in which the path's service has written: before it was removed or renamed, or at another target. `all` are
-    /// the paths of the project, and `taken` the places of the others.
+    /// The directory in which the stack has had this path: before `skep down`, or in another service. `all` are the paths of the
+    /// project, and `taken` the places of the others.
     pub(super) fn recorded_directory(
         &self,
         path: &DataPath,
@@ -118,28 +138,49 @@ impl<'a> KnownPlaces<'a> {
         volumes: &[SwarmVolume],
         taken: &[Option<Place>],
     ) -> Option<PathBuf> {
-        let ends_like = |directory: &Path, path: &DataPath| {
-            let down = way_down(&path.relative);
-            directory.ends_with(&down).then(|| down.components().count()).filter(|length| *length > 0)
+        let relative = shown(&path.relative);
+        let is_own_path = |volume: &SwarmVolume| Path::new(&volume.directory) == path.source();
+        let is_exact = |volume: &&SwarmVolume| {
+            (volume.stack == self.stack && volume.path_in_file == relative)
+                || (volume.service == path.service && is_own_path(volume))
         };
-        let is_former = |service: &str| {
-            let is_of_stack = service.strip_prefix(self.stack).is_some_and(|rest| rest.starts_with('_'));
-            is_of_stack && self.declared.iter().all(|spec| spec.name != service)
+        // On a node, every checkout has directories of its own, so there may be several.
+        let exact =
+            volumes.iter().filter(is_exact).max_by_key(|it| (it.in_use || it.host_path, is_own_path(it)));
+        let found = exact.or_else(|| {
+            let mut similar = self.similar_directories(path, all, volumes, taken).into_iter();
+            similar.find(|volume| volume.service == path.service && volume.path_in_file.is_empty())
+        });
+        found.map(|volume| PathBuf::from(&volume.directory))
+    }
+
+    /// The directories that end like this path, are not known to be another relative one, and would be left without a service.
+    pub(super) fn similar_directories<'v>(
+        &self,
+        path: &DataPath,
+        all: &[DataPath],
+        volumes: &'v [SwarmVolume],
+        taken: &[Option<Place>],
+    ) -> Vec<&'v SwarmVolume> {
+        let depth = |path: &DataPath| way_down(&path.relative).components().count();
+        let is_former = |volume: &SwarmVolume| {
+            let may_be_of_stack = volume.stack == self.stack
+                || (volume.stack.is_empty() && volume.service.starts_with(&format!("{}_", self.stack)));
+            may_be_of_stack && self.declared.iter().all(|spec| spec.name != volume.service)
         };
-        let is_own =
-            |it: &&SwarmVolume| !it.directory.is_empty() && !it.host_path && it.service == path.service;
-        let is_left = |it: &&SwarmVolume| {
-            !it.directory.is_empty() && !it.host_path && !it.in_use && is_former(&it.service)
-        };
-        let records = volumes.iter().filter(is_own).chain(volumes.iter().filter(is_left));
-        let fits = |directory: &&Path| {
+        let is_similar = |volume: &&SwarmVolume| {
+            let directory = Path::new(&volume.directory);
             // `/shop/db/data` is `./db/data` rather than `./data`.
-            let longest = all.iter().filter_map(|other| ends_like(directory, other)).max();
-            let is_other_path = directory.starts_with(self.project) && *directory != path.source();
-            let is_taken = taken.contains(&Some(Place::Host(directory.to_path_buf())));
-            longest.is_some() && ends_like(directory, path) == longest && !is_other_path && !is_taken
+            let fits_another =
+                all.iter().any(|other| depth(other) > depth(path) && self.looks_like(directory, other));
+            (volume.service == path.service || is_former(volume))
+                && !volume.path_in_file.starts_with('.')
+                && depth(path) > 0
+                && self.looks_like(directory, path)
+                && !fits_another
+                && !taken.contains(&Some(Place::Host(directory.to_owned())))
         };
-        records.map(|it| Path::new(&it.directory)).find(fits).map(Path::to_owned)
+        volumes.iter().filter(is_similar).collect()
     }
 }
 
@@ -174,9 +215,11 @@ mod tests {
         let mut known = ServiceSpec { name: "shop_db".into(), labels, ..ServiceSpec::default() };
         known.task.container.mounts.push(Mount { target: "/d".into(), kind, read_only: false });
         let deployed = BTreeMap::from([(known.name.clone(), known)]);
-        let project = Path::new("/home/bob/shop");
-        let places = KnownPlaces { project, stack: "shop", declared: &[], deployed: &deployed };
-        places.deployed_mount(&path(relative)).is_some()
+        known_places(&deployed).deployed_mount(&path(relative)).is_some()
+    }
+
+    fn known_places(deployed: &BTreeMap<String, ServiceSpec>) -> KnownPlaces<'_> {
+        KnownPlaces { project: Path::new("/home/bob/shop"), stack: "shop", declared: &[], deployed }
     }
 
     #[test]
@@ -214,23 +257,51 @@ mod tests {
     }
 
     #[test]
-    fn a_removed_or_renamed_service_returns_to_its_directory() {
+    fn a_renamed_service_keeps_only_what_is_known_to_be_its_path() {
+        for (noted, is_kept) in [(Some("./data"), true), (Some("./redis/data"), false), (None, false)] {
+            let source = "/srv/shop/redis/data";
+            let mut known = ServiceSpec { name: "shop_redis".into(), ..ServiceSpec::default() };
+            known.task.container.mounts.push(Mount { kind: MountKind::bind(source), ..path("data").mount });
+            if let Some(relative) = noted {
+                known.note_relative_path(source, relative);
+            }
+            let deployed = BTreeMap::from([(known.name.clone(), known)]);
+            assert_eq!(known_places(&deployed).deployed_mount(&path("data")).is_some(), is_kept, "{noted:?}");
+        }
+    }
+
+    #[test]
+    fn a_path_returns_to_its_own_directory_and_to_no_other() {
         let deployed = BTreeMap::new();
-        let places = KnownPlaces {
-            project: Path::new("/home/bob/shop"),
-            stack: "shop",
-            declared: &[],
-            deployed: &deployed,
-        };
-        let all = [path("data"), path("db/data")];
-        for (service, is_found) in [("shop_db", true), ("shop_pg", true), ("blog_db", false)] {
+        let places = known_places(&deployed);
+        for (service, stack, path_in_file, in_project, expected) in [
+            ("shop_pg", "shop", "./data", &["data"][..], "found"),
+            ("shop_pg", "shop", "./db/data", &["data"], "ignored"),
+            ("shop_db", "shop", "./db/data", &["data"], "ignored"),
+            ("shop_x_db", "shop_x", "./data", &["data"], "ignored"),
+            ("shop_db", "shop", "/srv/shop/db/data", &["data"], "mentioned"),
+            // Those of older versions.
+            ("shop_db", "", "", &["data"], "found"),
+            ("shop_db", "", "", &["data", "db/data"], "ignored"),
+            ("shop_x_db", "", "", &["data"], "mentioned"),
+            ("blog_db", "", "", &["data"], "ignored"),
+        ] {
             let records = [SwarmVolume {
                 service: service.into(),
+                stack: stack.into(),
+                path_in_file: path_in_file.into(),
                 directory: "/srv/shop/db/data".into(),
                 ..SwarmVolume::default()
             }];
-            let found = all.clone().map(|path| places.recorded_directory(&path, &all, &records, &[]));
-            assert_eq!(found, [None, is_found.then(|| "/srv/shop/db/data".into())]);
+            let all = Vec::from_iter(in_project.iter().copied().map(path));
+            let outcome = if places.recorded_directory(&all[0], &all, &records, &[]).is_some() {
+                "found"
+            } else if places.similar_directories(&all[0], &all, &records, &[]).is_empty() {
+                "ignored"
+            } else {
+                "mentioned"
+            };
+            assert_eq!(outcome, expected, "{records:?}");
         }
     }
 }

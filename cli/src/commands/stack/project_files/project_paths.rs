@@ -7,6 +7,7 @@ use skep_client::{Client, Failure};
 use skep_model::{Mount, NodeId, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, ServiceSpec, StackSpec};
 use skep_rest::Info;
 
+use super::reruns::Reruns;
 use super::rule::ProjectMounts;
 use crate::commands::stack::{Deployment, deployed};
 
@@ -30,29 +31,27 @@ pub(super) struct ProjectPaths<'a> {
     /// The node on which this command runs.
     pub(super) node: Option<NodeId>,
     pub(super) now: u64,
+    /// How many nanoseconds the client's clock is ahead of the swarm's.
+    pub(super) clock_lead: i128,
 }
 
-/// Sends the configuration, and gives the other paths their places. Returns the names of the one-time services that have to run
-/// again although their tasks are the same.
+/// Sends the configuration, and gives the other paths their places.
 pub(crate) async fn resolve(
     client: &Client,
     deployment: &Deployment,
     stack: &mut StackSpec,
-) -> Result<Vec<String>, Failure> {
-    let Some(directory) = &deployment.project_directory else { return Ok(Vec::new()) };
+) -> Result<Reruns, Failure> {
+    let Some(directory) = &deployment.project_directory else { return Ok(Reruns::default()) };
     let declared = &deployment.selection.declared;
     let mut mounts = stack.services.iter().flat_map(|spec| &spec.task.container.mounts);
     if !mounts.any(|mount| directory.relative(mount).is_some()) {
-        return Ok(Vec::new());
+        return Ok(Reruns::default());
     }
     let deployed = deployed::specs(client, &stack.name).await?;
     let kept = deployed.values().filter(|known| stack.services.iter().all(|spec| spec.name != known.name));
     let mounts = ProjectMounts::of(&directory.path, declared.iter().chain(kept));
-    let node = match client.is_local() {
-        true => client.get::<Info>("/info").await?.swarm.node_id.parse().ok(),
-        false => None,
-    };
-    let now = jiff::Timestamp::now().as_second().unsigned_abs();
+    let (info, now) = (client.get::<Info>("/info").await?, jiff::Timestamp::now());
+    let node = if client.is_local() { info.swarm.node_id.parse().ok() } else { None };
     let project = ProjectPaths {
         client,
         directory,
@@ -61,24 +60,29 @@ pub(crate) async fn resolve(
         deployed: &deployed,
         mounts,
         node,
-        now,
+        now: now.as_second().unsigned_abs(),
+        clock_lead: if client.is_local() { 0 } else { clock_lead(now, &info) },
     };
-    let (mut data, mut runs, mut reruns) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut data, mut runs, mut reruns) = (Vec::new(), Vec::new(), Reruns::default());
     for spec in &mut stack.services {
         let own = project.runs_of(spec).await?;
-        data.extend(project.send_configuration(spec, own.as_ref()).await?);
+        data.extend(project.send_configuration(spec, own.as_ref().filter(|runs| runs.is_done())).await?);
         runs.push(own);
     }
     project.place(&data, &mut stack.services).await?;
     for (spec, runs) in stack.services.iter_mut().zip(runs) {
-        if project.runs_again(spec, runs.as_ref()) {
-            reruns.push(spec.name.clone());
-        }
+        project.check_files(spec, runs.as_ref(), &mut reruns).await?;
         if !spec.task.container.mounts.iter().any(|it| it.bind_source().is_some() && spec.is_in_project(it)) {
             spec.labels.retain(|key, _| key != PROJECT_PATHS_LABEL && key != PROJECT_NODE_LABEL);
         }
     }
     Ok(reruns)
+}
+
+/// The answer's way to the client looks like a lead too, so one below a second counts as none.
+fn clock_lead(now: jiff::Timestamp, info: &Info) -> i128 {
+    let lead = info.system_time.parse().map(|theirs| now.duration_since(theirs)).unwrap_or_default();
+    if lead.as_secs() == 0 { 0 } else { lead.as_nanos() }
 }
 
 impl ProjectDirectory {
@@ -97,14 +101,5 @@ impl ProjectDirectory {
                     .collect(),
             )
         })
-    }
-}
-
-/// A relative path as files spell it.
-pub(super) fn shown(relative: &Path) -> String {
-    if relative.starts_with("..") {
-        relative.display().to_string()
-    } else {
-        format!("./{}", relative.display())
     }
 }

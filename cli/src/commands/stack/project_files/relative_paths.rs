@@ -4,11 +4,11 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use skep_client::{Failure, Query};
-use skep_model::{MountKind, NewSubpath, ProjectFile, ServiceSpec, VolumeMount, limits};
+use skep_model::{Mount, MountKind, NewSubpath, ProjectFile, ServiceSpec, VolumeMount, limits};
 use skep_rest::{StackPath, SwarmVolume};
 
-use super::places::{DataPath, KnownPlaces, Place, place_beside, stack_volume, subpath};
-use super::project_paths::{ProjectPaths, shown};
+use super::places::{DataPath, KnownPlaces, Place, place_beside, shown, stack_volume, subpath};
+use super::project_paths::ProjectPaths;
 use crate::commands::stack_services::stack_path;
 use crate::output;
 
@@ -49,6 +49,10 @@ impl ProjectPaths<'_> {
                 Some(Place::StackVolume) => self.move_to_volume(spec, path, &known).await?,
                 Some(Place::Host(_)) | None => {}
             }
+            let mount = spec.task.container.mounts.iter().find(|mount| mount.target == path.mount.target);
+            if let Some(source) = mount.and_then(Mount::bind_source).map(str::to_owned) {
+                spec.note_relative_path(&source, &shown(&path.relative));
+            }
         }
         Ok(())
     }
@@ -79,8 +83,17 @@ impl ProjectPaths<'_> {
     ) -> Result<(), Failure> {
         let (known, volumes, taken) = (self.known_places(), self.swarm_volumes().await?, places.to_vec());
         for (path, place) in open(paths, places) {
-            let recorded = known.recorded_directory(path, paths, &volumes, &taken);
-            *place = recorded.filter(|there| self.node.is_none() || there == path.source()).map(Place::Host);
+            match known.recorded_directory(path, paths, &volumes, &taken) {
+                Some(there) if self.node.is_none() || there == path.source() => {
+                    *place = Some(Place::Host(there))
+                }
+                Some(there) => warn_of_unused_data(path, &there.display().to_string()),
+                None => {
+                    for similar in known.similar_directories(path, paths, &volumes, &taken) {
+                        warn_of_unused_data(path, &similar.directory);
+                    }
+                }
+            }
         }
         follow_nested(paths, places);
         let name = stack_volume(self.stack);
@@ -228,6 +241,14 @@ impl ProjectPaths<'_> {
         set_kind(spec, path, MountKind::Volume(volume));
         Ok(())
     }
+}
+
+fn warn_of_unused_data(path: &DataPath, directory: &str) {
+    output::warning(&format!(
+        "WARNING: service {}: {} does not get the earlier data in {directory}. If it should, mount that path instead.",
+        path.service,
+        shown(&path.relative)
+    ));
 }
 
 /// The paths that have no place yet.

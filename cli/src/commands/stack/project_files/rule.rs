@@ -20,25 +20,14 @@ pub(super) struct ProjectMounts<'s>(Vec<(&'s ServiceSpec, &'s Mount, &'s Path)>)
 impl<'s> ProjectMounts<'s> {
     pub(super) fn of(project: &Path, services: impl Iterator<Item = &'s ServiceSpec>) -> Self {
         let mounts = services.flat_map(|spec| spec.task.container.mounts.iter().map(move |it| (spec, it)));
-        let paths = mounts.filter_map(|(spec, mount)| {
-            let source = match &mount.kind {
-                MountKind::Bind { source, .. } => source,
-                MountKind::Volume(volume) => volume.options.get("device")?,
-                MountKind::Tmpfs { .. } => return None,
-            };
-            Some((spec, mount, Path::new(source)))
-        });
+        let paths = mounts.filter_map(|(spec, mount)| Some((spec, mount, host_path(mount)?)));
         Self(paths.filter(|it| it.2.starts_with(project)).collect())
     }
 
     /// A service that may write to this path, or above or below it.
     pub(super) fn writer(&self, path: &Path) -> Option<&'s ServiceSpec> {
-        self.writers(path).next()
-    }
-
-    pub(super) fn writers(&self, path: &Path) -> impl Iterator<Item = &'s ServiceSpec> {
         self.overlapping(path)
-            .filter(|(spec, mount, source)| !self.is_only_read(spec, mount, source))
+            .find(|(spec, mount, source)| !self.is_only_read(spec, mount, source))
             .map(|it| it.0)
     }
 
@@ -74,6 +63,15 @@ impl<'s> ProjectMounts<'s> {
             && !is_shared
             && !targets.any(|other| *other != mount.target && Path::new(other).starts_with(target))
             && source.read_dir().is_ok_and(|mut entries| entries.next().is_some())
+    }
+}
+
+/// The source of a bind mount, or the directory to which a volume is bound.
+pub(super) fn host_path(mount: &Mount) -> Option<&Path> {
+    match &mount.kind {
+        MountKind::Bind { source, .. } => Some(Path::new(source)),
+        MountKind::Volume(volume) => volume.options.get("device").map(Path::new),
+        MountKind::Tmpfs { .. } => None,
     }
 }
 

@@ -9,11 +9,11 @@ use skep_archive::ProjectArchive;
 use skep_client::{Failure, body_from};
 use skep_model::{MountKind, ProjectFile, Propagation, ServiceSpec};
 
-use super::places::DataPath;
-use super::project_paths::{ProjectPaths, shown};
+use super::places::{DataPath, shown};
+use super::project_paths::ProjectPaths;
 use super::relative_paths::has_other_kind;
-use super::reruns::Runs;
 use super::rule::may_be_rewritten;
+use super::runs::Runs;
 use crate::commands::stack_services::stack_path;
 use crate::output;
 

@@ -103,6 +103,8 @@ fn recorded(view: &View, record: &Volume) -> SwarmVolume {
         image: record.image.clone(),
         data_id: shown(record.data),
         directory: record.directory.clone(),
+        stack: record.stack.clone(),
+        path_in_file: record.path_in_file.clone(),
         target: record.target.clone(),
         slot: record.slot,
         task_id: record.task.to_string(),
