@@ -60,7 +60,8 @@ mod tests {
             ("db", "volumes: [rows:/rows]"),
             ("web", "depends_on: [db]"),
             ("wiki", "volumes: [files:/files]"),
-            ("tool", "pull_policy: missing"),
+            ("tool", "pull_policy: missing, volumes: [./tool:/tool]"),
+            ("worker", "volumes: [./tool/queue:/queue]"),
         ]);
         let versions = || shop.versions(&["db", "web", "wiki", "tool"]);
         shop.publish(1);
@@ -71,10 +72,15 @@ mod tests {
             plan.contains("! It gets the newer image") && plan.contains("2 to update, 1 dangerous"),
             "{plan}"
         );
-        assert_eq!(shop.skep("up --pull missing").ok().matches("is unchanged").count(), 4);
+        assert_eq!(shop.skep("up --pull missing").ok().matches("is unchanged").count(), 5);
 
         let said = shop.skep("up");
         assert_eq!(versions(), "1221", "{said:?}");
+        assert_eq!(
+            shop.versions(&["worker"]),
+            "1",
+            "it writes to the data of a service that keeps its image"
+        );
         assert!(said.err.contains("WARNING: service shop_wiki: It gets the newer image"), "{said:?}");
         assert!(said.err.contains("To take that: skep up --pull always db"), "{said:?}");
         // The node has the newer image by now, but nobody has asked for it.

@@ -34,6 +34,7 @@ mod rm;
 mod rollback;
 mod selection;
 mod services;
+mod stored_data;
 mod variables;
 
 pub(crate) use addresses::print_addresses;

@@ -4,22 +4,17 @@
 //! services follow their tags: pipelines push an image and then run `skep up`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 use skep_client::{Client, Failure, Query};
-use skep_model::{
-    ImageName, ImageReference, MountKind, MountRole, Platform, PullPolicy, ServiceSpec, StackSpec,
-};
-use skep_rest::{ImageInspect, Info, PlanStep, Service, SwarmVolume};
+use skep_model::{ImageName, ImageReference, Platform, PullPolicy, ServiceSpec, StackSpec};
+use skep_rest::{ImageInspect, PlanStep, Service};
 
 use super::Deployment;
 use super::pulled_images::PulledImages;
+use super::stored_data::{StoredData, share_data};
 use crate::commands::Pins;
 use crate::commands::stack_services::of_stack;
 use crate::output;
-
-/// What is mounted from below these belongs to the host, such as a socket or the time zone.
-const SYSTEM_DIRECTORIES: [&str; 6] = ["/dev", "/etc", "/proc", "/run", "/sys", "/var/run"];
 
 /// What the user has said about pulling.
 #[derive(Debug, Default)]
@@ -133,14 +128,15 @@ pub(super) async fn decide(
         if matches!(policy, Some(PullPolicy::Missing | PullPolicy::Never)) {
             keep_step_images(written, spec, &service.map(specs_of).unwrap_or_default(), pins);
         }
+        let newest = spec.task.container.image.clone();
         if pins.is_from_registry(tag)
             && let Some(outcome) = choice.choose(tag, spec, service).await?
         {
-            if outcome == Outcome::Kept && policy.is_none() {
-                kept.push((spec.clone(), tag));
-            }
             let keys = BTreeSet::from([key_of(&stack.name, &spec.name)]);
             moved.push(MovedTag { service: spec.name.clone(), keys, tag: tag.clone(), outcome });
+        }
+        if spec.task.container.image != newest {
+            kept.push((spec.clone(), tag));
         }
     }
     for (database, tag) in kept {
@@ -160,7 +156,9 @@ pub(super) async fn decide(
             if !was_pulled
                 && keep_with(&database, spec, earlier.iter().find_map(|before| image_with_tag(before, tag)))
             {
-                moved.retain(|it| it.service != spec.name || it.outcome == Outcome::Kept);
+                moved.retain(|it| {
+                    it.service != spec.name || matches!(it.outcome, Outcome::Kept | Outcome::Forgotten)
+                });
                 for own in moved.iter_mut().filter(|it| it.service == database.name) {
                     own.keys.insert(key_of(&stack.name, &spec.name));
                 }
@@ -174,28 +172,12 @@ pub(super) async fn decide(
 /// would convert the data just as well. One that has run another version is not taken back.
 fn keep_with(database: &ServiceSpec, spec: &mut ServiceSpec, earlier: Option<PinnedImage>) -> bool {
     let image = &database.task.container.image;
-    let shares_data = written_places(spec).any(|place| written_places(database).any(|other| other == place));
-    if !shares_data || earlier.is_some_and(|own| own.image != *image) {
+    if !share_data(spec, database) || earlier.is_some_and(|own| own.image != *image) {
         return false;
     }
     spec.task.container.image.clone_from(image);
     spec.task.placement.platforms.clone_from(&database.task.placement.platforms);
     true
-}
-
-/// The named volumes, with their subpaths, and the paths of the host in which the service may keep data.
-fn written_places(spec: &ServiceSpec) -> impl Iterator<Item = (&str, &str)> {
-    let writable = spec.task.container.mounts.iter().filter(|mount| !mount.read_only);
-    writable.filter_map(|mount| match (&mount.kind, spec.role_of(mount)) {
-        (MountKind::Volume(volume), _) if !volume.name.is_empty() => {
-            Some((volume.name.as_str(), volume.subpath.as_str()))
-        }
-        (MountKind::Bind { source, .. }, MountRole::ProjectPath | MountRole::HostPath) => {
-            let is_of_host = SYSTEM_DIRECTORIES.iter().any(|it| Path::new(source).starts_with(it));
-            (!is_of_host).then_some((source.as_str(), ""))
-        }
-        _ => None,
-    })
 }
 
 fn key_of(stack: &str, service: &str) -> String {
@@ -230,7 +212,9 @@ impl ImageChoice<'_> {
             Some(known) => known,
             empty => empty.insert(StoredData::read(self.client).await?),
         };
-        let recorded_image = data.image_of(spec, tag);
+        let recorded_image = data
+            .image_of(spec, tag)
+            .map(|image| PinnedImage { image, platforms: spec.task.placement.platforms.clone() });
         let is_failed_first = deployed.is_some_and(|it| has_failed(it) && it.proven_spec.is_none());
         let facts = TagFacts {
             policy: self.rules.of(spec),
@@ -347,66 +331,9 @@ async fn image_on_node(client: &Client, tag: &str) -> Option<PinnedImage> {
     Some(PinnedImage { image: format!("{name}@{digest}"), platforms: vec![platform] })
 }
 
-/// The data that the swarm knows of, also of services that have been removed.
-#[derive(Debug, Default)]
-struct StoredData {
-    volumes: Vec<SwarmVolume>,
-    /// The node that this client talks to.
-    node: String,
-}
-
-impl StoredData {
-    async fn read(client: &Client) -> Result<Self, Failure> {
-        let volumes = match client.get("/swarm/volumes").await {
-            // An older daemon has no such call.
-            Err(failure) if failure.is_not_found() => Vec::new(),
-            volumes => volumes?,
-        };
-        Ok(Self { volumes, node: client.get::<Info>("/info").await?.swarm.node_id })
-    }
-
-    fn belongs_to(&self, spec: &ServiceSpec) -> bool {
-        // The swarm records anonymous volumes as soon as they are written.
-        written_places(spec).next().is_some()
-            || self.volumes.iter().any(|volume| volume.service == spec.name && !volume.target.is_empty())
-    }
-
-    /// The image with this tag that has last worked with the service's data.
-    fn image_of(&self, spec: &ServiceSpec, tag: &str) -> Option<PinnedImage> {
-        // Services that have shared a volume and an image leave one record.
-        let is_mounted = |volume: &SwarmVolume| {
-            written_places(spec).any(|(place, _)| place == volume.name || place == volume.directory)
-        };
-        let with_tag = self.volumes.iter().filter(|volume| ImageReference::is_pin_of(&volume.image, tag));
-        let record = with_tag
-            .clone()
-            .find(|it| it.service == spec.name)
-            .or_else(|| with_tag.clone().find(|it| is_mounted(it)))?;
-        Some(PinnedImage { image: record.image.clone(), platforms: spec.task.placement.platforms.clone() })
-    }
-
-    fn is_recorded(&self, spec: &ServiceSpec) -> bool {
-        self.volumes.iter().any(|volume| volume.service == spec.name)
-    }
-
-    /// Whether another node has the service's data. This node's image may then be older than the one that has written it.
-    fn is_elsewhere(&self, spec: &ServiceSpec) -> bool {
-        self.volumes.iter().any(|volume| volume.service == spec.name && volume.node_id != self.node)
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use skep_model::{KEEP_DATA_LABEL, Mount, VolumeMount};
-
     use super::*;
-
-    fn mounting(kind: MountKind, read_only: bool) -> ServiceSpec {
-        let mut spec = ServiceSpec { name: "shop_db".into(), ..ServiceSpec::default() };
-        spec.labels.insert(KEEP_DATA_LABEL.into(), "true".into());
-        spec.task.container.mounts.push(Mount { target: "/rows".into(), kind, read_only });
-        spec
-    }
 
     #[test]
     fn only_a_database_keeps_its_image_unasked() {
@@ -425,7 +352,7 @@ mod tests {
 
     #[test]
     fn the_flag_wins_over_the_file_unless_no_node_may_pull() {
-        let mut spec = mounting(MountKind::bind("/srv"), false);
+        let mut spec = ServiceSpec { name: "shop_db".into(), ..ServiceSpec::default() };
         let in_file = BTreeMap::from([(spec.name.clone(), PullPolicy::Missing)]);
         let mut rules = PullRules { in_file, ..PullRules::default() };
         assert_eq!(rules.of(&spec), Some(PullPolicy::Missing));
@@ -435,28 +362,5 @@ mod tests {
         assert_eq!(rules.of(&spec), Some(PullPolicy::Missing), "it is only a dependency");
         spec.task.container.pull = PullPolicy::Never;
         assert_eq!(rules.of(&spec), Some(PullPolicy::Never));
-    }
-
-    #[test]
-    fn data_is_what_a_task_may_write_outside_the_hosts_own_directories() {
-        let volume =
-            |name: &str| MountKind::Volume(VolumeMount { name: name.into(), ..VolumeMount::default() });
-        let mut data = StoredData::default();
-        for (kind, read_only, has_data) in [
-            (volume("rows"), false, true),
-            (volume("rows"), true, false),
-            (volume(""), false, false),
-            (MountKind::bind("/srv/pg"), false, true),
-            (MountKind::bind("/var/run/docker.sock"), false, false),
-        ] {
-            let spec = mounting(kind, read_only);
-            assert_eq!(data.belongs_to(&spec), has_data, "{:?}", spec.task.container.mounts);
-        }
-        data.volumes.push(SwarmVolume {
-            service: "shop_db".into(),
-            target: "/rows".into(),
-            ..SwarmVolume::default()
-        });
-        assert!(data.belongs_to(&mounting(volume(""), false)));
     }
 }

@@ -1,0 +1,144 @@
+//! Tells which services have data that a newer image could convert, and which image has last worked with it.
+
+use std::path::{Path, PathBuf};
+
+use skep_client::{Client, Failure};
+use skep_model::{ImageReference, KEEP_DATA_LABEL, MountKind, MountRole, ServiceSpec};
+use skep_rest::{Info, SwarmVolume};
+
+/// What is mounted from below these belongs to the host, such as a socket or the time zone.
+const SYSTEM_DIRECTORIES: [&str; 6] = ["/dev", "/etc", "/proc", "/run", "/sys", "/var/run"];
+
+/// The data that the swarm knows of, also of services that have been removed.
+#[derive(Debug, Default)]
+pub(super) struct StoredData {
+    volumes: Vec<SwarmVolume>,
+    /// The node that this client talks to.
+    node: String,
+}
+
+impl StoredData {
+    pub(super) async fn read(client: &Client) -> Result<Self, Failure> {
+        let volumes = match client.get("/swarm/volumes").await {
+            // An older daemon has no such call.
+            Err(failure) if failure.is_not_found() => Vec::new(),
+            volumes => volumes?,
+        };
+        Ok(Self { volumes, node: client.get::<Info>("/info").await?.swarm.node_id })
+    }
+
+    pub(super) fn belongs_to(&self, spec: &ServiceSpec) -> bool {
+        // The swarm records anonymous volumes and all other paths as soon as they are written.
+        written_places(spec).next().is_some()
+            || self
+                .volumes
+                .iter()
+                .any(|volume| volume.service == spec.name && (!volume.target.is_empty() || volume.host_path))
+    }
+
+    /// The image with this tag that has last worked with the service's data.
+    pub(super) fn image_of(&self, spec: &ServiceSpec, tag: &str) -> Option<String> {
+        // Services that have shared a volume and an image leave one record.
+        let is_mounted = |volume: &SwarmVolume| {
+            written_places(spec)
+                .any(|place| place.starts_with(&volume.name) || place == Path::new(&volume.directory))
+        };
+        let with_tag = self.volumes.iter().filter(|volume| ImageReference::is_pin_of(&volume.image, tag));
+        let record = with_tag
+            .clone()
+            .find(|it| it.service == spec.name)
+            .or_else(|| with_tag.clone().find(|it| is_mounted(it)))?;
+        Some(record.image.clone())
+    }
+
+    pub(super) fn is_recorded(&self, spec: &ServiceSpec) -> bool {
+        self.volumes.iter().any(|volume| volume.service == spec.name)
+    }
+
+    /// Whether another node has the service's data. This node's image may then be older than the one that has written it.
+    pub(super) fn is_elsewhere(&self, spec: &ServiceSpec) -> bool {
+        self.volumes.iter().any(|volume| volume.service == spec.name && volume.node_id != self.node)
+    }
+}
+
+/// Whether both may write to one place, or one of them inside a place of the other.
+pub(super) fn share_data(one: &ServiceSpec, other: &ServiceSpec) -> bool {
+    written_places(one)
+        .any(|own| written_places(other).any(|theirs| own.starts_with(&theirs) || theirs.starts_with(&own)))
+}
+
+/// Where the service may keep data: paths of the host, and `VOLUME/SUBPATH` for named volumes. A global service's paths count too,
+/// although they need not hold its tasks to their nodes.
+fn written_places(spec: &ServiceSpec) -> impl Iterator<Item = PathBuf> {
+    let has_opted_out = spec.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value != "true");
+    let writable = spec.task.container.mounts.iter().filter(|mount| !mount.read_only);
+    writable.filter_map(move |mount| match &mount.kind {
+        MountKind::Volume(volume) if !volume.name.is_empty() => {
+            Some(Path::new(&volume.name).join(&volume.subpath))
+        }
+        MountKind::Bind { source, .. }
+            if !has_opted_out && spec.role_of(mount) != MountRole::Configuration =>
+        {
+            // A project may well be in /etc.
+            let is_of_host = spec.relative_path_of(source).is_none()
+                && SYSTEM_DIRECTORIES.iter().any(|it| Path::new(source).starts_with(it));
+            (!is_of_host).then(|| source.into())
+        }
+        _ => None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_model::{Mount, ServiceMode, VolumeMount};
+
+    use super::*;
+
+    fn mounting(kind: MountKind, read_only: bool) -> ServiceSpec {
+        let mut spec = ServiceSpec { name: "shop_db".into(), ..ServiceSpec::default() };
+        spec.labels.insert(KEEP_DATA_LABEL.into(), "true".into());
+        spec.task.container.mounts.push(Mount { target: "/rows".into(), kind, read_only });
+        spec
+    }
+
+    #[test]
+    fn data_is_what_a_task_may_write_outside_the_hosts_own_directories() {
+        let volume =
+            |name: &str| MountKind::Volume(VolumeMount { name: name.into(), ..VolumeMount::default() });
+        let mut data = StoredData::default();
+        for (kind, read_only, has_data) in [
+            (volume("rows"), false, true),
+            (volume("rows"), true, false),
+            (volume(""), false, false),
+            (MountKind::bind("/srv/pg"), false, true),
+            (MountKind::bind("/var/run/docker.sock"), false, false),
+        ] {
+            let spec = mounting(kind, read_only);
+            assert_eq!(data.belongs_to(&spec), has_data, "{:?}", spec.task.container.mounts);
+        }
+        data.volumes.push(SwarmVolume {
+            service: "shop_db".into(),
+            target: "/rows".into(),
+            ..SwarmVolume::default()
+        });
+        assert!(data.belongs_to(&mounting(volume(""), false)));
+    }
+
+    #[test]
+    fn the_paths_of_a_global_service_and_of_a_project_in_etc_count_too() {
+        let mut spec = mounting(MountKind::bind("/etc/shop/rows"), false);
+        spec.mode = ServiceMode::Global;
+        spec.labels.clear();
+        spec.note_relative_path("/etc/shop/rows", "./rows");
+        assert!(StoredData::default().belongs_to(&spec));
+        spec.labels.insert(KEEP_DATA_LABEL.into(), "false".into());
+        assert!(!StoredData::default().belongs_to(&spec));
+    }
+
+    #[test]
+    fn a_directory_inside_another_is_shared() {
+        let at = |path: &str| mounting(MountKind::bind(path), false);
+        assert!(share_data(&at("/srv/cloud"), &at("/srv/cloud/data")));
+        assert!(!share_data(&at("/srv/cloud"), &at("/srv/cloud2")));
+    }
+}
