@@ -59,6 +59,11 @@ class Trial:
             self.directory = self.site.second_checkout / self.project.name
             self.project.check_out(self.directory, self.release, self.wording)
         self.up()
+        # The probe's notes are edits of writable configuration, and excuse a new container. There is none between these two.
+        before = observe.find_apps(self.site.hosts)[self.project.name]
+        self.up()
+        if before and not set(observe.find_apps(self.site.hosts)[self.project.name]) & set(before):
+            raise Failure("an `up` without any change has replaced the app")
 
     def crash(self):
         self.killed_since_note = True
