@@ -112,8 +112,10 @@ mod tests {
         shop.publish(2);
         // Not even the node remembers the older one.
         shop.skep(&format!("pull {IMAGE}")).ok();
-        let said = shop.skep("up");
-        assert!(said.err.contains("To take that: skep up --pull always cron db"), "{said:?}");
+        for command in ["up cron", "up", "up cron"] {
+            let said = shop.skep(command);
+            assert!(said.err.contains("To take that: skep up --pull always cron db"), "{said:?}");
+        }
         assert_eq!(shop.versions(&["db", "cron"]), "11");
         shop.registry.stop();
         assert!(shop.skep("up --pull always").failed().contains("cannot pull"));

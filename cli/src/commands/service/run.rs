@@ -103,7 +103,7 @@ impl Run {
             Err(Failure::NotRunning { .. } | Failure::Daemon { status: 503, .. })
                 if !is_in_swarm(client).await =>
             {
-                output::warning("This host is in no running swarm, so one is started, as by \"skep up\"");
+                output::warning("Starting the daemon and a swarm as far as needed, as \"skep up\" does");
                 Up::start_swarm(client).await?;
                 // A daemon that was only stopped still has its services.
                 of_stack(client, stack).await?

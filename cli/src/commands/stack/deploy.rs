@@ -141,8 +141,7 @@ async fn attempt(
     ticket: Option<StackTicket>,
     is_repeat: bool,
 ) -> Result<(), Failure> {
-    let Deployment { ref builds, ref release, resolve_image, detach, quiet, timeout, announce, .. } =
-        *deployment;
+    let Deployment { ref release, resolve_image, detach, quiet, timeout, announce, .. } = *deployment;
     let (mut spec, moves) = (deployment.spec.clone(), client.moves());
     if !client.is_swarm() && spec.services.iter().any(|service| !service.volume_policies.is_empty()) {
         check_daemon_protects_volumes(client).await?;
@@ -194,12 +193,10 @@ async fn attempt(
     if detach {
         return Ok(());
     }
-    let sent = spec.services.iter().flat_map(|it| &it.task.container.project_files).map(|file| &file.image);
-    let built: Vec<&String> = builds.iter().flat_map(|build| &build.names).chain(sent).collect();
     // What a repeat finds unchanged, an earlier attempt may have changed.
     let earlier = done.unchanged.iter().filter(|_| is_repeat);
     let changed: Vec<&String> = done.created.iter().chain(&done.updated).chain(earlier).collect();
-    super::failover::unless_image_lost(client, &spec, &built, moves, converge(client, &goal)).await?;
+    until_running(client, deployment, &spec, moves, &goal).await?;
     images::prefetch(client, &spec, &request.registry_logins, timeout).await;
     if !done.recorded {
         check_not_replaced(client, &spec.name, done.revision, &changed).await?;
@@ -207,6 +204,23 @@ async fn attempt(
     let routed: Vec<&String> =
         spec.services.iter().filter(|it| announce && !it.routes.is_empty()).map(|it| &it.name).collect();
     super::addresses::warn_of_routes(client, &routed).await
+}
+
+async fn until_running(
+    client: &Client,
+    deployment: &Deployment,
+    spec: &StackSpec,
+    moves: u64,
+    goal: &Goal,
+) -> Result<(), Failure> {
+    let sent = spec.services.iter().flat_map(|it| &it.task.container.project_files).map(|file| &file.image);
+    let built: Vec<&String> = deployment.builds.iter().flat_map(|build| &build.names).chain(sent).collect();
+    let outcome =
+        super::failover::unless_image_lost(client, spec, &built, moves, converge(client, goal)).await;
+    if outcome.is_err() && client.is_local() {
+        project_files::warn_of_older_copies(client, spec).await;
+    }
+    outcome
 }
 
 async fn request_for(

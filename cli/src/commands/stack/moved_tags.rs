@@ -118,7 +118,7 @@ pub(super) async fn decide(
     let Some(rules) = &deployment.pull_rules else { return Ok(Vec::new()) };
     let deployed = of_stack(client, &stack.name).await?;
     let mut choice = ImageChoice { client, deployment, rules, data: None };
-    let (mut moved, mut kept) = (Vec::new(), Vec::new());
+    let (mut moved, mut kept, mut newest_of_tags) = (Vec::new(), Vec::new(), BTreeMap::new());
     for (written, spec) in deployment.spec.services.iter().zip(&mut stack.services) {
         let (policy, tag) = (rules.of(written), &written.task.container.image);
         if let Some(reason) = pins.failure(tag).filter(|_| rules.asks_for_newest(written)) {
@@ -128,10 +128,14 @@ pub(super) async fn decide(
         if matches!(policy, Some(PullPolicy::Missing | PullPolicy::Never)) {
             keep_step_images(written, spec, &service.map(specs_of).unwrap_or_default(), pins);
         }
+        if !pins.is_from_registry(tag) {
+            continue;
+        }
         let newest = spec.task.container.image.clone();
-        if pins.is_from_registry(tag)
-            && let Some(outcome) = choice.choose(tag, spec, service).await?
-        {
+        if policy.is_none() {
+            newest_of_tags.insert(tag, newest.clone());
+        }
+        if let Some(outcome) = choice.choose(tag, spec, service).await? {
             let keys = BTreeSet::from([key_of(&stack.name, &spec.name)]);
             moved.push(MovedTag { service: spec.name.clone(), keys, tag: tag.clone(), outcome });
         }
@@ -139,45 +143,36 @@ pub(super) async fn decide(
             kept.push((spec.clone(), tag));
         }
     }
+    for written in &deployment.selection.declared {
+        let tag = &written.task.container.image;
+        let is_left_out = stack.services.iter().all(|spec| spec.name != written.name);
+        let (true, Some(newest)) = (is_left_out, newest_of_tags.get(tag)) else { continue };
+        // A database that this deployment leaves out still holds back the services that write to its data.
+        let service = deployed.iter().find(|it| it.spec.name == written.name);
+        let mut spec =
+            service.and_then(|it| specs_of(it).into_iter().next()).unwrap_or_else(|| written.clone());
+        spec.task.container.image.clone_from(newest);
+        choice.choose(tag, &mut spec, service).await?;
+        if spec.task.container.image != *newest {
+            kept.push((spec, tag));
+        }
+    }
     for (database, tag) in kept {
-        let partners = deployment.spec.services.iter().filter(|written| {
-            written.task.container.image == *tag
-                && written.name != database.name
-                && rules.of(written).is_none()
-        });
-        for partner in partners {
-            let Some(spec) = stack.services.iter_mut().find(|spec| spec.name == partner.name) else {
-                continue;
-            };
-            let was_pulled =
-                PulledImages::of(client, &stack.name).has(&spec.name, &spec.task.container.image);
-            let earlier =
-                deployed.iter().find(|it| it.spec.name == spec.name).map(specs_of).unwrap_or_default();
-            if !was_pulled
-                && keep_with(&database, spec, earlier.iter().find_map(|before| image_with_tag(before, tag)))
-            {
-                moved.retain(|it| {
-                    it.service != spec.name || matches!(it.outcome, Outcome::Kept | Outcome::Forgotten)
-                });
-                for own in moved.iter_mut().filter(|it| it.service == database.name) {
-                    own.keys.insert(key_of(&stack.name, &spec.name));
-                }
-            }
+        for partner in choice.hold_back_partners(&database, tag, &deployed, stack) {
+            note_held_back(&mut moved, &stack.name, &database.name, partner, tag);
         }
     }
     Ok(moved)
 }
 
-/// Gives a service the image that a database of the same tag keeps, if it writes to that one's data. Such a worker or migration
-/// would convert the data just as well. One that has run another version is not taken back.
-fn keep_with(database: &ServiceSpec, spec: &mut ServiceSpec, earlier: Option<PinnedImage>) -> bool {
-    let image = &database.task.container.image;
-    if !share_data(spec, database) || earlier.is_some_and(|own| own.image != *image) {
-        return false;
+/// The database's message names its partners, since they take the newer image together.
+fn note_held_back(moved: &mut Vec<MovedTag>, stack: &str, database: &str, partner: String, tag: &str) {
+    moved.retain(|it| it.service != partner || matches!(it.outcome, Outcome::Kept | Outcome::Forgotten));
+    let keys = BTreeSet::from([key_of(stack, database), key_of(stack, &partner)]);
+    match moved.iter_mut().find(|it| it.service == database || it.service == partner) {
+        Some(message) => message.keys.extend(keys),
+        None => moved.push(MovedTag { service: partner, keys, tag: tag.to_owned(), outcome: Outcome::Kept }),
     }
-    spec.task.container.image.clone_from(image);
-    spec.task.placement.platforms.clone_from(&database.task.placement.platforms);
-    true
 }
 
 fn key_of(stack: &str, service: &str) -> String {
@@ -194,6 +189,43 @@ struct ImageChoice<'a> {
 }
 
 impl ImageChoice<'_> {
+    /// Gives the image that a database keeps to the services of the same tag that write to its data, and returns their names. Such a
+    /// worker or migration would convert the data just as well. One that has run another version is not taken back.
+    fn hold_back_partners(
+        &self,
+        database: &ServiceSpec,
+        tag: &str,
+        deployed: &[Service],
+        stack: &mut StackSpec,
+    ) -> Vec<String> {
+        let (image, pulled) = (&database.task.container.image, PulledImages::of(self.client, &stack.name));
+        let mut partners = Vec::new();
+        for (written, spec) in self.deployment.spec.services.iter().zip(&mut stack.services) {
+            // The paths of a database that is neither deployed nor being deployed are known only as the file has them.
+            let is_partner = written.task.container.image == tag
+                && written.name != database.name
+                && (share_data(spec, database) || share_data(written, database));
+            if !is_partner
+                || self.rules.of(written).is_some()
+                || pulled.has(&spec.name, &spec.task.container.image)
+            {
+                continue;
+            }
+            let earlier =
+                deployed.iter().find(|it| it.spec.name == spec.name).map(specs_of).unwrap_or_default();
+            if earlier
+                .iter()
+                .find_map(|before| image_with_tag(before, tag))
+                .is_none_or(|own| own.image == *image)
+            {
+                spec.task.container.image.clone_from(image);
+                spec.task.placement.platforms.clone_from(&database.task.placement.platforms);
+                partners.push(spec.name.clone());
+            }
+        }
+        partners
+    }
+
     /// Gives `spec`, which has the newest image of this tag, the image that it is to run. Returns what there is to say.
     async fn choose(
         &mut self,

@@ -118,6 +118,44 @@ fn the_host_of_up_mounts_the_original_until_a_rollback() {
     assert_eq!(stale(&["why", "shop"]), [true, true]);
     host.skep(&["up", &shop]).ok();
     assert_eq!((read(), stale(&["why", "shop"])), (["3", "3", "3"].map(String::from), [false, false]));
+
+    write(host, "app.conf", "4");
+    write(
+        host,
+        "compose.yml",
+        &format!("services:\n{}", service("here", "host0", mounts).replace("sleep", "missing")),
+    );
+    let said = host.skep(&["up", &shop]).failed();
+    assert!(said.contains("app.conf as it was then"), "{said}");
+}
+
+#[test]
+fn a_migration_gets_no_empty_directory_and_a_reader_no_data_of_the_laptop() {
+    let cluster = cluster();
+    let admin = cluster.host(0);
+    let ci = Remote::with(&cluster, token(admin, "ci --role deploy --stack shop"));
+    let project =
+        |services: &[String]| write(&ci.host, "compose.yml", &format!("services:\n{}", services.concat()));
+    let both = [
+        service("backup", "host0", "volumes: ['./data:/data:ro']"),
+        service("db", "host0", "volumes: ['./data:/data']"),
+    ];
+    write(&ci.host, "data/of-laptop", "1");
+    ci.skep(&["up", &project(&both)]).ok();
+    for _ in 0..2 {
+        ci.skep(&["up", "--remove-orphans", &project(&both[..1])]).ok();
+    }
+    ci.skep(&["service", "exec", "shop_backup", "cat", "/data/of-laptop"]).failed();
+
+    write(&ci.host, "../sql/1.sql", "1");
+    let awaiting =
+        service("app", "host0", "depends_on: {migrate: {condition: service_completed_successfully}}");
+    let plan = ci.skep(&[
+        "up",
+        "--dry-run",
+        &project(&[service("migrate", "host0", "volumes: ['../sql:/sql']"), awaiting]),
+    ]);
+    assert!(plan.err.contains("../sql is not sent with the release, so its node must have"), "{plan:?}");
 }
 
 #[test]

@@ -10,8 +10,10 @@
 //! reruns.rs          the one-time services whose files have changed
 //! runs.rs            tells an edit of those files from what a task may have written
 //! inputs.rs          reads them
+//! fallback.rs        names the edits that a failed deployment takes back
 //! ```
 
+mod fallback;
 mod inputs;
 mod places;
 mod project_paths;
@@ -21,4 +23,5 @@ mod rule;
 mod runs;
 mod send;
 
+pub(crate) use fallback::warn_of_older_copies;
 pub(crate) use project_paths::{ProjectDirectory, resolve};

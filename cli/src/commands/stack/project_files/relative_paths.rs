@@ -12,6 +12,8 @@ use super::project_paths::ProjectPaths;
 use crate::commands::stack_services::stack_path;
 use crate::output;
 
+const OUTSIDE_ADVICE: &str = "To have it sent, move it into the project's directory and mount it with :ro";
+
 impl ProjectPaths<'_> {
     pub(super) fn known_places(&self) -> KnownPlaces<'_> {
         KnownPlaces {
@@ -130,8 +132,10 @@ impl ProjectPaths<'_> {
         for (path, place) in open(paths, places) {
             let answer = answers.iter().find(|answer| Path::new(&answer.path) == path.source());
             let is_outside = path.relative.starts_with("..");
-            // An empty place is of no use for files that are only read.
-            let needs_files = is_outside && has_content(path.source()) && is_only_read(path, paths);
+            // An empty place is of no use for files that are only read, and a migration would succeed there in doing nothing.
+            let is_input = overlapping(path, paths)
+                .all(|other| other.mount.read_only || self.is_awaited(&other.service));
+            let needs_files = is_outside && is_input && has_content(path.source());
             let is_on_node = needs_files || answer.is_none_or(|answer| !answer.hostnames.is_empty());
             if is_on_node {
                 output::warning(&format!(
@@ -208,12 +212,14 @@ impl ProjectPaths<'_> {
                 && has_content(path.source())
                 && !spec.labels.contains_key(ProjectFile::LABEL)
             {
+                let advice = if path.relative.starts_with("..") {
+                    OUTSIDE_ADVICE.to_owned()
+                } else {
+                    format!("To send it, set {}: \"true\" in deploy.labels", ProjectFile::LABEL)
+                };
+                let (service, relative) = (&path.service, shown(&path.relative));
                 output::warning(&format!(
-                    "WARNING: service {}: {} is not sent, because it is deployed as data. To send it, add :ro, or set {}: \"true\" \
-                     in deploy.labels.",
-                    path.service,
-                    shown(&path.relative),
-                    ProjectFile::LABEL
+                    "WARNING: service {service}: {relative} is not sent, because it is deployed as data. {advice}."
                 ));
             }
             set_kind(spec, path, deployed.kind.clone());
@@ -224,10 +230,15 @@ impl ProjectPaths<'_> {
             return Ok(());
         }
         let (service, relative, volume) = (&path.service, shown(&path.relative), stack_volume(self.stack));
+        let advice = if path.relative.starts_with("..") {
+            OUTSIDE_ADVICE
+        } else {
+            "If no service writes there, give all its mounts :ro"
+        };
         output::warning(&if has_files {
             format!(
                 "WARNING: service {service}: {relative} may be written, so it is data, and what it has here is not sent. It is \
-                 kept in volume {volume}, where \"skep service cp\" can put files. If no service writes there, mount it with :ro."
+                 kept in volume {volume}, where \"skep service cp\" can put files. {advice}."
             )
         } else {
             format!("Service {service} keeps {relative} in volume {volume}")
@@ -271,11 +282,10 @@ fn follow_nested(paths: &[DataPath], places: &mut [Option<Place>]) {
     }
 }
 
-fn is_only_read(path: &DataPath, all: &[DataPath]) -> bool {
-    let overlaps = |other: &&DataPath| {
+fn overlapping<'p>(path: &'p DataPath, all: &'p [DataPath]) -> impl Iterator<Item = &'p DataPath> {
+    all.iter().filter(|other| {
         other.source().starts_with(path.source()) || path.source().starts_with(other.source())
-    };
-    all.iter().filter(overlaps).all(|other| other.mount.read_only)
+    })
 }
 
 fn set_kind(spec: &mut ServiceSpec, path: &DataPath, kind: MountKind) {

@@ -11,7 +11,7 @@ use skep_model::{
 };
 use skep_rest::{Service, Task};
 
-use super::inputs::{Input, digest_of};
+use super::inputs::{Input, digest_of, is_script};
 use super::places::shown;
 use super::project_paths::ProjectPaths;
 use super::runs::Runs;
@@ -19,6 +19,7 @@ use crate::output;
 
 /// The digest of the files with which a one-time service was last deployed. A new checkout of the same files is no edit.
 const DIGEST_LABEL: &str = "skep.project-digest";
+const FILES_NAMED: usize = 5;
 
 /// The one-time services of a deployment whose files have changed.
 #[derive(Debug, Default)]
@@ -79,34 +80,34 @@ impl ProjectPaths<'_> {
         spec.copy_label(DIGEST_LABEL, known);
         let Some(runs) = runs else { return Ok(()) };
         let inputs = self.unsent_inputs(spec).await?;
-        let (mut edited, mut unclear) = (None, None);
+        let (mut edited, mut unclear) = (None, self.unclear_originals(spec, runs));
         for input in &inputs {
             let changes = runs.changes_since_last(input);
             if changes.has_edit {
                 edited = Some(self.name_of(&input.path));
             }
-            unclear = unclear.or(changes.unclear);
+            unclear.extend(changes.unclear);
         }
         // Another checkout may have files that are older than the last run, and yet unknown to it.
         let may_differ = edited.is_some()
             || (self.node.is_none() && !inputs.is_empty() && known.labels.contains_key(DIGEST_LABEL));
         let digest = may_differ.then(|| digest_of(&inputs));
         let new_digest = digest.filter(|digest| known.labels.get(DIGEST_LABEL) != Some(digest));
-        let reason = match (edited, new_digest, unclear.or_else(|| self.unclear_original(spec, runs))) {
-            (Some(path), Some(digest), _) if runs.is_done() => {
+        let reason = match (edited, new_digest) {
+            (Some(path), Some(digest)) if runs.is_done() => {
                 output::warning(&format!("Service {} runs again, because {path} has changed", spec.name));
                 spec.labels.insert(DIGEST_LABEL.into(), digest);
                 reruns.due.push(spec.name.clone());
                 return Ok(());
             }
-            (Some(path), Some(_), _) => format!("{path} has changed, but its last run has not ended yet"),
-            (_, _, Some(file)) => {
-                format!("{} has changed, but a task may have written it", self.name_of(&file))
+            (Some(path), Some(_)) => format!("{path} has changed, but its last run has not ended yet"),
+            _ if !unclear.is_empty() => {
+                format!("{} changed, but a task may have written that", self.list(unclear))
             }
-            (None, Some(_), None) => {
+            (None, Some(_)) => {
                 "its files differ from the deployed ones, but are older than its last run".into()
             }
-            (_, None, None) => return Ok(()),
+            (_, None) => return Ok(()),
         };
         reruns.skipped.push(SkippedRun {
             service: spec.name.clone(),
@@ -128,14 +129,14 @@ impl ProjectPaths<'_> {
         Ok(())
     }
 
-    /// A file of configuration that has changed during a run, and so has not been sent again.
-    fn unclear_original(&self, spec: &ServiceSpec, runs: &Runs) -> Option<PathBuf> {
-        let mut sent =
-            self.own_paths(spec).filter(|(mount, _)| spec.role_of(mount) == MountRole::Configuration);
-        sent.find_map(|(mount, path)| {
+    /// The files of configuration that have changed during a run, and so have not been sent again.
+    fn unclear_originals(&self, spec: &ServiceSpec, runs: &Runs) -> Vec<PathBuf> {
+        let sent = self.own_paths(spec).filter(|(mount, _)| spec.role_of(mount) == MountRole::Configuration);
+        sent.flat_map(|(mount, path)| {
             let input = Input { path: path.to_owned(), is_writable: !mount.read_only, shared: Vec::new() };
             runs.changes_since_last(&input).unclear
         })
+        .collect()
     }
 
     async fn unsent_inputs(&self, spec: &ServiceSpec) -> Result<Vec<Input>, Failure> {
@@ -173,6 +174,16 @@ impl ProjectPaths<'_> {
         let relative =
             spec.task.container.mounts.iter().filter(|mount| self.directory.relative(mount).is_some());
         relative.filter_map(|mount| Some((mount, Path::new(mount.bind_source()?))))
+    }
+
+    /// Names the likeliest edits first: scripts, and what is near the top.
+    fn list(&self, mut files: Vec<PathBuf>) -> String {
+        files.sort_by_cached_key(|file| (!is_script(file), file.components().count()));
+        let named = Vec::from_iter(files.iter().take(FILES_NAMED).map(|file| self.name_of(file))).join(", ");
+        match files.len().saturating_sub(FILES_NAMED) {
+            0 => named,
+            more => format!("{named} and {more} more"),
+        }
     }
 
     fn name_of(&self, path: &Path) -> String {

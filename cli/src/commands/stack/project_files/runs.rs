@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use skep_rest::Task;
 
-use super::inputs::{Input, is_script};
+use super::inputs::Input;
 
 /// The runs of a service. Times are in nanoseconds, by the client's clock.
 #[derive(Debug)]
@@ -34,8 +34,8 @@ enum RunState {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Changes {
     pub(super) has_edit: bool,
-    /// A changed file that a task may have written: a script, if there is one.
-    pub(super) unclear: Option<PathBuf>,
+    /// The changed files that a task may have written.
+    pub(super) unclear: Vec<PathBuf>,
 }
 
 impl Runs {
@@ -75,8 +75,8 @@ impl Runs {
             let may_be_own = input.is_writable && self.0.iter().any(|run| run.time.contains(&changed));
             if !may_be_own && !input.may_be_written_by_others(&path) {
                 changes.has_edit = true;
-            } else if metadata.is_file() && (changes.unclear.is_none() || is_script(&path)) {
-                changes.unclear = Some(path);
+            } else if metadata.is_file() {
+                changes.unclear.push(path);
             }
         }
         changes
@@ -130,7 +130,7 @@ mod tests {
         let input = Input { path: directory.path().into(), is_writable: mount != "read-only", shared };
         match Runs::of(&[task], clock_lead).changes_since_last(&input) {
             Changes { has_edit: true, .. } => "edit",
-            Changes { unclear, .. } if unclear == Some(file) => "unclear",
+            Changes { unclear, .. } if unclear == [file.clone()] => "unclear",
             _ => "none",
         }
     }

@@ -57,8 +57,8 @@ impl ProjectPaths<'_> {
     fn stays_data(&self, path: &DataPath) -> bool {
         let is_deployed_data = match self.known_places().deployed_mount(path) {
             Some(mount) if mount.bind_source().is_some() => *mount == path.mount,
-            // It may only have been missing then, or have lacked `:ro`.
-            Some(mount) => !path.mount.read_only && !has_other_kind(&mount.kind, path),
+            // It may only have lacked `:ro`, or have been a missing file. What had `:ro` before is another service's data.
+            Some(mount) => (mount.read_only || !path.mount.read_only) && !has_other_kind(&mount.kind, path),
             None => false,
         };
         is_deployed_data || (self.node.is_some() && may_be_rewritten(&path.mount))
