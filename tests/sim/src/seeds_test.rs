@@ -172,8 +172,13 @@ fn the_operator_finds_a_planted_bug_and_shrinks_its_commands() {
     let planted =
         |seed| Options { steps: 2_000, plant: Some(Plant::NoLastPass), ..options(Commands, Messages, seed) };
     let mut runs = (1..=20).map(|seed| (planted(seed), run(&planted(seed)).unwrap()));
-    let (options, whole) =
-        runs.find(|(_, it)| it.violation.is_some() && it.commands.commands.len() > 8).unwrap();
+    // A named volume is there from the start, so it takes no other commands to move one.
+    let is_of_named_volume = |violation: &String| violation.starts_with("outdated volume");
+    let (options, whole) = runs
+        .find(|(_, it)| {
+            it.violation.as_ref().is_some_and(is_of_named_volume) && it.commands.commands.len() > 8
+        })
+        .unwrap();
     let short = crate::operator::shrink(&options, &whole).unwrap().1;
     assert!(short.violation.is_some() && short.commands.commands.len() <= 2, "{}", short.commands);
 }

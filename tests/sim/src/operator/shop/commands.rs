@@ -157,6 +157,10 @@ impl Command {
     fn check_rollback(&self, before: &View, after: &View, name: &str) {
         let Some((old, new)) = before.service_named(name).zip(after.service_named(name)) else { return };
         let is_back = new.update.as_ref().is_some_and(|update| update.state.is_rollback());
+        // A stack's rollback removes a service that its target lacks. That keeps its spec, without replicas, until its step has ended.
+        if new.pruned.is_some() && new.spec.mode.replicas() == Some(0) {
+            return;
+        }
         let ledger = &self.world.desk().releases;
         if new.spec_version == old.spec_version + 1
             && is_back
