@@ -11,8 +11,8 @@ use crate::output;
 /// of each fault and how to fix it.
 #[derive(Debug, Default, Args)]
 #[command(
-    after_help = "Exit code: 0 if no fault was found, 1 otherwise. Takes up to ten seconds. Also works on workers. Outside a \
-                        swarm, only this host is checked."
+    after_help = "Exit code: 0 if no fault was found, 1 otherwise. A service that is down counts only with --strict. Takes up to \
+                        ten seconds. Also works on workers. Outside a swarm, only this host is checked."
 )]
 pub(crate) struct Doctor {
     /// Print the findings as JSON.
@@ -22,6 +22,9 @@ pub(crate) struct Doctor {
     /// manager.
     #[arg(long)]
     repair: bool,
+    /// Also exit with 1 if a service is down.
+    #[arg(long)]
+    strict: bool,
 }
 
 impl Doctor {
@@ -44,14 +47,17 @@ impl Doctor {
                 .iter()
                 .try_for_each(|finding| output::line(format!("\n{}", output::finding(finding))))?;
         }
-        let faults = found.findings.iter().any(|finding| finding.is_fault() && counts(&finding.place));
+        let faults = found
+            .findings
+            .iter()
+            .any(|finding| (finding.is_fault() || (self.strict && finding.outage)) && counts(&finding.place));
         if faults { Err(Failure::FaultsFound) } else { Ok(()) }
     }
 }
 
 fn summary(found: &Diagnosis) -> String {
     let Diagnosis { checks, nodes, pairs, took_ms, findings } = found;
-    let faults = findings.iter().filter(|finding| finding.is_fault()).count();
+    let faults = findings.iter().filter(|finding| finding.is_fault() || finding.outage).count();
     let warnings = findings.len() - faults;
     let count = |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
     let mut result = if faults == 0 { "no fault found".to_owned() } else { count(faults, "fault") };

@@ -7,6 +7,7 @@ use super::one_line;
 /// The fault, its cause and its fix, each on a line of its own.
 pub(crate) fn finding(finding: &Finding) -> String {
     let Finding { severity, place, failed, cause, fix, .. } = finding;
+    let severity = if finding.outage { "FAULT" } else { severity };
     let mut lines = vec![one_line(&format!("{severity:<5}  {place}: {failed}")).to_string()];
     for (label, text) in [("cause:", cause), ("fix:", fix)].into_iter().filter(|(_, text)| !text.is_empty()) {
         lines.push(format!("       {label:<6} {}", one_line(text)));

@@ -7,6 +7,7 @@ use skep_runtime::{Backoff, Env, Latest};
 use skep_store::{ProposeError, StoreWriter, WriteError};
 
 use crate::allocator::Allocator;
+use crate::comeback::UnhealthyTasks;
 use crate::delays::Delays;
 use crate::enforcer::Enforcer;
 use crate::global::Global;
@@ -57,6 +58,7 @@ pub fn planners(leading_since: Timestamp) -> Vec<Box<dyn Reconciler>> {
         Box::new(Updater { leading_since }),
         Box::new(ReleaseStates),
         Box::new(Recovery),
+        Box::new(UnhealthyTasks),
         Box::new(Restart),
         Box::new(Pruning),
         Box::new(Allocator),

@@ -25,6 +25,7 @@
 //! alerts/          which findings of the doctor become alerts, and when they end
 //! forecast.rs      tasks of a planned change that would fit nowhere
 //! restart.rs       restart policies: delay, attempts, window
+//! comeback/        after an outage: the order of restarts, tasks that stay unhealthy, tasks on silent nodes
 //! enforcer.rs      moves tasks off nodes that they do not fit any more
 //! readdress.rs     replaces tasks whose network was moved, or that have a node's address
 //! shared_network.rs   replaces tasks whose shared network namespace has lost its owner
@@ -42,6 +43,7 @@
 
 pub mod alerts;
 mod allocator;
+mod comeback;
 mod delays;
 mod driver;
 mod enforcer;
@@ -80,6 +82,7 @@ mod volumes;
 mod world;
 
 pub use allocator::{Allocator, clear_pool, overlapping, pools_are_covered, relocations};
+pub use comeback::{is_on_standby, is_only_silent};
 pub use delays::Delays;
 pub use driver::{Driver, planners};
 pub use enforcer::Enforcer;
@@ -99,7 +102,7 @@ pub use orphans::Orphans;
 pub use project_home::{ProjectOrigin, give_homes};
 pub use readdress::Readdress;
 pub use reaper::Reaper;
-pub use rebalance::{Move, Rebalance, moves};
+pub use rebalance::{Crowding, Move, Rebalance, moves};
 pub use reconciler::{Plan, Reconciler};
 pub use release::{
     DeployKind, NoRollback, PreStartSteps, Recovery, ReleaseStates, RollbackOptions, RollbackTarget,

@@ -4,12 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Change, Kind, NodeId, RestartCondition, RestartPolicy, Service, StopReason, Task, TaskState, Timestamp,
-    UpdateOrder, limits,
+    Change, DependencyCondition, Kind, NodeId, RestartCondition, RestartPolicy, Service, StopReason, Task,
+    TaskState, Timestamp, UpdateOrder, limits,
 };
 use skep_store::View;
 
 use crate::allocator::lacks_static_address;
+use crate::comeback::was_dependency_down;
 use crate::handover::{config_of, stays_for_now};
 use crate::new_task::{dismiss, goal, replacement};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
@@ -56,9 +57,12 @@ impl Reconciler for Restart {
         }
         let mut services = view.unsettled_services();
         let changed = services_to_check(view, settled);
-        // A task with a volume may wait for one of another service.
-        let shares =
-            |id| view.service(id).is_some_and(|it| it.spec.has_named_volumes() || it.spec.keeps_data());
+        // A task with a volume may wait for one of another service, and a dependency may turn out to have been down.
+        let shares = |id| {
+            view.service(id).is_some_and(|it| {
+                it.spec.has_named_volumes() || it.spec.keeps_data() || !it.spec.depends_on.is_empty()
+            })
+        };
         services.retain(|each| {
             changed.as_ref().is_none_or(|changed| changed.contains(&each.0)) || shares(each.0)
         });
@@ -87,9 +91,9 @@ fn settle(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan
 }
 
 /// Whether an ended task should be replaced. `now` matters only for policies with a window.
-pub fn should_restart(policy: &RestartPolicy, task: &Task, now: Timestamp) -> bool {
+pub fn should_restart(view: &View, policy: &RestartPolicy, task: &Task, now: Timestamp) -> bool {
     let wanted = wants_restart(policy, task);
-    // The maximum number of restarts is meant for failing programs, not for restarted machines.
+    // The maximum number of restarts is meant for failing programs, not for restarted machines or the outages of other services.
     if !wanted || policy.attempts_max == 0 || task.was_killed_with_host() {
         return wanted;
     }
@@ -99,7 +103,7 @@ pub fn should_restart(policy: &RestartPolicy, task: &Task, now: Timestamp) -> bo
     } else {
         history.recent.iter().filter(|&&at| now.since(at) < window(policy)).count() as u64
     };
-    counted < policy.attempts_max
+    counted < policy.attempts_max || was_dependency_down(view, task, task.status.at)
 }
 
 /// The time in which restarts are counted. The delays before them do not use it up: otherwise a window that is
@@ -113,7 +117,7 @@ fn window(policy: &RestartPolicy) -> Duration {
 pub fn gave_up(view: &View, task: &Task) -> bool {
     let policy = view.task_spec(task).map(|spec| spec.task.restart).unwrap_or_default();
     let frees_itself = wants_restart(&policy, task) && !policy.window.is_zero();
-    task.status.state.is_ended() && !frees_itself && !should_restart(&policy, task, Timestamp::NEVER)
+    task.status.state.is_ended() && !frees_itself && !should_restart(view, &policy, task, Timestamp::NEVER)
 }
 
 /// A task of the service that has failed, and that its restart policy does not replace.
@@ -124,13 +128,30 @@ pub fn failed_for_good<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<
 
 /// The changes that free the slots of replicas which are down for good, so that the orchestrator fills them again.
 pub fn dismiss_dead_replicas(view: &View, service: &Service, now: Timestamp) -> Vec<Change> {
-    if service.spec.mode.is_job() {
-        return Vec::new();
-    }
-    // A server that has ended is down, whatever its exit code.
-    let is_down = |task: &Task| task.status.state != TaskState::Complete || service.spec.uses_ingress();
-    let dead = view.wanted_tasks(service.id).filter(|task| gave_up(view, task) && is_down(task));
-    dead.filter_map(|task| dismiss(task, TaskState::Shutdown, now, &StopReason::ServiceRestarted)).collect()
+    dead_replicas(view, service)
+        .filter_map(|task| dismiss(task, TaskState::Shutdown, now, &StopReason::ServiceRestarted))
+        .collect()
+}
+
+/// The replicas that are down for good. A server that has ended is down, whatever its exit code.
+pub(crate) fn dead_replicas<'v>(view: &'v View, service: &'v Service) -> impl Iterator<Item = &'v Arc<Task>> {
+    view.service_unsettled(service.id).filter(move |task| {
+        !service.spec.mode.is_job()
+            && gave_up(view, task)
+            && (task.status.state != TaskState::Complete || is_server(view, service))
+    })
+}
+
+/// Whether it has ports or routes, or another service of its stack needs it healthy. One whose completion is awaited is none.
+pub(crate) fn is_server(view: &View, service: &Service) -> bool {
+    let spec = &service.spec;
+    let stack = spec.stack().map(|name| view.stack_services(name)).unwrap_or_default();
+    let is_awaited = |condition| {
+        let mut dependencies = stack.iter().flat_map(|other| &other.spec.depends_on);
+        dependencies.any(|it| it.service == spec.name && it.condition == condition)
+    };
+    (spec.uses_ingress() || !spec.endpoint.ports.is_empty() || is_awaited(DependencyCondition::Healthy))
+        && !is_awaited(DependencyCondition::CompletedSuccessfully)
 }
 
 /// Whether the policy replaces a task after this outcome, ignoring the maximum. For jobs this is not called
@@ -145,8 +166,10 @@ fn wants_restart(policy: &RestartPolicy, task: &Task) -> bool {
 
 fn restart(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan: &mut Plan) {
     let policy = view.task_spec(task).map_or(service.spec.task.restart, |spec| spec.task.restart);
-    if !should_restart(&policy, task, now) {
-        wake_when_window_passes(&policy, task, now, plan);
+    if !should_restart(view, &policy, task, now) {
+        if let Some(moment) = next_attempt(view, task, now) {
+            plan.wake(moment);
+        }
         return;
     }
     if task.was_killed_with_host() {
@@ -173,13 +196,21 @@ fn restart(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, pla
     }
     let not_before = task.status.at.max(own).plus(policy.delay);
     let mut next = replacement(view, now, service, task, version, not_before);
+    count_attempt(view, &policy, task, &mut next);
+    replace(task, next, &StopReason::RestartPolicy, plan);
+}
+
+/// Notes in the replacement of `failed` that it uses an attempt, unless that could cost it one for another service's outage.
+pub(crate) fn count_attempt(view: &View, policy: &RestartPolicy, failed: &Task, next: &mut Task) {
+    if policy.attempts_max != 0 && was_dependency_down(view, failed, failed.status.at) {
+        return;
+    }
     if let Some(history) = next.restarts.as_deref_mut() {
         history.attempts = history.attempts.saturating_add(1);
-        history.recent.push(now);
+        history.recent.push(next.meta.created_at);
         let kept = usize::try_from(policy.attempts_max).unwrap_or(usize::MAX).min(history.recent.len());
         history.recent.drain(..history.recent.len() - kept);
     }
-    replace(task, next, &StopReason::RestartPolicy, plan);
 }
 
 /// Whether the task still waits for this time, which was set when it was created. If so, the planners run
@@ -191,21 +222,19 @@ fn waits_until(task: &Task, not_before: Timestamp, now: Timestamp, plan: &mut Pl
     end.is_some()
 }
 
-fn replace(task: &Arc<Task>, next: Task, why: &StopReason, plan: &mut Plan) {
+pub(crate) fn replace(task: &Arc<Task>, next: Task, why: &StopReason, plan: &mut Plan) {
     let old = dismiss(task, TaskState::Shutdown, next.meta.created_at, why);
     plan.group(old.into_iter().chain([Change::Create(next.into())]));
 }
 
-/// Plans again when the oldest restart leaves the policy's window, because another restart is then allowed.
-fn wake_when_window_passes(policy: &RestartPolicy, task: &Task, now: Timestamp, plan: &mut Plan) {
-    if policy.condition == RestartCondition::None || policy.window.is_zero() {
-        return;
+/// When the oldest restart leaves the policy's window, if the task waits for that: another restart is then allowed.
+pub(crate) fn next_attempt(view: &View, task: &Task, now: Timestamp) -> Option<Timestamp> {
+    let policy = view.task_spec(task)?.task.restart;
+    if policy.window.is_zero() || !wants_restart(&policy, task) || should_restart(view, &policy, task, now) {
+        return None;
     }
-    let ends =
-        task.restarts.iter().flat_map(|history| history.recent.iter()).map(|at| at.plus(window(policy)));
-    if let Some(moment) = ends.filter(|&end| end > now).min() {
-        plan.wake(moment);
-    }
+    let ends = task.restarts.as_ref()?.recent.iter().map(|at| at.plus(window(&policy)));
+    ends.filter(|&end| end > now).min()
 }
 
 fn start(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan: &mut Plan) {

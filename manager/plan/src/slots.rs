@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use skep_model::{Availability, Node, NodeId, NodeState, ServiceId, ServiceSpec, StopReason, Task};
+use skep_model::{
+    Availability, Node, NodeId, NodeState, ServiceId, ServiceSpec, StopReason, Task, TaskState,
+};
 use skep_store::View;
 
 /// Identifies a task's slot in its service: a slot number, or the node for a global service (slot 0).
@@ -70,6 +72,12 @@ pub(crate) fn node_lost(view: &View, task: &Task) -> bool {
 /// Whether the task's program may be running on a node that can say when it has ended.
 pub(crate) fn may_run(view: &View, task: &Task) -> bool {
     task.is_given() && !task.status.state.is_ended() && !node_lost(view, task)
+}
+
+/// Whether clients are sent to the task. A node that is only reconnecting keeps its tasks ready.
+pub(crate) fn is_ready(view: &View, task: &Task) -> bool {
+    let is_there = task.node.and_then(|id| view.node(id)).is_some_and(|node| node.may_be_there());
+    task.is_wanted() && task.status.state == TaskState::Running && is_there
 }
 
 /// Why a node does not keep its tasks, for users.

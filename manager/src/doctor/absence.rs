@@ -29,7 +29,12 @@ pub(super) fn account(evidence: &Evidence<'_>, findings: &mut [Finding]) -> Vec<
         silent.map(|node| (node.id, (node, absence(node, evidence.now)))).collect();
     let mut affected = BTreeMap::<NodeId, BTreeSet<String>>::new();
     for finding in findings.iter_mut().filter(|finding| finding.bearing == Bearing::Incident) {
-        let is_missed = |id: &&NodeId| silent.get(id).is_some_and(|(_, why)| *why != Absence::Retired);
+        let is_missed = |id: &&NodeId| match silent.get(id) {
+            Some((_, Absence::Lost)) => true,
+            // Such a node has no alert that could tell of the outage.
+            Some((_, Absence::Announced)) => !finding.is_outage,
+            Some((_, Absence::Retired)) | None => false,
+        };
         for id in finding.nodes.iter().filter(is_missed) {
             affected.entry(*id).or_default().insert(finding.place.clone());
             finding.bearing = Bearing::Explained;

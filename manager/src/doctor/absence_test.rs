@@ -51,7 +51,10 @@ fn a_lost_node_is_one_incident_and_an_announced_absence_none() {
         (node.status.state, node.status.message) = (NodeState::Unknown, NodeMessage::Restarting)
     };
     let reboots = |node: &mut Node| node.status.message = NodeMessage::ShuttingDown;
-    assert!(incidents(60, restarts).is_empty() && incidents(290, reboots).is_empty());
+    assert!(incidents(60, restarts).is_empty());
+    let with_a_replica_left = found(290, reboots, vec![running(1, 2), running(2, 1)]);
+    assert!(with_a_replica_left.iter().all(|finding| finding.bearing != Bearing::Incident));
+    assert_eq!(incidents(290, reboots), ["blocked"], "the service is down, which nothing else would tell");
     assert_eq!(incidents(310, reboots), ["down"]);
 }
 

@@ -79,7 +79,8 @@ fn diagnosis(
     mut findings: Vec<Finding>,
 ) -> Diagnosis {
     findings.sort_by(|one, other| {
-        let key = |finding: &Finding| (finding.severity, finding.place.clone(), finding.check);
+        let key =
+            |finding: &Finding| (!finding.is_fault(), finding.severity, finding.place.clone(), finding.check);
         key(one).cmp(&key(other))
     });
     findings.dedup();

@@ -34,6 +34,7 @@ pub(super) fn silent(evidence: &Evidence<'_>, node: &Node) -> Finding {
     } else {
         Finding::fault(Check::Managers, "it is not connected to the managers")
     };
+    let new_leader = if node.status.state == NodeState::Down { "" } else { "the leader has just changed, " };
     let finding = if node.is_restarting() {
         let seconds = evidence.now.since(node.status.since).as_secs();
         finding.cause(format!("its daemon was stopped or restarted {seconds} s ago ({seen})")).fix(format!(
@@ -41,14 +42,14 @@ pub(super) fn silent(evidence: &Evidence<'_>, node: &Node) -> Finding {
         ))
     } else if reached > 0 {
         let cause = format!(
-            "the leader has just changed, its daemon hangs or does not run, or it cannot reach the managers' port ({seen})"
+            "{new_leader}its daemon hangs or does not run, or it cannot reach the managers' port ({seen})"
         );
         finding.cause(cause).fix(format!(
             "run \"skep doctor\" again in a minute; if the problem remains, run it on {name} and read the daemon's log there"
         ))
     } else if evidence.answers.len() < WITNESSES_MIN {
         // It is unclear which side is cut off, so the advice must not harm a healthy node.
-        finding.cause("the leader has just changed, this manager is cut off, or the host is off").fix(format!(
+        finding.cause(format!("{new_leader}the host is off, or this manager is cut off")).fix(format!(
             "run \"skep doctor\" again in a minute; if the problem remains, check that the host ({address}) is running, and run it there"
         ))
     } else {

@@ -1,29 +1,17 @@
 //! Lists the problems of services, and stacks whose last deployment went wrong.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{Check, Finding, Service, Task, TaskState, Timestamp};
-use skep_plan::health::{Problem, lost_node, problems};
-use skep_plan::{StackState, stack_state};
+use skep_model::{Check, Finding, Service, Timestamp};
+use skep_plan::{Crowding, StackState, health, stack_state};
 use skep_store::View;
 
 pub(super) fn findings(view: &View, now: Timestamp) -> Vec<Finding> {
-    let stacks = view.stack_names().into_iter().filter_map(|name| of_stack(view, &name));
-    let has_hosts = view.nodes().nth(1).is_some();
-    let crowded = view.services().filter(|_| has_hosts).filter_map(|service| on_one_host(view, service));
-    view.services().flat_map(|service| of_service(view, service, now)).chain(stacks).chain(crowded).collect()
-}
-
-fn of_service(view: &View, service: &Service, now: Timestamp) -> Vec<Finding> {
-    let finding = |problem: Problem| match problem {
-        Problem::Blocked { .. } => {
-            let lost = view.service_tasks(service.id).filter_map(|task| lost_node(view, task));
-            problem.finding(view, service).on(lost.map(|node| node.id).collect::<BTreeSet<_>>())
-        }
-        _ => problem.finding(view, service),
-    };
-    problems(view, service, now).into_iter().map(finding).collect()
+    let mut found = Vec::from_iter(view.services().flat_map(|service| health::findings(view, service, now)));
+    found.extend(view.stack_names().into_iter().filter_map(|name| of_stack(view, &name)));
+    found.extend(view.services().filter_map(|service| on_one_host(view, service, now)));
+    found.extend(view.services().filter_map(|service| needs_manager_to_start(view, service)));
+    found
 }
 
 fn of_stack(view: &View, name: &str) -> Option<Finding> {
@@ -45,20 +33,35 @@ fn of_stack(view: &View, name: &str) -> Option<Finding> {
     Some(Finding::warning(Check::Services, failed).cause(cause).fix(fix).at(name).about("deployment"))
 }
 
-/// Advice for a service whose replicas all run on the same node.
-fn on_one_host(view: &View, service: &Service) -> Option<Finding> {
-    let replicas = service.spec.mode.replicas().filter(|count| *count > 1 && !service.spec.mode.is_job())?;
-    let runs = |task: &&Arc<Task>| task.status.state == TaskState::Running;
-    let nodes = Vec::from_iter(view.wanted_tasks(service.id).filter(runs).filter_map(|task| task.node));
-    let first = nodes
-        .first()
-        .filter(|first| nodes.len() as u64 >= replicas && nodes.iter().all(|it| it == *first))?;
-    let (name, host) = (&service.spec.name, &view.node(*first)?.description.hostname);
+/// Secrets and configs stay off workers' disks. That matters if the loss of one manager leaves the swarm without a leader.
+fn needs_manager_to_start(view: &View, service: &Service) -> Option<Finding> {
+    let (name, container) = (&service.spec.name, &service.spec.task.container);
+    if (container.secrets.is_empty() && container.configs.is_empty())
+        || service.spec.mode.is_job()
+        || view.managers().count() >= 3
+    {
+        return None;
+    }
+    let alive = view.wanted_tasks(service.id).filter(|task| !task.status.state.is_ended());
+    let worker = alive.filter_map(|task| view.node(task.node?)).find(|node| node.manager.is_none())?;
+    let failed =
+        format!("after a reboot of {}, service {name} waits for a manager", worker.description.hostname);
+    let finding = Finding::warning(Check::Managers, failed)
+        .cause("its secrets and configs are not stored on workers, and the swarm cannot spare a manager")
+        .fix("promote nodes until there are three managers");
+    Some(finding.at(name).about("secrets").advice())
+}
+
+/// A service whose replicas all run on the same node. That is mere advice unless they could be spread as they were.
+fn on_one_host(view: &View, service: &Arc<Service>, now: Timestamp) -> Option<Finding> {
+    let crowding = Crowding::of(view, service)?;
+    let (name, host) = (&service.spec.name, &view.node(crowding.node)?.description.hostname);
     let finding = Finding::warning(
         Check::Services,
         format!("the loss of {host} would take all replicas of service {name}"),
     )
-    .cause("tasks do not move back after a drain or an outage, or no other node fits them")
+    .cause("its tasks have not moved back after a drain or an outage, or no other node fits them")
     .fix(format!("run \"skep service rebalance {name}\"; \"skep why {name}\" shows which nodes fit"));
-    Some(finding.at(name).about("one-host").advice())
+    let finding = finding.at(name).about("one-host");
+    Some(if crowding.needs_operator(view, service, now) { finding } else { finding.advice() })
 }

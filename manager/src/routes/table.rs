@@ -9,7 +9,7 @@ use skep_model::{
     Availability, Content, Kind, LeavingTask, NodeId, ProxyUpdate, Route, RouteBackend, SecretReference,
     ServedCertificate, ServedRoute, Service, ServiceId, Task, TaskState,
 };
-use skep_plan::{Staleness, should_restart};
+use skep_plan::{Staleness, is_on_standby, should_restart};
 use skep_store::View;
 
 use super::serving;
@@ -146,7 +146,11 @@ impl Table {
         self.names.insert(service.id, service.served_routes().iter().map(Route::name).collect());
         self.proven.insert(service.id, service.proven);
         for route in service.served_routes() {
-            let (name, backends) = (route.name(), backends(view, service, route));
+            let (name, mut backends) = (route.name(), backends(view, service, route));
+            let has_none_ready = route.forwards() && backends.is_empty();
+            if has_none_ready {
+                backends = backends_among(view, service, route, &|task| is_on_standby(view, task));
+            }
             let served = ServedRoute {
                 route: route.clone(),
                 service: service.id,
@@ -155,7 +159,7 @@ impl Table {
                 certificate: content(view, route.certificate.as_ref()),
                 canary: backends.iter().map(|backend| backend.version).max().unwrap_or(0),
                 canary_share_ppm: service.spec.canary.map_or(0, |canary| canary.share_ppm),
-                awaits_task: route.forwards() && backends.is_empty() && has_task_coming(view, service),
+                awaits_task: has_none_ready && (!backends.is_empty() || has_task_coming(view, service)),
                 backends,
             };
             if self.routes.get(&name).is_none_or(|other| rank(view, other) < rank(view, &served)) {
@@ -195,15 +199,24 @@ fn rank(view: &View, served: &ServedRoute) -> (bool, u8) {
         (false, _) => 1,
         (true, false) => 0,
     };
-    (!served.backends.is_empty() || !served.route.forwards(), claim)
+    ((!served.backends.is_empty() && !served.awaits_task) || !served.route.forwards(), claim)
 }
 
 /// The tasks that take new requests of a route.
 pub(super) fn backends(view: &View, service: &Service, route: &Route) -> Vec<RouteBackend> {
-    let staleness = Staleness::new(view, service);
     let is_there =
         |task: &Task| task.node.and_then(|id| view.node(id)).is_some_and(|node| node.may_be_there());
-    let ready = running(view, service).filter(|task| route.forwards() && task.is_wanted() && is_there(task));
+    backends_among(view, service, route, &|task| task.is_wanted() && is_there(task))
+}
+
+fn backends_among(
+    view: &View,
+    service: &Service,
+    route: &Route,
+    serves: &dyn Fn(&Task) -> bool,
+) -> Vec<RouteBackend> {
+    let staleness = Staleness::new(view, service);
+    let ready = running(view, service).filter(|task| route.forwards() && serves(task));
     let backend = |task: &Arc<Task>| {
         let is_stale = staleness.is_stale(task);
         // An update may change the port together with the program.
@@ -239,7 +252,7 @@ fn is_newer(route: &Route) -> bool {
 fn has_task_coming(view: &View, service: &Service) -> bool {
     // The successor of a task that has ended comes only with the next write.
     let is_replaced = |task: &Task| {
-        task.status.state.is_ended() && should_restart(&service.spec.task.restart, task, task.status.at)
+        task.status.state.is_ended() && should_restart(view, &service.spec.task.restart, task, task.status.at)
     };
     view.wanted_tasks(service.id).any(|task| task.status.state < TaskState::Running || is_replaced(task))
 }

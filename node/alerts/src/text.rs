@@ -49,6 +49,7 @@ fn sorted(notice: &Notice) -> Vec<&Alert> {
 
 fn headline(alert: &Alert) -> String {
     let state = match alert {
+        Alert { ended_at: Some(end), began_at, .. } if end == began_at => "NOTICE",
         Alert { ended_at: Some(_), .. } => "RESOLVED",
         Alert { is_fault: true, .. } => "FAULT",
         _ => "WARN",
@@ -58,8 +59,10 @@ fn headline(alert: &Alert) -> String {
 
 fn details(alert: &Alert) -> String {
     match alert.ended_at {
-        Some(end) => format!("lasted: {}\n", human_duration(end.since(alert.began_at)).to_lowercase()),
-        None => format!("cause: {}\nfix: {}\n", one_line(&alert.cause), one_line(&alert.fix)),
+        Some(end) if end != alert.began_at => {
+            format!("lasted: {}\n", human_duration(end.since(alert.began_at)).to_lowercase())
+        }
+        _ => format!("cause: {}\nfix: {}\n", one_line(&alert.cause), one_line(&alert.fix)),
     }
 }
 

@@ -100,6 +100,9 @@ impl DaemonHost for NodeDaemon {
         let swarm =
             self.node.state.member(|member| (!member.removed).then(|| member.swarm.clone())).flatten();
         tracing::info!("the node is stopping: its tasks move to other nodes");
+        let own = Arc::clone(&engine);
+        // Fails if the daemon is stopping.
+        let _ = self.node.env.spawn_blocking("shutdown note", move || own.note_shutdown()).await;
         self.engine.detached(async move { Ok(engine.containers.processes.drain(swarm).await) }).await
     }
 }

@@ -21,7 +21,7 @@ use crate::api::host::host;
 use crate::config::directories::Directories;
 use crate::config::options::DaemonOptions;
 use crate::error::DaemonError;
-use crate::housekeeping::{disk, image_budget, kept_logs, usage};
+use crate::housekeeping::{disk, image_budget, kept_logs, old_releases, usage};
 use crate::member::running::Departure;
 use crate::membership::resume::resume;
 use crate::state::node::Node;
@@ -94,6 +94,8 @@ async fn serve(
     let _metrics = serve_metrics(options, &host, &env).await?;
     let _memory = env.spawn("memory", process::give_back(env.clone()));
     let _budget = env.spawn("image budget", image_budget::keep(Arc::downgrade(&node)));
+    let _releases =
+        env.spawn("old releases", old_releases::remove_images(Arc::downgrade(&node), env.clone()));
     let _disk = env.spawn("disk", disk::watch(Arc::downgrade(&node)));
     let _logs = env.spawn("kept logs", kept_logs::keep(Arc::downgrade(&node)));
     // Until then, connections wait in the socket, so that a command after a restart sees the resumed node.

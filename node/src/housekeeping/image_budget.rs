@@ -53,7 +53,7 @@ async fn tidy(node: &Arc<Node>, budget_bytes: u64) {
     }
 }
 
-fn is_used(image: &Image, needed: &NeededImages, engine: Option<&Engine>) -> bool {
+pub(super) fn is_used(image: &Image, needed: &NeededImages, engine: Option<&Engine>) -> bool {
     needed.is_named(image)
         || engine.is_some_and(|engine| engine.containers.store.image_user(&image.id.to_string()).is_some())
 }

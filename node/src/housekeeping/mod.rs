@@ -4,4 +4,5 @@
 pub(crate) mod disk;
 pub(crate) mod image_budget;
 pub(crate) mod kept_logs;
+pub(crate) mod old_releases;
 pub(crate) mod usage;

@@ -76,6 +76,7 @@ mod tests {
                 node,
                 addresses: [].into(),
                 ready: true,
+                standby: false,
             }
         };
         let service = ServiceId::new(1);

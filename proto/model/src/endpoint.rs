@@ -210,6 +210,14 @@ pub struct PublishedPort {
     pub address: Option<IpAddr>,
 }
 
+impl EndpointService {
+    /// The backends that are ready, or else those on standby.
+    pub fn serving(&self) -> impl Iterator<Item = &Backend> {
+        let has_ready = self.backends.iter().any(|backend| backend.ready);
+        self.backends.iter().filter(move |backend| if has_ready { backend.ready } else { backend.standby })
+    }
+}
+
 /// One task of a service, as a target for connections and DNS. Copies share its parts, because a node copies all
 /// backends of a service when one changes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -224,4 +232,6 @@ pub struct Backend {
     pub addresses: Arc<[(NetworkId, Ipv4Addr)]>,
     /// True if it may receive new connections.
     pub ready: bool,
+    /// True if managers have lost its node. It gets connections from the nodes that still reach it, while no backend is ready.
+    pub standby: bool,
 }

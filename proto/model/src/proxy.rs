@@ -40,7 +40,7 @@ pub struct ServedRoute {
     pub users: Content,
     pub certificate: Content,
     pub backends: Vec<RouteBackend>,
-    /// True if it has no backend but is about to get one, for which requests wait.
+    /// True if it is about to get a ready task, for which requests wait. Any backends that it has meanwhile are on standby.
     pub awaits_task: bool,
     /// The version of the canary's backends; 0 if there are none.
     pub canary: u64,

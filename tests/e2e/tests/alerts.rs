@@ -83,8 +83,10 @@ mod tests {
         assert!(alerts.len() == 1 && alerts[0]["Key"] == "services/loud/crashing", "{hook}");
         let slack = slack["body"]["text"].as_str().unwrap();
         assert!(slack.contains("&lt;!channel&gt;") && !slack.contains('<'), "{slack}");
-        let title = "Skep: WARN loud: tasks of service loud keep failing";
-        assert!(ntfy["title"] == title && ntfy["message"].as_str().unwrap().contains("|här> Bcc"), "{ntfy}");
+        // The count of ready tasks follows, unless one was running at that moment.
+        let title = ntfy["title"].as_str().unwrap();
+        assert!(title.starts_with("Skep: FAULT loud: tasks of service loud keep failing"), "{ntfy}");
+        assert!(ntfy["message"].as_str().unwrap().contains("|här> Bcc"), "{ntfy}");
         for mail in mails {
             assert!(
                 mail["to"] == json!(["a+b@example.com", "c@example.com"])

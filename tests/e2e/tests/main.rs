@@ -15,6 +15,7 @@ mod chosen_addresses;
 mod client_addresses;
 mod clients;
 mod cluster;
+mod comeback;
 mod command_line;
 mod compose_config;
 mod compose_day;

@@ -59,6 +59,7 @@ mod tests {
         compose: "compose",
         networks: "networks",
         secrets: "secrets",
+        outages: "outages",
         projects: "projects",
         project_files: "project-files",
         project_home: "project-home",

@@ -17,6 +17,7 @@ use crate::containers::model::state::Phase;
 use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
 use crate::host::disk_users::LastMeasurement;
+use crate::host::downtime::DowntimeLog;
 use crate::images::{Images, merged_view};
 use crate::networks::Networks;
 use crate::options::{ApiCalls, EngineOptions};
@@ -45,6 +46,7 @@ pub struct Engine {
     /// Held for reading by each build, and for writing while the directories of cache mounts are removed.
     pub(crate) builds: Arc<RwLock<()>>,
     pub(crate) disk_user: LastMeasurement,
+    pub(crate) downtime: DowntimeLog,
 }
 
 impl Engine {
@@ -66,6 +68,7 @@ impl Engine {
         let volume_data =
             VolumeData::open(volumes.clone(), containers.table.clone(), containers.exec.clone()).await?;
         volumes.start_watching().await;
+        let downtime = DowntimeLog::open(&options.data_root, events, env.now());
         let EngineOptions { env, data_root, exec_root, labels, generic, api_calls, .. } = options;
         let engine = Arc::new(Self {
             host_id: crate::host::id::read_host_id(&data_root.join("volumes")),
@@ -82,6 +85,7 @@ impl Engine {
             api_calls,
             builds: Arc::default(),
             disk_user: Arc::default(),
+            downtime,
         });
         engine.remove_interrupted_builds().await;
         Ok(engine)

@@ -10,7 +10,7 @@ const EVENTS_KEPT: usize = 1024;
 /// Something that happened to a container or image of this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EngineEvent {
-    /// `container`, `image` or `volume`.
+    /// `container`, `image`, `volume` or `daemon`.
     pub kind: &'static str,
     /// `create`, `start`, `die`, `oom`, `destroy`, `health_status: healthy`, `load`, `import`, `tag`,
     /// `untag`, `delete`.

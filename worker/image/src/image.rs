@@ -51,6 +51,9 @@ pub struct Image {
     /// Size of each layer in bytes, unpacked.
     #[serde(default)]
     pub layer_bytes: Vec<u64>,
+    /// Whether it is here only for a release, and may go when none needs it. Not once a user has tagged, loaded or pulled it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub for_release: bool,
 }
 
 /// How a container of an image runs.

@@ -41,7 +41,10 @@ impl ImageStore {
             file.platform.architecture.clear();
             file
         };
-        self.reported(self.take_in(archive, None, describe))
+        let known = self.known_images();
+        let id = self.reported(self.take_in(archive, None, describe))?;
+        known.mark_if_new(&id.0);
+        Ok(id)
     }
 
     fn take_in(

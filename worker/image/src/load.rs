@@ -38,6 +38,7 @@ impl ImageStore {
         let mut loaded = Vec::new();
         for (image, layers) in images {
             let id = self.keep(&image.config, layers, &image.references)?;
+            self.set_for_release(&id, false)?;
             if image.references.is_empty() {
                 loaded.push(Loaded { id: id.clone(), reference: None });
             }

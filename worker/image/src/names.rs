@@ -37,7 +37,7 @@ impl ImageStore {
             return Err(InvalidReference { text: target.to_string(), reason }.into());
         }
         let _change = self.change();
-        let image = self.find(source)?;
+        let image = Image { for_release: false, ..self.find(source)? };
         self.reported(self.name(image, std::slice::from_ref(target)))
     }
 

@@ -128,7 +128,12 @@ impl IncomingImage {
         let add = || {
             let layers = self.complete()?;
             let _change = self.new_layers.place()?;
-            self.store.keep(&self.config, layers, &names)
+            let is_new = !self.store.images().contains_key(&ImageId::of(&self.config));
+            let id = self.store.keep(&self.config, layers, &names)?;
+            if is_new {
+                self.store.set_for_release(&id, true)?;
+            }
+            Ok(id)
         };
         self.store.reported(add())
     }

@@ -189,6 +189,7 @@ impl ImageStore {
         let image = Image {
             id: id.clone(),
             references: known.as_ref().map(|known| known.references.clone()).unwrap_or_default(),
+            for_release: known.as_ref().is_some_and(|known| known.for_release),
             copy_of: known.as_ref().map(|known| known.copy_of.clone()).unwrap_or_default(),
             repository_digests: known.map(|known| known.repository_digests).unwrap_or_default(),
             created: file.created.clone().unwrap_or_default(),

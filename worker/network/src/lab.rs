@@ -332,6 +332,7 @@ pub(crate) fn service(name: &str, vip: u8, backends: &[&Cell]) -> EndpointServic
         node: cell.node,
         addresses: cell.addresses.iter().map(|entry| (entry.network, entry.address)).collect(),
         ready: true,
+        standby: false,
     };
     EndpointService {
         id: ServiceId::new(vip.into()),

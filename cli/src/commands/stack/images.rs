@@ -33,7 +33,7 @@ pub(super) async fn build<'c>(
             build.labels.insert(StackAccess::IMAGE_LABEL.into(), spec.name.clone());
         }
         let mut parameters: Vec<_> = bases.iter().rev().take(BASES_MAX).cloned().collect();
-        parameters.push(("stack", spec.name.clone()));
+        parameters.extend([("stack", spec.name.clone()), ("release", "1".to_owned())]);
         if reuses {
             parameters.push(("reuse", "1".to_owned()));
         }

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use skep_model::{
-    Alert, AlertHistory, Alerting, Bearing, Check, Finding, NodeId, Severity, Timestamp, limits,
-};
+use skep_model::{Alert, AlertHistory, Alerting, Bearing, Check, Finding, NodeId, Timestamp, limits};
+
+use crate::health::SHORTFALL_TOPICS;
 
 /// How long a problem must last, and stay away. It is a little less than three of the leader's pauses.
 const WAIT: Duration = Duration::from_secs(25);
@@ -30,9 +30,17 @@ pub struct Survey {
 /// than the old one would have been, but neither repeats nor forgets anything.
 #[derive(Clone, Debug, Default)]
 pub struct AlertPlanner {
-    /// For problems without an open alert: the first sighting, and their number.
-    seen: BTreeMap<String, (Timestamp, u32)>,
+    /// Of the problems without an open alert.
+    seen: BTreeMap<String, Sightings>,
     missed_since: BTreeMap<String, Timestamp>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Sightings {
+    first: Timestamp,
+    count: u32,
+    /// Whether any has shown an outage. The task of a crash loop is ready now and then, which must not make two messages.
+    had_outage: bool,
 }
 
 impl AlertPlanner {
@@ -41,7 +49,14 @@ impl AlertPlanner {
         let is_silenced = |place: &str| {
             settings.silences.iter().any(|silence| silence.until > now && silence.covers(place))
         };
-        let mut incidents = incidents(survey);
+        for notice in
+            survey.findings.iter().filter(|finding| finding.is_notice && !is_silenced(&finding.place))
+        {
+            send_once(history, notice, now);
+        }
+        let findings =
+            Vec::from_iter(survey.findings.iter().map(|finding| self.with_known_topic(history, finding)));
+        let mut incidents = incidents(&findings);
         let mut due = self.lasting(history, &incidents, now);
         due.retain(|(finding, _)| !is_silenced(&finding.place));
         let is_open = |alert: &&Alert| alert.ended_at.is_none();
@@ -55,7 +70,7 @@ impl AlertPlanner {
                 };
                 room = left;
             }
-            open(history, finding, since, now);
+            open(history, &finding, since, now);
         }
         let rest = too_many(left_out);
         if left_out > 0 {
@@ -68,26 +83,42 @@ impl AlertPlanner {
         prune(history, settings, now);
     }
 
+    /// A service that lacks tasks has one alert until they are back, even if the cause changes.
+    fn with_known_topic(&self, history: &AlertHistory, finding: &Finding) -> Finding {
+        if finding.check != Check::Services || !SHORTFALL_TOPICS.contains(&finding.topic.as_str()) {
+            return finding.clone();
+        }
+        let mut variants = SHORTFALL_TOPICS.iter().map(|topic| finding.clone().about(*topic));
+        let open = variants.clone().find(|variant| open_alert(history, &variant.key()).is_some());
+        open.or_else(|| variants.find(|variant| self.seen.contains_key(&variant.key())))
+            .unwrap_or_else(|| finding.clone())
+    }
+
     /// The problems that are due for an alert, or have got worse since theirs: faults first, each with its beginning.
-    fn lasting<'a>(
+    fn lasting(
         &mut self,
         history: &AlertHistory,
-        incidents: &BTreeMap<String, &'a Finding>,
+        incidents: &BTreeMap<String, &Finding>,
         now: Timestamp,
-    ) -> Vec<(&'a Finding, Timestamp)> {
+    ) -> Vec<(Finding, Timestamp)> {
         let mut due = Vec::new();
         for (key, finding) in incidents {
             if let Some(alert) = open_alert(history, key) {
-                let is_worse = finding.severity == Severity::Fault && !alert.is_fault;
-                due.extend(is_worse.then_some((*finding, alert.began_at)));
+                let is_worse = finding.is_fault() && !alert.is_fault;
+                due.extend(is_worse.then(|| (Finding::clone(finding), alert.began_at)));
                 self.seen.remove(key);
                 continue;
             }
-            let (first, count) = self.seen.entry(key.clone()).or_insert((now, 0));
-            (*first, *count) = (now.min(*first), count.saturating_add(1));
-            due.extend((*count >= SIGHTINGS_MIN && now.since(*first) >= WAIT).then_some((*finding, *first)));
+            let seen =
+                self.seen.entry(key.clone()).or_insert(Sightings { first: now, count: 0, had_outage: false });
+            seen.first = now.min(seen.first);
+            seen.count = seen.count.saturating_add(1);
+            seen.had_outage |= finding.is_outage;
+            if seen.count >= SIGHTINGS_MIN && now.since(seen.first) >= WAIT {
+                due.push((Finding { is_outage: seen.had_outage, ..Finding::clone(finding) }, seen.first));
+            }
         }
-        due.sort_by_key(|(finding, _)| (finding.severity, finding.check));
+        due.sort_by_key(|(finding, _)| (!finding.is_fault(), finding.check));
         due
     }
 
@@ -125,11 +156,11 @@ impl AlertPlanner {
 }
 
 /// The worst finding for each key.
-fn incidents(survey: &Survey) -> BTreeMap<String, &Finding> {
+fn incidents(findings: &[Finding]) -> BTreeMap<String, &Finding> {
     let mut all = BTreeMap::new();
-    for finding in survey.findings.iter().filter(|finding| finding.bearing == Bearing::Incident) {
+    for finding in findings.iter().filter(|finding| finding.bearing == Bearing::Incident) {
         let known = all.entry(finding.key()).or_insert(finding);
-        if finding.severity < known.severity {
+        if finding.is_fault() && !known.is_fault() {
             *known = finding;
         }
     }
@@ -149,7 +180,7 @@ fn open(history: &mut AlertHistory, finding: &Finding, began_at: Timestamp, now:
     };
     let [place, failed, cause, fix] =
         [&finding.place, &finding.failed, &finding.cause, &finding.fix].map(|it| cut(it));
-    let (is_fault, nodes) = (finding.severity == Severity::Fault, finding.nodes.clone());
+    let (is_fault, nodes) = (finding.is_fault(), finding.nodes.clone());
     let alert = Alert {
         key,
         is_fault,
@@ -164,6 +195,17 @@ fn open(history: &mut AlertHistory, finding: &Finding, began_at: Timestamp, now:
         relapses,
     };
     history.alerts.push(alert);
+}
+
+/// A notice is an alert that ends as it begins. The history keeps it for longer than a node reports it.
+fn send_once(history: &mut AlertHistory, notice: &Finding, now: Timestamp) {
+    let key = notice.key();
+    if history.alerts.iter().all(|alert| alert.key != key) {
+        open(history, notice, now, now);
+        if let Some(alert) = history.alerts.last_mut() {
+            alert.ended_at = Some(now);
+        }
+    }
 }
 
 /// A time after all that receivers may have got.

@@ -158,3 +158,25 @@ fn an_alert_stays_open_while_its_service_waits_for_a_lost_node() {
     assert_eq!(night.lasts(600, &[waiting]), NOTHING);
     assert_eq!(night.lasts(40, &[]), ["-web"]);
 }
+
+#[test]
+fn an_outage_is_one_alert_whatever_its_causes() {
+    let mut night = Night::new();
+    let outage = |topic: &str| [Finding { is_outage: true, ..problem("web").about(topic) }];
+    assert_eq!(night.lasts(20, &outage("crashing")), NOTHING);
+    assert_eq!(night.lasts(20, &[problem("web").about("crashing")]), ["+web"]);
+    assert!(night.history.alerts[0].is_fault);
+    for topic in ["down", "blocked", "never-healthy"] {
+        assert_eq!(night.lasts(600, &outage(topic)), NOTHING);
+    }
+    assert_eq!(night.lasts(40, &[]), ["-web"]);
+}
+
+#[test]
+fn a_notice_is_sent_once_and_at_once_also_across_a_change_of_leader() {
+    let mut night = Night::new();
+    let notice = [Finding { is_notice: true, ..problem("h1").advice() }];
+    assert_eq!(night.lasts(10, &notice), ["-h1"]);
+    night.planner = AlertPlanner::default();
+    assert_eq!([night.lasts(1800, &notice), night.lasts(7200, &[])].concat(), NOTHING);
+}

@@ -12,7 +12,7 @@ use skep_store::View;
 use super::Problem;
 use super::tasks::task_counts;
 use crate::release::is_unproven;
-use crate::restart::failed_for_good;
+use crate::restart::{dead_replicas, next_attempt};
 use crate::runs::{current_run, ending};
 use crate::update::Staleness;
 
@@ -20,6 +20,8 @@ use crate::update::Staleness;
 const FAILURE_COUNTS: Duration = Duration::from_secs(60);
 /// Three failures that lie further apart are no crash loop.
 const SLOW_LOOP: Duration = Duration::from_secs(30 * 60);
+/// How long it is a problem that processes of a running task were killed.
+const KILL_COUNTS: Duration = Duration::from_secs(30 * 60);
 /// How long it is a problem that a slot has left its data behind.
 const DATA_COUNTS: Duration = Duration::from_secs(24 * 3600);
 
@@ -30,7 +32,7 @@ pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> 
         return Vec::from_iter(failed_update(service));
     }
     let endpoint = Some(&service.endpoint.error).filter(|error| !error.is_empty());
-    let gave_up = failed_for_good(view, service).filter(|_| !service.spec.mode.is_job());
+    let gave_up = dead_replicas(view, service).next();
     let left = abandoned_volumes(view, service).pop().filter(|(at, _)| now.since(*at) < DATA_COUNTS);
     let run = last_run(view, service);
     let has_ended = gave_up.is_some()
@@ -45,6 +47,7 @@ pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> 
         gave_up.map(|task| Problem::NotRestarted { last: task.status.clone() }),
         failing,
         stuck,
+        out_of_memory(view, service, now),
         has_restart_loop(view, service, now).then_some(Problem::RestartLoop),
         left.map(|(_, warning)| Problem::DataLeftBehind { warning }),
         skipped_node(view, service),
@@ -86,10 +89,29 @@ fn failing_tasks(view: &View, service: &Service, now: Timestamp) -> Option<Probl
     let is_looping = (count > 1 || is_slow_loop(&failed, now)) && !service.spec.mode.is_job();
     let (running, desired) = task_counts(view, service);
     let is_short = running.max(view.task_counts(service.id).complete.into()) < desired;
-    ((is_short && count > 0) || is_looping).then(|| match last.status.clone() {
-        last if last.state == TaskState::Rejected => Problem::Rejected { last },
-        last => Problem::Crashing { last },
+    let next_attempt =
+        failed.iter().filter(|task| task.is_wanted()).find_map(|task| next_attempt(view, task, now));
+    if !(is_looping || next_attempt.is_some() || (is_short && count > 0)) {
+        return None;
+    }
+    if last.status.state == TaskState::Rejected {
+        return Some(Problem::Rejected { last: last.status.clone() });
+    }
+    let first =
+        failed.iter().find(|task| task.id != last.id && last.status.at.since(task.status.at) < SLOW_LOOP);
+    Some(Problem::Crashing {
+        last: last.status.clone(),
+        first: first.map(|task| task.status.clone()),
+        next_attempt_in: next_attempt.map(|at| at.since(now)),
     })
+}
+
+fn out_of_memory(view: &View, service: &Service, now: Timestamp) -> Option<Problem> {
+    let task = view.wanted_tasks(service.id).find(|task| {
+        task.status.message.kind() == TaskMessageKind::ProcessesKilled
+            && now.since(task.meta.updated_at) < KILL_COUNTS
+    })?;
+    Some(Problem::OutOfMemory { task: task.status.clone() })
 }
 
 /// Three failures in a short time are a loop until as much time has passed without one. `failed` is sorted by time.

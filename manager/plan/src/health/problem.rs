@@ -1,8 +1,10 @@
 //! What can be wrong with a service.
 
 use std::fmt;
+use std::time::Duration;
 
-use skep_model::{Check, Finding, ReleaseCause, RunRecord, Service, TaskError, TaskStatus};
+use skep_model::units::human_duration;
+use skep_model::{Check, Finding, ReleaseCause, RunRecord, Service, TaskError, TaskState, TaskStatus};
 use skep_store::View;
 
 use crate::release::way_back;
@@ -35,12 +37,16 @@ pub enum Problem {
     /// `last` is the status of the task that failed last.
     Crashing {
         last: TaskStatus,
+        /// The first failure of the series that managers still know; none if there is only one.
+        first: Option<TaskStatus>,
+        /// Set while the restart policy waits for its window to pass.
+        next_attempt_in: Option<Duration>,
     },
     /// Nodes cannot create its containers.
     Rejected {
         last: TaskStatus,
     },
-    /// Its restart policy has given up.
+    /// A task has failed, or a server has ended, and its restart policy does not replace it.
     NotRestarted {
         last: TaskStatus,
     },
@@ -55,6 +61,10 @@ pub enum Problem {
     },
     /// Its program ends well and is started again, which is seldom meant.
     RestartLoop,
+    /// The kernel has killed processes of a task that keeps running.
+    OutOfMemory {
+        task: TaskStatus,
+    },
     DataLeftBehind {
         warning: String,
     },
@@ -79,9 +89,15 @@ impl Problem {
             Self::NeverHealthy { .. } => "never-healthy",
             Self::Blocked { .. } | Self::Rejected { .. } => "blocked",
             Self::RestartLoop => "restart-loop",
+            Self::OutOfMemory { .. } => "out-of-memory",
             Self::DataLeftBehind { .. } => "data-left-behind",
             Self::Outdated { .. } => "outdated",
         }
+    }
+
+    /// Whether it explains why tasks are missing.
+    pub fn keeps_tasks_down(&self) -> bool {
+        super::SHORTFALL_TOPICS.contains(&self.code())
     }
 
     /// The problem as `skep doctor` lists it. Only a failed scheduled run is a fault: no command has reported that.
@@ -103,6 +119,11 @@ impl Problem {
             }
             Self::UpdatePaused { .. } => format!("the update of service {name} has failed"),
             Self::RolledBack { .. } => format!("the last update of service {name} was rolled back"),
+            Self::OutOfMemory { .. } => format!("service {name} runs out of memory"),
+            Self::Crashing { first: None, .. } => format!("a task of service {name} has failed"),
+            Self::NotRestarted { last } if last.state == TaskState::Complete => {
+                format!("service {name} has exited, and is not restarted")
+            }
             Self::Crashing { .. } => format!("tasks of service {name} keep failing"),
             Self::NotRestarted { .. } => format!("service {name} has failed, and is not restarted"),
             Self::NeverHealthy { is_outage: true, .. } => {
@@ -154,6 +175,7 @@ impl Problem {
                     "read the check's output with \"skep why {name}\", and correct the program or its healthcheck"
                 )
             }
+            Self::OutOfMemory { .. } => "raise its memory limit, or let it start fewer processes".into(),
             Self::Outdated { host } => format!("make room on {host}; the task is then updated"),
             Self::NoEndpoint { .. }
             | Self::Blocked { .. }
@@ -174,7 +196,21 @@ impl fmt::Display for Problem {
             | Self::DataLeftBehind { warning: text } => out.write_str(text),
             Self::StepFailed { error } | Self::Blocked { error } => error.fmt(out),
             Self::RunFailed { run: record } | Self::RunsMissed { runs: record } => record.message.fmt(out),
-            Self::Crashing { last } | Self::Rejected { last } | Self::NotRestarted { last } => out.write_str(&failure_summary(last)),
+            Self::Crashing { last, first, next_attempt_in } => {
+                let last = failure_summary(last);
+                match first.as_ref().map(failure_summary) {
+                    // Later failures are often a mere consequence, such as a lock file that was left.
+                    Some(first) if first != last => write!(out, "first {first}; lately {last}")?,
+                    _ => out.write_str(&last)?,
+                }
+                match next_attempt_in {
+                    Some(wait) => write!(out, "; the next attempt is in {}", human_duration(*wait).to_lowercase()),
+                    None => Ok(()),
+                }
+            }
+            Self::NotRestarted { last } if last.state == TaskState::Complete => out.write_str("its program has exited with code 0"),
+            Self::OutOfMemory { task } => task.message.fmt(out),
+            Self::Rejected { last } | Self::NotRestarted { last } => out.write_str(&failure_summary(last)),
             Self::NeverHealthy { task, .. } => write!(out, "it is {}", task.message),
             Self::Outdated { host } => write!(out, "{host} still runs the old version, with the old secrets, because its disk is full"),
             Self::RestartLoop => out.write_str(

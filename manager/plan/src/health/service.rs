@@ -5,9 +5,9 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::Problem;
 use super::detect::problems;
 use super::tasks::{TaskGroup, task_counts, troubled_tasks};
+use super::{Problem, Shortfall};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServiceState {
@@ -43,6 +43,7 @@ pub struct ServiceHealth {
     /// Why it is in this state; may be empty.
     pub cause: String,
     pub problems: Vec<Problem>,
+    pub shortfall: Option<Shortfall>,
 }
 
 impl ServiceHealth {
@@ -62,13 +63,22 @@ impl ServiceHealth {
             }
             first => between_runs(service, first).unwrap_or_else(|| of_tasks(view, service)),
         };
-        let health = Self { state, count, cause, problems };
+        let shortfall = Shortfall::of(view, service, &problems, now);
+        let health = Self { state, count, cause, problems, shortfall };
         match health.crash() {
             Some(crash) if matches!(state, ServiceState::Ok | ServiceState::RolledBack) => {
-                let cause = format!("its tasks keep crashing: {crash}");
+                let cause = match crash {
+                    Problem::NotRestarted { .. } => format!("it is not restarted: {crash}"),
+                    Problem::OutOfMemory { .. } => crash.to_string(),
+                    _ => format!("its tasks keep crashing: {crash}"),
+                };
                 Self { state: ServiceState::Failing, count: String::new(), cause, ..health }
             }
             Some(_) => Self { state: ServiceState::Failing, ..health },
+            // A task that is stopping still counts as running.
+            None if state == ServiceState::Ok && health.shortfall.is_some() => {
+                Self { state: ServiceState::Waiting, ..health }
+            }
             None => health,
         }
     }
@@ -93,7 +103,10 @@ impl ServiceHealth {
             !is_judged
                 && matches!(
                     it,
-                    Problem::Crashing { .. } | Problem::Rejected { .. } | Problem::NotRestarted { .. }
+                    Problem::Crashing { .. }
+                        | Problem::Rejected { .. }
+                        | Problem::NotRestarted { .. }
+                        | Problem::OutOfMemory { .. }
                 )
         })
     }

@@ -3,11 +3,11 @@
 use skep_model::{Kind, Timestamp};
 use skep_store::View;
 
-use super::{returned, working};
+use super::{crowding, returned, working};
 use crate::reconciler::{Plan, Reconciler};
 
 /// Moves the tasks in the services' `rebalance` lists. Also fills these lists when a node has come back, if
-/// the swarm is configured to do so.
+/// the swarm is configured to do so, and when one node has all replicas of a project's service.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Rebalance;
 
@@ -22,10 +22,18 @@ impl Reconciler for Rebalance {
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
         let mut plan = Plan::default();
-        for service in view.services().filter(|service| !service.rebalance.is_empty()) {
-            plan.group(working::step(view, now, service));
+        let mut has_filled_list = false;
+        for service in view.services() {
+            if service.rebalance.is_empty() {
+                has_filled_list |= crowding::spread(view, now, service, &mut plan);
+            } else {
+                plan.group(working::step(view, now, service));
+            }
         }
-        returned::plan(view, now, &mut plan);
+        // A plan changes each service only once.
+        if !has_filled_list {
+            returned::plan(view, now, &mut plan);
+        }
         plan
     }
 }

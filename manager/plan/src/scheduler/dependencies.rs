@@ -17,9 +17,8 @@ use crate::update::{Staleness, is_interchangeable, is_possible};
 
 /// The reason why tasks of this spec must not start yet; none if they may.
 ///
-/// Once a task like these has run, dependencies are no longer checked. Otherwise a restart could fail
-/// because of another service that has a problem at that moment, and one failure could spread to all
-/// dependent services.
+/// Once a task like these has run, its successors wait only for a while ([`crate::comeback`]). Otherwise one
+/// failure could spread to all dependent services.
 pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &ServiceSpec) -> Option<TaskError> {
     // Pruning removes a service in the middle of a round, and with it the record of its steps.
     let Some(owner) = view.owner(service) else { return Some(TaskError::ServiceRemoved) };

@@ -16,6 +16,7 @@ use super::node_set::{NodeInfo, NodeSet};
 use super::refusals::Refusals;
 use super::shared_network::{owner_of, with_sharers};
 use crate::allocator::{Addresses, prepared_node, static_places};
+use crate::comeback::DependencyWait;
 use crate::reconciler::Plan;
 use crate::reconciler::ROUND_OBJECTS_MAX;
 use crate::release::lost_run;
@@ -133,6 +134,10 @@ impl<'v> Round<'v> {
             && let Some(error) = lost_run(view, task)
         {
             return Err(error);
+        }
+        if let Some(wait) = DependencyWait::of(view, task, self.now) {
+            self.plan.wake(wait.until);
+            return Err(wait.reason);
         }
         let owner = owner_of(view, task)?;
         let position = match (task.node, owner, home) {

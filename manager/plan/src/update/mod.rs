@@ -23,6 +23,7 @@ mod step;
 pub use canary::judge_canary;
 pub(crate) use canary::version_for_new_slots;
 pub(crate) use failure_action::halt;
+pub(crate) use overlap::is_left_unhealthy;
 pub use planner::Updater;
 pub use staleness::Staleness;
 pub(crate) use staleness::{is_interchangeable, is_possible};

@@ -75,6 +75,6 @@ fn awaits_health(task: &Task) -> bool {
 }
 
 /// Whether its health check has used up its retries without ever passing.
-pub(super) fn is_left_unhealthy(task: &Task) -> bool {
+pub(crate) fn is_left_unhealthy(task: &Task) -> bool {
     task.status.state == TaskState::Starting && task.status.message.kind() == TaskMessageKind::NeverHealthy
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_model::{RestartCondition, ServiceMode, Severity, TaskState};
+use skep_model::{PortConfig, PortMode, Protocol, RestartCondition, ServiceMode, Severity, TaskState};
 
 use super::fixture::{World, spec};
 use crate::health::{ServiceHealth, ServiceState};
@@ -124,4 +124,65 @@ fn a_full_node_that_an_update_has_skipped_is_a_problem_until_it_follows() {
     world.change_node(2, |node| node.description.disk_full = false);
     world.finish();
     assert_eq!(health(&world), (ServiceState::Ok, vec![]));
+}
+
+/// The topic of each finding, and whether it is an outage.
+fn found(world: &World) -> Vec<(String, bool)> {
+    let findings = crate::health::findings(&world.view(), &world.service(), world.now);
+    findings.into_iter().map(|finding| (finding.topic, finding.is_outage)).collect()
+}
+
+#[test]
+fn a_server_that_has_exited_is_down_but_a_script_is_done() {
+    for is_server in [true, false] {
+        let (mut world, mut spec) = (World::new(1), spec(1));
+        spec.task.restart.condition = RestartCondition::OnFailure;
+        if is_server {
+            let (protocol, mode) = (Protocol::Tcp, PortMode::Ingress);
+            spec.endpoint.ports.push(PortConfig { protocol, target: 80, published: 80, mode, address: None });
+        }
+        world.deploy(spec);
+        world.finish();
+        world.report(TaskState::Complete, |_| true);
+        assert_eq!(found(&world), Vec::from_iter(is_server.then(|| ("not-restarted".into(), true))));
+        assert_eq!(health(&world).0 == ServiceState::Ok, !is_server);
+    }
+}
+
+#[test]
+fn missing_tasks_are_a_problem_without_any_known_cause() {
+    let mut world = World::new(1);
+    world.deploy(spec(2));
+    world.wait(Duration::from_secs(299));
+    assert_eq!(found(&world), [], "a first start may take a while");
+    world.wait(Duration::from_secs(1));
+    assert_eq!(found(&world), [("down".into(), true)]);
+    world.finish();
+    world.report(TaskState::Complete, |task| task.slot == 1);
+    world.wait(Duration::from_secs(29));
+    assert_eq!(found(&world), []);
+    world.wait(Duration::from_secs(1));
+    assert_eq!(found(&world), [("degraded".into(), false)]);
+    world.work();
+    assert_eq!(found(&world), []);
+    world.deploy(spec(0));
+    world.wait(Duration::from_secs(600));
+    assert_eq!(found(&world), []);
+}
+
+#[test]
+fn a_service_that_waits_out_its_window_stays_down_and_names_the_next_attempt() {
+    let (mut world, mut spec) = (World::new(1), spec(1));
+    spec.task.restart.delay = Duration::ZERO;
+    (spec.task.restart.attempts_max, spec.task.restart.window) = (1, Duration::from_secs(3600));
+    world.deploy(spec);
+    world.finish();
+    for _ in 0..2 {
+        crash(&mut world);
+        world.work();
+    }
+    world.wait(Duration::from_secs(1200));
+    assert_eq!(found(&world), [("crashing".into(), true)]);
+    let cause = crate::health::problems(&world.view(), &world.service(), world.now)[0].to_string();
+    assert!(cause.ends_with("the next attempt is in 40 minutes"), "{cause}");
 }

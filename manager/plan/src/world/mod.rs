@@ -3,6 +3,7 @@
 
 mod address_test;
 mod canary_test;
+mod comeback_test;
 mod compose_test;
 mod deploy_test;
 mod fixture;

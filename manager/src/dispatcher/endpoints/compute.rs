@@ -24,6 +24,7 @@ pub(super) fn attached(view: &View, attachment: &Attachment) -> Option<(Endpoint
         node: attachment.node,
         addresses: addresses.collect(),
         ready: view.node(attachment.node).is_some_and(|node| node.may_be_there()),
+        standby: false,
     };
     // Without a virtual address, its names resolve to the backend itself.
     let vip = |place: &AttachedNetwork| Vip {
@@ -151,6 +152,7 @@ pub(super) fn backend(view: &View, service: &Service, task: &Task) -> Option<Bac
         node: task.node?,
         addresses: task.networks.iter().map(|place| (place.network, place.address)).collect(),
         ready: serves && task.is_wanted() && view.node(task.node?).is_some_and(|node| node.may_be_there()),
+        standby: skep_plan::is_on_standby(view, task),
     })
 }
 

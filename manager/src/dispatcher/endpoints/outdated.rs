@@ -25,7 +25,9 @@ impl DirtySet {
     pub(super) fn note(&mut self, event: &Event) {
         let both = [&event.before, &event.after];
         let nodes = both.map(|object| match object {
-            Some(Object::Node(node)) => Some((node.as_peer(), node.may_be_there())),
+            Some(Object::Node(node)) => {
+                Some((node.as_peer(), node.may_be_there(), skep_plan::is_only_silent(node)))
+            }
             _ => None,
         });
         for object in both.into_iter().flatten() {
@@ -53,6 +55,10 @@ impl DirtySet {
     }
 
     fn note_task(&mut self, task: &Task) {
+        // Whether its predecessor is on standby depends on it.
+        if let Some(predecessor) = task.restarts.as_ref().and_then(|history| history.replaces) {
+            self.services.entry(task.service).or_default().insert(predecessor);
+        }
         if compute::has_started(task) {
             self.services.entry(task.service).or_default().insert(task.id);
         }

@@ -114,6 +114,8 @@ pub struct ImageBuild {
     pub confined: Option<skep_model::StackAccess>,
     /// The images that the services of its stack run, each as `NAME@DIGEST`.
     pub stack_images: Vec<String>,
+    /// Whether a deployment builds it, so that it may go with its release.
+    pub for_release: bool,
     /// The one of them that has one of its names.
     pub deployed: Option<String>,
     /// The quota of the stack that it is for.

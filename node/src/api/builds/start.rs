@@ -11,7 +11,7 @@ use skep_build::{
     read_dockerfile,
 };
 use skep_engine::BuildMachine;
-use skep_image::UnpackedDirectory;
+use skep_image::{KnownImages, UnpackedDirectory};
 use skep_macros::boxed_async;
 use skep_runtime::Env;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
@@ -41,11 +41,10 @@ impl BuildHost for NodeBuilds {
     async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError> {
         let engine = self.engine.started().await?;
         let (access, keys) = (build.confined.clone(), build.keys.clone());
-        let bases = build.bases.clone();
-        let deployed = build.deployed.clone();
-        let stack_images = build.stack_images.clone();
-        let quota = build.quota.clone();
-        let contexts = build.contexts.clone();
+        let ImageBuild { bases, deployed, stack_images, quota, contexts, .. } = &build;
+        let (bases, deployed, stack_images) = (bases.clone(), deployed.clone(), stack_images.clone());
+        let (quota, contexts) = (quota.clone(), contexts.clone());
+        let known = build.for_release.then(|| self.images.store.known_images());
         let network = Some(build.network.clone())
             .filter(|name| !["", "default", "bridge", "none", "host"].contains(&name.as_str()));
         if let Some(name) = &network
@@ -98,7 +97,7 @@ impl BuildHost for NodeBuilds {
             let _ = skep_runtime::spawn_blocking(move || drop(directories)).await;
             let Some(outcome) = outcome else { return };
             if let Ok(built) = &outcome {
-                names.iter().for_each(|name| images.announce("tag", &built.id, Some(name)));
+                note_built(&images, &built.id, &names, known).await;
             }
             let last = outcome.map_or_else(
                 |error| BuildEvent::Failed(error.to_string()),
@@ -115,6 +114,18 @@ impl BuildHost for NodeBuilds {
     async fn builds_prune(&self) -> Result<(Vec<String>, u64), HostError> {
         self.engine.started().await?.prune_builds().await.map_err(refused)
     }
+}
+
+/// `known` is set if the image is built for a release.
+async fn note_built(images: &NodeImages, id: &str, names: &[String], known: Option<KnownImages>) {
+    names.iter().for_each(|name| images.announce("tag", id, Some(name)));
+    let (store, id) = (images.store.clone(), id.to_owned());
+    let note = move || match known {
+        Some(known) => known.mark_if_new(&id),
+        None => store.keep_for_user(&id),
+    };
+    // Fails if the daemon is stopping.
+    let _ = images.env.spawn_blocking("image record", note).await;
 }
 
 /// Gets the image that runs, and says so if that holds up the build.

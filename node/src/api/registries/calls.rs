@@ -213,6 +213,11 @@ impl NodeRegistries {
         let first = TransferLine::status(asked, format!("Pulling from {}", image.path()));
         let images = Arc::clone(&self.images);
         let last = move |Pulled { id, digest, is_new }: Pulled| {
+            let (store, own) = (images.store.clone(), id.to_string());
+            let env = images.env.clone();
+            let keeping =
+                async move { env.spawn_blocking("image record", move || store.keep_for_user(&own)).await };
+            images.env.spawn("image record", keeping).detach();
             images.announce("pull", &id.to_string(), Some(&image.to_string()));
             let status = match is_new {
                 true => format!("Status: Downloaded newer image for {image}"),

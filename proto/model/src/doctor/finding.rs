@@ -25,6 +25,11 @@ pub struct Finding {
     pub bearing: Bearing,
     /// The nodes that report it, or whose loss would explain it.
     pub nodes: Vec<NodeId>,
+    /// Whether a service has no ready task. That is a fault of the application, but its severity is that of a warning: programs that
+    /// deploy only to a sound swarm must still deploy the fix.
+    pub is_outage: bool,
+    /// Whether it tells of something that is over. It is sent once, and at once.
+    pub is_notice: bool,
 }
 
 /// What a finding means for alerts.
@@ -53,7 +58,19 @@ impl Finding {
 
     fn new(severity: Severity, check: Check, failed: String) -> Self {
         let (place, cause, fix, topic, bearing, nodes) = Default::default();
-        Self { severity, check, place, failed, cause, fix, topic, bearing, nodes }
+        Self {
+            severity,
+            check,
+            place,
+            failed,
+            cause,
+            fix,
+            topic,
+            bearing,
+            nodes,
+            is_outage: false,
+            is_notice: false,
+        }
     }
 
     /// Adds the cause.
@@ -91,6 +108,11 @@ impl Finding {
     #[must_use]
     pub fn advice(self) -> Self {
         Self { bearing: Bearing::Advice, ..self }
+    }
+
+    /// Whether something does not work, of the swarm or of an application.
+    pub fn is_fault(&self) -> bool {
+        self.severity == Severity::Fault || self.is_outage
     }
 
     /// Identifies the problem from one checkup to the next.

@@ -32,6 +32,7 @@ reasons! {
     BackToProvenRelease = "back-to-proven-release" => ("its slot returns to the release that has worked");
     ServiceRestarted = "service-restarted" => ("the service was restarted with the release that has worked");
     RestartPolicy = "restart-policy" => ("it had ended, and the restart policy replaced it");
+    StillUnhealthy = "still-unhealthy" => ("it did not become healthy, although its release has worked before");
     OtherRelease = "other-release" => ("it had ended, and another release took its place");
     Surplus = "surplus" => ("its slot keeps another task");
     EndedBeforeHandover = "ended-before-handover" => ("it has ended before it could take over");

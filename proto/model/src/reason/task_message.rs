@@ -35,6 +35,7 @@ reasons! {
     NeverHealthy { output: Redactable } = "never-healthy" => ("waiting for its health check, which fails: {output}");
     WaitingForPort { awaited: String } = "waiting-for-port" => ("waiting for {awaited}");
     StartedWithoutPort { awaited: String } = "started-without-port" => ("started without {awaited}");
+    ProcessesKilled { count: u64 } = "processes-killed" => ("the kernel has killed {count} of its processes because memory ran out");
     RestartedLocally { times: u32 } = "restarted-locally" => ("restarted by its node while no manager answered ({times} in all)");
 
     /// A message of another version.

@@ -39,6 +39,8 @@ pub struct Finding {
     pub key: String,
     /// Whether it is advice about the setup, which is never sent as an alert.
     pub advice: bool,
+    /// Whether a service has no ready task. Its severity is `WARN` all the same, since the swarm itself works.
+    pub outage: bool,
 }
 
 impl Finding {
@@ -52,7 +54,8 @@ impl Finding {
 impl From<skep_model::Finding> for Finding {
     fn from(finding: skep_model::Finding) -> Self {
         let (line, key) = (finding.to_string(), finding.key());
-        let skep_model::Finding { severity, check, place, failed, cause, fix, bearing, .. } = finding;
+        let skep_model::Finding { severity, check, place, failed, cause, fix, bearing, is_outage, .. } =
+            finding;
         let (severity, check) = (severity.to_string(), check.to_string());
         Self {
             severity,
@@ -64,6 +67,7 @@ impl From<skep_model::Finding> for Finding {
             line,
             key,
             advice: bearing == skep_model::Bearing::Advice,
+            outage: is_outage,
         }
     }
 }

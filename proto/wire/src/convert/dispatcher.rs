@@ -61,7 +61,7 @@ message!(EndpointNetwork { id, name, subnet6, internal, encrypted } nested { sub
 message!(EndpointService { id, name, vips, published, backends, by_source, prefer_local, slot_prefixes });
 message!(Vip { network, address, aliases });
 message!(RequestedNetwork as PlainPlace { network, aliases });
-message!(Backend { task, name, node, addresses, ready });
+message!(Backend { task, name, node, addresses, ready, standby });
 message!(BackendChanges { service, changed, gone });
 
 /// The session that a message belongs to.

@@ -20,7 +20,7 @@ words!(Check {
     Network,
 });
 message!(Checkup { id, repair, managers, routine });
-message!(Finding { severity, check, place, failed, cause, fix, topic, bearing, nodes });
+message!(Finding { severity, check, place, failed, cause, fix, topic, bearing, nodes, is_outage, is_notice });
 message!(PathReport {
     peer,
     link_mtu,

@@ -36,6 +36,7 @@ fn table() -> EndpointTable {
         node: NodeId::new(1),
         addresses: [(NETWORK, Ipv4Addr::new(10, 0, 1, number))].into(),
         ready: true,
+        standby: false,
     };
     EndpointTable {
         networks: vec![EndpointNetwork {

@@ -183,8 +183,10 @@ impl BuildHost for BuildMachine {
         let policy = if fresh { PullPolicy::Always } else { PullPolicy::Missing };
         let (login, progress) =
             (self.login(name, fresh).await.unwrap_or_default(), Latest::new(TaskMessage::None));
-        let obtained =
-            self.engine.images.obtain(ImageRequest { image: name, policy, login: &login }, &progress);
+        let obtained = self
+            .engine
+            .images
+            .obtain(ImageRequest { image: name, policy, login: &login, for_release: false }, &progress);
         tokio::pin!(obtained);
         let mut seen = progress.get_versioned().0;
         let image = loop {

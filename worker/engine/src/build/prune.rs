@@ -45,8 +45,11 @@ impl Engine {
     /// # Errors
     /// When files cannot be removed.
     pub async fn prune_idle_builds(self: &Arc<Self>) -> Result<u64, EngineError> {
-        let is_idle = self.builds.try_write().is_ok();
-        if is_idle { Ok(self.prune_builds().await?.1) } else { Ok(0) }
+        if self.is_building() { Ok(0) } else { Ok(self.prune_builds().await?.1) }
+    }
+
+    pub fn is_building(&self) -> bool {
+        self.builds.try_write().is_err()
     }
 }
 

@@ -58,6 +58,8 @@ impl Engine {
             reach(&checkup.managers),
         );
         findings.extend(network.into_iter().chain(disk));
+        findings.extend(self.check_volume_disks().await);
+        findings.extend(self.downtime.finding(self.env.now()));
         findings.extend(check_confinement(&self.env).await);
         findings.extend(self.unreadable_containers().chain(unreadable_images(&self.images.store)));
         findings.extend(self.images.swarm.get().into_iter().flat_map(|images| images.findings()));
@@ -73,6 +75,8 @@ impl Engine {
         let room = check_room(&self.env, &self.data_root, Some(self));
         let (mut found, room) = tokio::join!(self.host_network().check_routinely(), room);
         found.extend(room);
+        found.extend(self.check_volume_disks().await);
+        found.extend(self.downtime.finding(self.env.now()));
         found.extend(self.unreadable_containers().chain(unreadable_images(&self.images.store)));
         found
     }

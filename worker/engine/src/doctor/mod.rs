@@ -2,3 +2,4 @@
 
 pub(crate) mod checkup;
 pub(crate) mod confinement;
+mod volume_disks;

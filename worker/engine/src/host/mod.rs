@@ -4,6 +4,7 @@ pub(crate) mod apparmor;
 pub(crate) mod cdi;
 pub(crate) mod disk_space;
 pub(crate) mod disk_users;
+pub(crate) mod downtime;
 pub(crate) mod facts;
 pub(crate) mod file_watch;
 pub(crate) mod id;

@@ -33,6 +33,8 @@ pub(crate) struct ImageRequest<'a> {
     pub(crate) policy: PullPolicy,
     /// Docker's `AuthConfig` as JSON; empty when there is none.
     pub(crate) login: &'a Content,
+    /// Whether a pulled image may go with its release. The base of a build stays.
+    pub(crate) for_release: bool,
 }
 
 /// The images of this node, and the ways to get others.
@@ -81,7 +83,7 @@ impl Images {
         policy: PullPolicy,
         login: &Content,
     ) -> Result<(), EngineError> {
-        let request = ImageRequest { image, policy, login };
+        let request = ImageRequest { image, policy, login, for_release: true };
         self.obtain(request, &Latest::new(TaskMessage::None)).await.map(drop)
     }
 
@@ -144,10 +146,15 @@ impl Images {
             progress.set(TaskMessage::PullBackoff { image: needed.image.into(), error: reason.to_string() });
             self.env.sleep_until(next).await;
         }
+        let known = self.store.known_images();
         let transfer = self.transfers.pull(request.clone());
         match self.follow(needed.image, &transfer, progress).await {
             Ok(pulled) => {
                 self.failed_pulls.forget(&request);
+                if needed.for_release {
+                    let id = pulled.id.to_string();
+                    self.env.spawn_blocking("image record", move || known.mark_if_new(&id)).await?;
+                }
                 self.find(&pulled.id.to_string()).await
             }
             Err(error) => {

@@ -81,6 +81,7 @@ impl ContainerController {
     async fn image(&self) -> Result<Image, ControllerError> {
         let container = &self.assignment.spec.task.container;
         let needed = ImageRequest {
+            for_release: true,
             image: &container.image,
             policy: container.pull,
             login: &self.assignment.registry_login,
@@ -343,6 +344,17 @@ impl Controller for ContainerController {
             }
             std::future::pending().await
         };
+        let oom_kills = async {
+            let mut reported = None;
+            loop {
+                reported = container
+                    .state
+                    .wait_for(move |state| state.oom_killed && state.oom_kills > reported)
+                    .await
+                    .oom_kills;
+                self.progress.set(TaskMessage::ProcessesKilled { count: reported.unwrap_or_default() });
+            }
+        };
         let end = tokio::select! {
             biased;
             state = container.state.wait_for(|state| state.phase == Phase::Exited) => match state.error == LEASE_EXPIRED {
@@ -351,6 +363,7 @@ impl Controller for ContainerController {
             },
             _ = unhealthy, if self.assignment.spec.stops_unhealthy_tasks() => Err(self.stop_unhealthy(&container).await?),
             never = late_ports => never,
+            never = oom_kills => never,
         };
         self.set_ended(true).await;
         end

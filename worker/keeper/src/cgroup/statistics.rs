@@ -40,6 +40,9 @@ pub struct Statistics {
     /// Microseconds in which a process waited for a CPU, for memory, and for a disk. Needs cgroup v2, alone or beside v1.
     #[serde(default)]
     pub stalled_us: [u64; 3],
+    /// Processes that the kernel has killed because memory ran out.
+    #[serde(default)]
+    pub oom_kills: u64,
 }
 
 /// Reads the statistics of group `path` (`parent/id`). Values stay 0 if the node lacks the controller.
@@ -80,6 +83,7 @@ fn read_v1(hierarchies: &Hierarchies, path: &str) -> Statistics {
         disk_read_bytes: moved(" Read "),
         disk_write_bytes: moved(" Write "),
         stalled_us: hierarchies.unified.as_ref().map_or([0; 3], |root| stalled(&root.join(path))),
+        oom_kills: value(&keyed(&text("memory", "memory.oom_control")), "oom_kill"),
     }
 }
 
@@ -106,6 +110,7 @@ fn read_v2(group: &Path) -> Statistics {
         disk_read_bytes: moved("rbytes="),
         disk_write_bytes: moved("wbytes="),
         stalled_us: stalled(group),
+        oom_kills: value(&keyed(&text_of(group, "memory.events")), "oom_kill"),
     }
 }
 
@@ -147,6 +152,7 @@ mod tests {
             ("cpu.stat", "usage_usec 7\nuser_usec 3\nsystem_usec 4\nnr_throttled 2\n"),
             ("pids.current", "3\n"),
             ("io.pressure", "some avg10=0.00 total=8\nfull avg10=0.00 total=5\n"),
+            ("memory.events", "oom 3\noom_kill 2\n"),
             ("pids.max", "9\n"),
             ("io.stat", "8:0 rbytes=10 wbytes=20 rios=1\n8:16 rbytes=1 wbytes=2 rios=1\n"),
         ] {
@@ -167,6 +173,7 @@ mod tests {
             disk_read_bytes: 11,
             disk_write_bytes: 22,
             stalled_us: [0, 0, 8],
+            oom_kills: 2,
         };
         assert_eq!(read_v2(dir.path()), expected);
     }

@@ -93,7 +93,7 @@ impl Zones {
             let mut named = |name: &str, address, pointer| {
                 act(zone, Name { service: service.id, name: &name.to_lowercase(), address, pointer });
             };
-            let ready = || service.backends.iter().filter(|backend| backend.ready);
+            let ready = || service.serving();
             let tasks = || ready().filter_map(|backend| address_on(backend, vip.network));
             for name in std::iter::once(&service.name).chain(&vip.aliases) {
                 for address in tasks().chain([Ipv4Addr::UNSPECIFIED]) {

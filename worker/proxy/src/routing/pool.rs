@@ -74,7 +74,8 @@ impl Balancer {
         let rank = |backend: &Backend| {
             (table.lost.contains(&backend.address), table.unreachable.contains(&backend.address))
         };
-        let best = pool.backends.iter().map(rank).min();
+        // The backends of a pool that awaits a task are on standby. To wait is better than to try one that cannot be reached.
+        let best = if pool.awaits_task { Some((false, false)) } else { pool.backends.iter().map(rank).min() };
         for backend in pool.backends.iter().filter(|backend| Some(rank(backend)) == best) {
             let side = usize::from(pool.canary.is_some_and(|canary| canary.version == backend.version));
             let token = stable_hash(&format!("{} {}", pool.name, backend.address));

@@ -64,3 +64,17 @@ fn requests_leave_a_task_that_cannot_be_reached_and_end_when_it_is_lost() {
     door.apply();
     assert!((0..4).all(|_| door.get("a.test/", "").body == "2"), "only one of them is known to be gone");
 }
+
+#[test]
+fn a_task_on_standby_serves_only_while_it_can_be_reached() {
+    let mut door = Door::open(2);
+    set_pool(&mut door, Some(1), true);
+    assert_eq!(door.get("a.test/", "").body, "1");
+    door.table.unreachable = [address(1)].into();
+    door.apply();
+    let mut held = door.connect();
+    held.send("GET / HTTP/1.1\r\nHost: a.test\r\n\r\n");
+    std::thread::sleep(Duration::from_millis(100));
+    set_pool(&mut door, Some(2), false);
+    assert_eq!(held.message().unwrap().body, "2");
+}

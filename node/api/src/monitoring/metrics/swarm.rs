@@ -1,6 +1,6 @@
 //! The metrics of the swarm. Every manager reports them from its own copy of the state.
 
-use skep_manager::health::{problems, task_counts};
+use skep_manager::health::{Shortfall, problems, task_counts};
 use skep_manager::{Delays, RaftMetrics};
 use skep_model::{NodeState, STACK_LABEL, Service, TaskState};
 use skep_store::View;
@@ -93,9 +93,10 @@ fn services(sheet: &mut Sheet, view: &View) {
 fn service_problems(sheet: &mut Sheet, view: &View, now: skep_model::Timestamp) {
     let all = view.services().flat_map(|service| {
         let (name, stack) = (&service.spec.name, service.spec.stack().unwrap_or_default());
-        problems(view, service, now)
-            .into_iter()
-            .map(move |it| (labels([("service", name), ("stack", stack), ("problem", it.code())]), 1))
+        let problems = problems(view, service, now);
+        let symptom = Shortfall::of(view, service, &problems, now).map(|shortfall| shortfall.code());
+        let codes = symptom.into_iter().chain(problems.into_iter().map(|problem| problem.code()));
+        codes.map(move |code| (labels([("service", name), ("stack", stack), ("problem", code)]), 1))
     });
     sheet.gauges("skep_service_problem", "1 for each problem that skep doctor reports about a service.", all);
 }

@@ -21,6 +21,7 @@ pub(super) fn describe(event: &Event, hostname: &str) -> Option<EventOverview> {
         ("container", "start") => (INFO, "started".into()),
         ("container", "die") => exit(attribute(event, "exitCode").unwrap_or("0")),
         ("container", _) => return None,
+        ("daemon", "boot") => (WARNING, format!("is back: {}", attribute(event, "message")?)),
         ("volume", "relocate") => (ERROR, attribute(event, "warning")?.to_owned()),
         (_, "create") => (INFO, "created".into()),
         (_, "remove" | "destroy" | "delete") => (INFO, "removed".into()),

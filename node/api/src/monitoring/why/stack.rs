@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use skep_manager::health::problems;
 use skep_manager::{StackState, stack_state};
-use skep_model::{RevisionCause, StackRevision, Timestamp};
+use skep_model::{RevisionCause, Service, StackRevision, Timestamp};
 use skep_rest::{Why, WhyLink, rfc3339};
 use skep_store::View;
 
@@ -13,8 +14,11 @@ use super::service;
 pub(super) fn explain(view: &View, name: &str, now: Timestamp) -> Why {
     let parts: Vec<Why> =
         view.stack_services(name).into_iter().map(|each| service::explain(view, each, now)).collect();
-    let bad: Vec<&str> =
-        parts.iter().filter(|part| part.state != "ok").map(|part| part.name.as_str()).collect();
+    let bad: Vec<&str> = parts
+        .iter()
+        .filter(|part| part.state != "ok" && !runs_on_schedule(view, part, now))
+        .map(|part| part.name.as_str())
+        .collect();
     let release = stack_state(view, name);
     let word = release.to_string();
     let (state, reason) = match bad.as_slice() {
@@ -69,6 +73,13 @@ pub(super) fn explain(view: &View, name: &str, now: Timestamp) -> Why {
         parts,
         ..Why::default()
     }
+}
+
+/// A job is `waiting` until its run is complete. For one with a schedule, that is as it should be.
+fn runs_on_schedule(view: &View, part: &Why, now: Timestamp) -> bool {
+    let is_sound_schedule =
+        |job: &Arc<Service>| job.spec.schedule.is_some() && problems(view, job, now).is_empty();
+    part.state == "waiting" && view.service_named(&part.name).is_some_and(is_sound_schedule)
 }
 
 /// The output of the first task or step that has failed in the last deployment. After a rollback, no service shows it.

@@ -159,6 +159,7 @@ fn request(params: &Params, headers: &HeaderMap) -> Result<ImageBuild, Refusal> 
         file: None,
         confined: None,
         stack_images: Vec::new(),
+        for_release: params.flag("release"),
         deployed: None,
         quota: None,
         platform: params.get("platform").map(str::to_owned),

@@ -6,6 +6,7 @@ use axum::Json;
 use axum::extract::Path;
 use skep_manager::access::may_reuse_images;
 use skep_manager::controlapi::Ticket;
+use skep_manager::health::{Shortfall, problems};
 use skep_manager::{
     ProjectOrigin, RevisionRequest, StackRequest, current_revision, give_homes, stack_state, stores_releases,
 };
@@ -36,7 +37,7 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<StackSumma
     let view = api.reading().await?.view();
     let is_gone = |name: &str| view.is_removed_stack(name) && view.stack_networks(name).is_empty();
     let names = view.stack_names().into_iter().filter(|name| filters.prefix("name", name) && !is_gone(name));
-    Ok(Json(names.map(|name| summary(&view, name)).collect()))
+    Ok(Json(names.map(|name| summary(&view, name, api.env.now())).collect()))
 }
 
 /// `GET /stacks/{name}`.
@@ -46,7 +47,7 @@ pub(crate) async fn inspect(api: Api, Path(name): Path<String>) -> Result<Json<S
     if stack.is_none() && !view.stack_names().contains(&name) {
         return Err(Refusal::not_found(format!("nothing found in stack: {name}")));
     }
-    let summary = summary(&view, name);
+    let summary = summary(&view, name, api.env.now());
     Ok(Json(StackInspect::new(summary, stack.map(|stack| &**stack))))
 }
 
@@ -232,11 +233,24 @@ pub(crate) async fn remove(api: Api, Path(name): Path<String>) -> Result<Json<St
     }))
 }
 
-fn summary(view: &View, name: String) -> StackSummary {
+fn summary(view: &View, name: String, now: skep_model::Timestamp) -> StackSummary {
     let state = stack_state(view, &name);
+    let (mut status, mut reason) = (state.to_string(), state.reason().to_owned());
+    let shortfalls = view.stack_services(&name).into_iter().filter_map(|service| {
+        Some((&service.spec.name, Shortfall::of(view, service, &problems(view, service, now), now)?))
+    });
+    if let Some((service, worst)) =
+        shortfalls.min_by_key(|(service, shortfall)| (!shortfall.is_outage(), *service))
+    {
+        if state == skep_manager::StackState::Deployed {
+            status = worst.code().into();
+        }
+        let separator = if reason.is_empty() { "" } else { "; " };
+        reason = format!("{reason}{separator}{}", worst.headline(service));
+    }
     StackSummary {
-        status: state.to_string(),
-        reason: state.reason().into(),
+        status,
+        reason,
         services: u64::try_from(view.stack_services(&name).len()).unwrap_or(u64::MAX),
         revision: current_revision(view, &name),
         name,

@@ -45,6 +45,7 @@ pub struct UsageMeter {
     pub(super) table: Arc<ContainerTable>,
     pub(super) store: Arc<ContainerStore>,
     pub(super) quota_groups: Arc<QuotaGroups>,
+    opened_ns: u64,
 }
 
 impl UsageMeter {
@@ -54,6 +55,7 @@ impl UsageMeter {
             table: shared.table.clone(),
             store: shared.store.clone(),
             quota_groups: quota_groups.clone(),
+            opened_ns: shared.env.now().as_nanos(),
         })
     }
 
@@ -94,7 +96,25 @@ impl UsageMeter {
         let groups =
             stats(&format!("{}/{}", self.quota_groups.parent_group(&container.info), container.info.id));
         let groups = groups.map_err(EngineError::file("read the control groups"))?;
+        self.note_oom_kills(container, groups.oom_kills);
         Ok(Some(Usage { groups, node_cpu_ns, cpus, interfaces }))
+    }
+
+    /// Reports kills that the container has survived, such as those of a server's workers.
+    fn note_oom_kills(&self, container: &Container, kills: u64) {
+        let state = container.state.get();
+        if state.oom_kills.is_some_and(|known| known >= kills) {
+            return;
+        }
+        // An earlier daemon has reported those of its time.
+        let is_news = kills > 0 && (state.oom_kills.is_some() || state.started_ns > self.opened_ns);
+        container.state.update(|state| {
+            state.oom_kills = Some(kills);
+            state.oom_killed |= is_news;
+        });
+        if is_news {
+            self.store.announce("oom", container);
+        }
     }
 }
 

@@ -30,7 +30,7 @@ pub struct ContainerState {
     pub finished_ns: u64,
     /// The exit code, or 128 plus the signal's number.
     pub exit_code: Option<i32>,
-    /// True if the kernel killed it because memory ran out.
+    /// True if the kernel killed one of its processes because memory ran out.
     pub oom_killed: bool,
     pub error: String,
     /// True when it was killed by a restart of the machine or of the keeper.
@@ -42,6 +42,9 @@ pub struct ContainerState {
     /// True once the container has been removed.
     #[serde(skip)]
     pub removed: bool,
+    /// How many of its processes the kernel had killed for memory at the last look; none before the first.
+    #[serde(skip)]
+    pub oom_kills: Option<u64>,
 }
 
 impl ContainerState {
@@ -64,6 +67,7 @@ impl ContainerState {
             killed_with_host: false,
             paused: record.status == Status::Paused,
             removed: false,
+            oom_kills: None,
         }
     }
 

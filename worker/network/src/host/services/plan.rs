@@ -72,7 +72,8 @@ impl ServicePlan {
         published: &PublishedNetworks,
         wanted: impl Fn(&Key) -> bool,
     ) {
-        let listed = || service.backends.iter().filter(|backend| backend.ready);
+        let listed =
+            || service.serving().filter(|backend| backend.ready || !left_out.is_unreachable(backend.node));
         let best = listed().map(|backend| left_out.rank(backend)).min();
         let ready = || listed().filter(|backend| Some(left_out.rank(backend)) == best);
         let local = || ready().filter(|backend| tunnel_plan.is_here(backend));
@@ -244,6 +245,20 @@ mod tests {
 
     fn at(plan: &ServicePlan, key: Key) -> Vec<Target> {
         plan.leads.get(&key).map(|balance| balance.targets.clone()).unwrap_or_default()
+    }
+
+    #[test]
+    fn a_backend_on_standby_is_the_last_resort() {
+        let cells = [Cell::new("a", vec![on(1, 5)]), Cell::new("b", vec![on(1, 6)])];
+        let mut web = service("web", 100, &[&cells[0], &cells[1]]);
+        (web.backends[1].ready, web.backends[1].standby) = (false, true);
+        for (is_first_ready, chosen) in [(true, 5), (false, 6)] {
+            web.backends[0].ready = is_first_ready;
+            assert_eq!(
+                at(&plan(&table(1, vec![web.clone()])), vip(1, 100)),
+                [(on(1, chosen).address.into(), None)]
+            );
+        }
     }
 
     #[test]

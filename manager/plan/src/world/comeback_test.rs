@@ -1,0 +1,247 @@
+//! Tests that an application returns by itself after an outage, with its redundancy.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_model::{
+    Availability, COMPOSE_LABEL, Change, ContainerStatus, Dependency, DependencyCondition, NodeMessage,
+    NodeState, RestartCondition, ServiceId, ServiceSpec, Task, TaskMessage, TaskState, TaskStatus,
+};
+
+use super::fixture::{World, spec};
+use super::volumes_test::db;
+use crate::{Crowding, gave_up, is_on_standby};
+
+const DB: u128 = 70;
+const WEB: u128 = 77;
+
+fn of_project(mut spec: ServiceSpec) -> ServiceSpec {
+    spec.labels.insert(COMPOSE_LABEL.into(), "true".into());
+    spec.task.restart.delay = Duration::ZERO;
+    spec
+}
+
+impl World {
+    /// A site with two attempts, which has been running beside its database for a while.
+    fn with_shop() -> Self {
+        let mut world = Self::new(1);
+        world.deploy_as(DB, of_project(ServiceSpec { name: "db".into(), ..spec(1) }));
+        let mut web = of_project(spec(1));
+        web.depends_on = vec![Dependency {
+            service: "db".into(),
+            condition: DependencyCondition::Healthy,
+            required: true,
+        }];
+        (web.task.restart.condition, web.task.restart.attempts_max) = (RestartCondition::OnFailure, 2);
+        world.run_for_a_while(web);
+        world
+    }
+
+    fn run_for_a_while(&mut self, spec: ServiceSpec) {
+        self.deploy(spec);
+        self.finish();
+        self.pass(600);
+    }
+
+    fn pass(&mut self, seconds: u64) {
+        self.wait(Duration::from_secs(seconds));
+    }
+
+    fn task_of(&self, service: u128) -> Arc<Task> {
+        self.view().wanted_tasks(ServiceId::new(service)).next().unwrap().clone()
+    }
+
+    fn set_status(&mut self, service: u128, status: TaskStatus) {
+        let task = self.task_of(service);
+        assert!(task.is_given(), "{task:?}");
+        self.write(vec![Change::Update(
+            Task { status: TaskStatus { at: self.now, ..status }, ..Task::clone(&task) }.into(),
+        )]);
+        self.settle();
+    }
+
+    fn becomes(&mut self, service: u128, state: TaskState) {
+        self.set_status(service, TaskStatus { state, ..TaskStatus::default() });
+    }
+
+    fn loses_power(&mut self, service: u128) {
+        let container =
+            Some(Box::new(ContainerStatus { killed_with_host: true, ..ContainerStatus::default() }));
+        self.set_status(service, TaskStatus { state: TaskState::Failed, container, ..TaskStatus::default() });
+    }
+
+    /// For how many seconds the site's task is left running if it never gets healthy; none if that is over an hour.
+    fn patience(&mut self) -> Option<u64> {
+        let (task, message) = (self.task_of(WEB), TaskMessage::NeverHealthy { output: Default::default() });
+        self.set_status(WEB, TaskStatus { state: TaskState::Starting, message, ..TaskStatus::default() });
+        let waited = (30..=3600).step_by(30).find(|_| {
+            self.pass(30);
+            self.task_of(WEB).id != task.id
+        })?;
+        self.report(TaskState::Shutdown, |other| other.id == task.id);
+        Some(waited)
+    }
+
+    fn falls_silent(&mut self, node: u128) {
+        self.change_node(node, |node| {
+            (node.status.state, node.status.message) = (NodeState::Down, NodeMessage::Silent)
+        });
+    }
+
+    /// Both replicas are on the first of two nodes, and the second has just returned.
+    fn after_outage(spec: ServiceSpec) -> Self {
+        let mut world = Self::new(2);
+        world.run_for_a_while(spec);
+        world.set_state(2, NodeState::Down);
+        world.work();
+        world.set_state(2, NodeState::Ready);
+        world
+    }
+
+    fn is_crowded(&self) -> bool {
+        self.homes() == [1, 1]
+    }
+}
+
+#[test]
+fn after_a_power_cut_a_task_waits_for_its_dependency_whichever_is_reported_first() {
+    for order in [[DB, WEB], [WEB, DB]] {
+        let mut world = World::with_shop();
+        order.into_iter().for_each(|service| world.loses_power(service));
+        world.becomes(DB, TaskState::Starting);
+        world.pass(100);
+        assert!(world.waits_for("service db to be healthy"));
+        world.becomes(DB, TaskState::Running);
+        assert!(world.task_of(WEB).is_given());
+    }
+}
+
+#[test]
+fn after_a_long_shutdown_it_waits_too_but_not_for_ever() {
+    let mut world = World::with_shop();
+    world.set_state(1, NodeState::Down);
+    world.work();
+    world.pass(3600);
+    world.set_state(1, NodeState::Ready);
+    world.pass(119);
+    assert!(world.task_of(DB).is_given() && world.waits_for("service db to be healthy"));
+    world.pass(1);
+    assert!(world.task_of(WEB).is_given());
+}
+
+#[test]
+fn a_failure_costs_an_attempt_only_while_the_dependency_is_up() {
+    let mut world = World::with_shop();
+    world.becomes(DB, TaskState::Failed);
+    for _ in 0..5 {
+        world.becomes(WEB, TaskState::Failed);
+        world.pass(120);
+    }
+    world.work();
+    world.pass(60);
+    for is_last in [false, false, true] {
+        world.becomes(WEB, TaskState::Failed);
+        assert_eq!(gave_up(&world.view(), &world.task_of(WEB)), is_last);
+    }
+    // Managers hear of the outage only now.
+    world.pass(6);
+    world.becomes(DB, TaskState::Failed);
+    world.work();
+    assert_eq!(world.running(), 2);
+}
+
+#[test]
+fn a_proven_release_that_stays_unhealthy_is_tried_again_with_growing_pauses() {
+    for (spec, seconds) in [(spec(1), [30, 60, 120, 120]), (db("data", 1), [120, 240, 480, 960])] {
+        let mut world = World::new(1);
+        world.run_for_a_while(of_project(spec));
+        world.becomes(WEB, TaskState::Failed);
+        assert_eq!(seconds.map(|_| world.patience()), seconds.map(Some));
+    }
+}
+
+#[test]
+fn a_first_release_is_left_running_and_so_is_a_task_whose_dependency_is_down() {
+    let mut world = World::new(1);
+    world.deploy(of_project(spec(1)));
+    assert_eq!(world.patience(), None);
+
+    let mut world = World::with_shop();
+    [DB, WEB].into_iter().for_each(|service| world.becomes(service, TaskState::Failed));
+    world.pass(120);
+    let stuck = world.task_of(WEB).id;
+    assert_eq!(world.patience(), None);
+    world.becomes(DB, TaskState::Running);
+    assert_eq!(world.task_of(WEB).id, stuck);
+    world.pass(10);
+    assert_ne!(world.task_of(WEB).id, stuck);
+}
+
+#[test]
+fn a_task_on_a_silent_node_is_on_standby_until_it_is_replaced_or_given_up() {
+    let on_standby = |world: &World| world.count(|task| is_on_standby(&world.view(), task));
+    let mut world = World::with_data();
+    world.falls_silent(3);
+    world.pass(600);
+    assert_eq!(on_standby(&world), 1);
+    world.change_node(3, |node| node.spec.availability = Availability::Drain);
+    assert_eq!(on_standby(&world), 0);
+
+    let mut world = World::new(2);
+    world.run_for_a_while(spec(1));
+    world.falls_silent(1);
+    assert_eq!(on_standby(&world), 1);
+    world.becomes(WEB, TaskState::Running);
+    assert_eq!(on_standby(&world), 0);
+}
+
+#[test]
+fn replicas_of_a_project_spread_again_once_the_other_node_is_steady() {
+    let mut world = World::after_outage(of_project(spec(2)));
+    for _ in 0..5 {
+        world.pass(59);
+        assert!(world.is_crowded());
+        [NodeState::Down, NodeState::Ready].into_iter().for_each(|state| world.set_state(2, state));
+    }
+    world.pass(60);
+    world.work();
+    assert!(!world.is_crowded() && world.running() == 2);
+}
+
+#[test]
+fn a_move_that_fails_is_repeated_ever_less_often() {
+    let mut world = World::after_outage(of_project(spec(2)));
+    world.prepares = false;
+    let mut attempts = Vec::new();
+    for minute in 1..=30 {
+        world.pass(60);
+        if !world.is_crowded() {
+            attempts.push(minute);
+            world.report(TaskState::Rejected, |task| task.status.state == TaskState::Assigned);
+        }
+        assert!(world.is_crowded() && world.running() == 2);
+    }
+    assert_eq!(attempts, [1, 2, 4, 8, 16, 26]);
+}
+
+#[test]
+fn other_replicas_stay_and_need_the_operator() {
+    let mut world = World::after_outage(spec(2));
+    for needs_operator in [false, true] {
+        world.pass(450);
+        let (view, service) = (world.view(), world.service());
+        assert_eq!(
+            Crowding::of(&view, &service).unwrap().needs_operator(&view, &service, world.now),
+            needs_operator
+        );
+    }
+}
+
+#[test]
+fn a_new_node_moves_nothing() {
+    let mut world = World::new(1);
+    world.run_for_a_while(of_project(spec(2)));
+    world.write(vec![Change::Create(crate::scheduler::fixture::node(2).into())]);
+    world.pass(3600);
+    assert!(world.is_crowded());
+}

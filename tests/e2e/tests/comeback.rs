@@ -1,0 +1,155 @@
+//! Tests that outages are reported by their symptoms, and that an application returns by itself.
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::time::{Duration, SystemTime};
+
+    use skep_harness::{Cluster, Host, Ran, until};
+
+    /// Deploys the project `shop`. Its services may merge `*quick`.
+    fn up(host: &Host, services: &str) {
+        let quick = "{image: busybox, stop_signal: SIGKILL, deploy: {update_config: {monitor: 1ms}}}";
+        fs::create_dir_all(host.path("shop")).unwrap();
+        fs::write(host.path("shop/compose.yml"), format!("x-quick: &quick {quick}\nservices:{services}"))
+            .unwrap();
+        skep(host, "up").ok();
+    }
+
+    fn skep(host: &Host, line: &str) -> Ran {
+        host.skep_at(&host.path("shop"), line)
+    }
+
+    fn host_with_busybox() -> Host {
+        let host = Host::started();
+        host.import_busybox("busybox");
+        host
+    }
+
+    #[test]
+    fn after_a_power_cut_the_site_waits_for_its_database_and_the_downtime_is_told() {
+        let mut host = host_with_busybox();
+        let services = r#"
+  db:
+    <<: *quick
+    command: [sh, -c, "sleep 4; echo rows >/index.html; exec busybox httpd -f -h /"]
+    healthcheck: {test: [CMD, cat, /index.html], interval: 200ms, start_period: 1m, start_interval: 200ms}
+    restart: always
+  web:
+    <<: *quick
+    command: [sh, -c, "printf s >>/log/starts; sleep 0.5; wget -qO- http://db >>/log/starts && exec sleep 600"]
+    volumes: [./log:/log]
+    depends_on: {db: {condition: service_healthy}}
+    restart: on-failure:1
+"#;
+        up(&host, services);
+        let (sign, starts) = (host.path("data/last-seen.json"), host.path("shop/log/starts"));
+        let until_served = |times| {
+            until("the site has its rows", || {
+                fs::read_to_string(&starts).ok().filter(|it| it.matches("rows").count() == times)
+            })
+        };
+        until_served(1);
+        let text = until("the host has noted its services", || {
+            fs::read_to_string(&sign).ok().filter(|it| it.contains("shop_web"))
+        });
+        host.kill_everything();
+        // This host shares its kernel, which has not restarted.
+        fs::write(sign, text.replace(r#""boot":""#, r#""boot":"earlier "#)).unwrap();
+        host.start();
+        assert_eq!(until_served(2), "srows\nsrows\n");
+        for command in ["doctor", "events --since 10m --until 0s --filter event=boot"] {
+            let said = skep(&host, command);
+            assert!(
+                said.out.contains("without a shutdown") && said.out.contains("tasks of shop_db, shop_web"),
+                "{said:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_server_that_has_exited_and_workers_that_are_killed_show_in_every_view() {
+        let host = host_with_busybox();
+        let services = r#"
+  web: {<<: *quick, command: [sh, -c, "busybox httpd; until [ -e /end ]; do sleep 0.2; done"], ports: ["8080:80"], restart: on-failure}
+  pool: {<<: *quick, command: [sleep, "600"], mem_limit: 16m, memswap_limit: 16m, restart: always}
+  report: {<<: *quick, command: [sleep, "600"], deploy: {mode: replicated-job}, x-skep: {schedule: "@every 1h"}}
+"#;
+        up(&host, services);
+        skep(&host, "job run -d shop_report").ok();
+        let before = skep(&host, "doctor").code;
+        skep(&host, "exec -T web busybox touch /end");
+        skep(&host, "exec -T pool busybox dd if=/dev/zero of=/dev/null bs=64M count=1").failed();
+        until("the stack is down", || {
+            skep(&host, "stack ls").ok().contains("down: service shop_web is down").then_some(())
+        });
+        until("the kill is known", || {
+            skep(&host, "why shop_pool").out.contains("killed 1 of its processes").then_some(())
+        });
+        assert!(skep(&host, "why shop").out.contains("2 of 3 services are not in the requested state"));
+        let doctor = skep(&host, "doctor");
+        assert!(doctor.out.contains("FAULT  shop_web: service shop_web has exited"), "{doctor:?}");
+        assert!(doctor.out.contains("service shop_pool runs out of memory"), "{doctor:?}");
+        assert_eq!((doctor.code, skep(&host, "doctor --strict").code), (before, 1));
+        assert!(skep(&host, "events --since 10m --until 0s --filter event=oom").ok().contains("shop_pool"));
+        skep(&host, "start shop").ok();
+        assert!(!skep(&host, "stack ls").ok().contains("down"));
+    }
+
+    #[test]
+    fn a_database_keeps_its_clients_while_only_its_daemon_is_silent() {
+        let mut cluster = Cluster::new(1, 1);
+        cluster.host(0).import_busybox("busybox");
+        let services = r#"
+  db:
+    image: skep/whoami
+    volumes: [rows:/rows]
+    x-skep: {http: "http://test"}
+    deploy: {placement: {constraints: [node.hostname == host1]}}
+  web: {<<: *quick, command: [sleep, "600"]}
+volumes: {rows: }
+"#;
+        up(cluster.host(0), services);
+        cluster.host_mut(1).kill_daemon();
+        let host = cluster.host(0);
+        let ask = || skep(host, "exec -T web busybox timeout 3 wget -qO- http://db");
+        until("its successor waits", || {
+            skep(host, "service ps shop_db").ok().contains("Pending").then_some(())
+        });
+        for _ in 0..10 {
+            ask().ok();
+            assert_eq!(host.get(80, "/").unwrap().status, 200);
+            std::thread::sleep(Duration::from_millis(200));
+        }
+        cluster.set_cut(1, true);
+        until("connections are refused instead of hanging", || ask().err.contains("refused").then_some(()));
+        cluster.set_cut(1, false);
+        cluster.host_mut(1).start();
+    }
+
+    #[test]
+    fn the_images_of_forgotten_releases_go_and_a_users_stay() {
+        let mut host = host_with_busybox();
+        let release = |number: u32| {
+            let build = format!(r#"{{dockerfile_inline: "FROM busybox\nENV RELEASE={number}"}}"#);
+            up(
+                &host,
+                &format!(
+                    " {{web: {{<<: *quick, image: 'web:{number}', build: {build}, command: [sleep, '600']}}}}"
+                ),
+            );
+        };
+        (1..=2).for_each(release);
+        skep(&host, "tag web:2 web:good").ok();
+        skep(&host, "down").ok();
+        (3..=4).for_each(release);
+        host.stop_daemon();
+        for config in fs::read_dir(host.path("data/images/configs")).unwrap() {
+            let file = fs::File::open(config.unwrap().path()).unwrap();
+            file.set_modified(SystemTime::now() - Duration::from_secs(7200)).unwrap();
+        }
+        host.start();
+        until("the first image is gone", || (skep(&host, "image inspect web:1").code != 0).then_some(()));
+        skep(&host, "image inspect busybox web:good web:3 web:4").ok();
+    }
+}
