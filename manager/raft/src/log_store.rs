@@ -47,6 +47,8 @@ struct LogStoreState {
     first: u64,
     last: Option<LogId>,
     purged: Option<LogId>,
+    /// An entry that this member had applied before it was opened.
+    applied_before: Option<LogId>,
     cache: LogCache,
 }
 
@@ -64,12 +66,12 @@ impl LogStore {
             log.purge_to(purged.index())?;
         }
         let last = read_last(&log)?;
-        let first = log.first();
+        let (first, applied_before) = (log.first(), read_applied(&log));
         let (jobs, queue) = unbounded_channel();
         // Opening a log syncs it, so all its entries are durable.
         let durable = Arc::new(AtomicU64::new(log.next()));
         spawner.dedicated("raft-log", Box::pin(log_writer::run(log, queue, Arc::clone(&durable))))?;
-        let state = LogStoreState { vote, first, last, purged, cache: LogCache::default() };
+        let state = LogStoreState { vote, first, last, purged, applied_before, cache: LogCache::default() };
         Ok(Self { jobs, state: Arc::new(Mutex::new(state)), durable })
     }
 
@@ -98,9 +100,14 @@ impl LogStore {
         self.durable.load(Ordering::Acquire).checked_sub(1)
     }
 
-    /// Stores which entries members are known to have acknowledged.
-    pub(crate) async fn save_witness(&self, known: &BTreeMap<u64, u64>) -> io::Result<()> {
-        let bytes = encode(known)?;
+    /// Stores which entries members are known to have acknowledged, and the last one that this member has applied. They share a
+    /// value, and so a sync. Older versions ignore what follows the indexes.
+    pub(crate) async fn save_witness(
+        &self,
+        known: &BTreeMap<u64, u64>,
+        applied: Option<LogId>,
+    ) -> io::Result<()> {
+        let bytes = encode(&(known, applied))?;
         self.ask(|done| Job::Put { name: log_writer::WITNESS, bytes, done }).await
     }
 
@@ -202,6 +209,14 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         self.clone()
     }
 
+    /// Raft applies the log up to here at its start. So a manager that finds no quorum still knows its swarm, and whom to alert.
+    async fn read_committed(&mut self) -> Result<Option<LogId>, io::Error> {
+        let Some(applied) = self.state.lock().applied_before else { return Ok(None) };
+        // An entry can be applied before it is on this member's own disk.
+        let held = self.try_get_log_entries(applied.index()..=applied.index()).await?;
+        Ok(held.first().map(|entry| entry.log_id()).filter(|id| *id == applied))
+    }
+
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
         let bytes = encode(vote)?;
         self.ask(|done| Job::Put { name: log_writer::VOTE, bytes, done }).await?;
@@ -262,6 +277,13 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 pub(crate) fn read_witness(log: &SegmentedLog) -> Result<BTreeMap<u64, u64>, OpenError> {
     let known = log.read_meta(log_writer::WITNESS);
     Ok(known.map(|bytes| decode(bytes, "what members acknowledged")).transpose()?.unwrap_or_default())
+}
+
+/// None if an older version has stored the indexes.
+fn read_applied(log: &SegmentedLog) -> Option<LogId> {
+    let stored: (BTreeMap<u64, u64>, Option<LogId>) =
+        postcard::from_bytes(log.read_meta(log_writer::WITNESS)?).ok()?;
+    stored.1
 }
 
 pub(crate) fn read_vote(log: &SegmentedLog) -> Result<Option<Vote>, OpenError> {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use openraft::async_runtime::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
@@ -182,17 +183,18 @@ fn raise(map: &mut BTreeMap<u64, u64>, id: u64, index: u64) {
 /// Starts the task that stores the known indexes from time to time. It ends with the node.
 pub(crate) fn keep(node: Weak<Inner>) {
     drop(TypeConfig::spawn(async move {
-        let mut kept = BTreeMap::new();
+        let (mut kept, mut kept_applied) = (BTreeMap::new(), None);
         loop {
             TypeConfig::sleep(KEEP_PERIOD).await;
             let Some(inner) = node.upgrade() else { return };
             inner.witness().retain(&metrics::read(inner.raft()).members.into_keys().collect());
             let known = inner.witness().known();
-            if known == kept || known.len() < 2 {
+            let applied = inner.raft().metrics().borrow_watched().last_applied;
+            if (known == kept && applied == kept_applied) || known.len() < 2 {
                 continue;
             }
-            match inner.log().save_witness(&known).await {
-                Ok(()) => kept = known,
+            match inner.log().save_witness(&known, applied).await {
+                Ok(()) => (kept, kept_applied) = (known, applied),
                 Err(error) => tracing::debug!(%error, "the acknowledged indexes could not be stored"),
             }
         }

@@ -30,7 +30,7 @@ const VOTE_LOOK: Duration = Duration::from_millis(50);
 const STALE_WAIT: Duration = Duration::from_millis(150);
 /// How long a lost quorum is remembered, so that not each read waits for the missing managers.
 const LOSS_REMEMBERED: Duration = Duration::from_secs(10);
-/// How far a stale state may be behind this manager's own log. After a restart, the log is applied only under a leader.
+/// How far a stale state may be behind this manager's own log. After a restart, its last seconds are applied only under a leader.
 const STALE_ENTRIES_MAX: u64 = 64;
 
 /// Too few managers answer to elect a leader.

@@ -121,3 +121,20 @@ async fn a_full_disk_stops_the_manager_and_says_so() {
     assert!(matches!(stopped, ProposeError::Storage(_)), "{stopped:?}");
     assert!(manager.node.metrics().failure.is_some());
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_that_starts_alone_has_the_state_from_before() {
+    let cluster = Cluster::of(3).await;
+    cluster.write_many(0..20).await;
+    cluster.all_equal(20).await;
+    // What was applied is noted every ten seconds.
+    tokio::time::sleep(LIMIT).await;
+    until("the state on a copy of a disk", async || {
+        let mut alone = Cluster::default();
+        alone.start(1, cluster.managers[&1].disk.copy()).await;
+        let lines = alone.managers[&1].ledger.all().len();
+        alone.crash(1).await;
+        (lines == 20).then_some(())
+    })
+    .await;
+}
