@@ -10,6 +10,7 @@ use tokio::sync::watch;
 
 use super::FIRST_TABLE_TIMEOUT;
 use super::zones::Zones;
+use crate::UnreachableTasks;
 
 /// The container that sends a query.
 #[derive(Clone, Debug, Default)]
@@ -57,6 +58,7 @@ pub(crate) struct Directory {
     local: RwLock<BTreeMap<NetworkId, LocalZone>>,
     ready: watch::Sender<bool>,
     turn: AtomicUsize,
+    unreachable: watch::Receiver<UnreachableTasks>,
 }
 
 impl Directory {
@@ -67,7 +69,22 @@ impl Directory {
             local: RwLock::default(),
             ready: watch::Sender::new(ready),
             turn: AtomicUsize::new(0),
+            unreachable: watch::channel(UnreachableTasks::default()).1,
         }
+    }
+
+    /// Makes it leave out the tasks that this node cannot reach. Without managers, they stay in the table.
+    pub(crate) fn avoiding(self, unreachable: watch::Receiver<UnreachableTasks>) -> Self {
+        Self { unreachable, ..self }
+    }
+
+    /// Those of the addresses that can be reached; all if none can.
+    fn reachable<T>(&self, mut found: Vec<(Ipv4Addr, T)>) -> Vec<(Ipv4Addr, T)> {
+        let avoided = &self.unreachable.borrow().avoided;
+        if found.iter().any(|(address, _)| !avoided.contains(address)) {
+            found.retain(|(address, _)| !avoided.contains(address));
+        }
+        found
     }
 
     /// Waits for the first table, up to a time limit.
@@ -125,13 +142,13 @@ impl Directory {
 
     /// The addresses for a name, starting with a different one each time; none if the name is not ours.
     pub(crate) fn addresses(&self, asker: &DnsClient, name: &str) -> Option<Vec<Ipv4Addr>> {
-        let found = self.found(&self.zones(), asker, name)?;
+        let found = self.reachable(self.found(&self.zones(), asker, name)?);
         Some(found.into_iter().map(|(address, _)| address).collect())
     }
 
     /// The corresponding IPv6 addresses; an empty list if the container or the network has no IPv6.
     pub(crate) fn addresses6(&self, asker: &DnsClient, name: &str) -> Option<Vec<Ipv6Addr>> {
-        let found = self.found(&self.zones(), asker, name)?;
+        let found = self.reachable(self.found(&self.zones(), asker, name)?);
         Some(found.into_iter().filter_map(|(_, address6)| address6).filter(|_| asker.ipv6).collect())
     }
 
@@ -255,5 +272,23 @@ mod tests {
         assert_eq!([last("web"), last("alias.front"), last("Web.My.Back")], [Some(1), Some(1), Some(2)]);
         assert_eq!([last("web.back"), last("front"), last("db.front")], [None; 3]);
         assert_eq!(directory.pointer(&asker, [10, 0, 0, 2].into()), Some(Some("web.my.back".into())));
+    }
+
+    #[test]
+    fn unreachable_tasks_are_left_out_unless_there_are_no_others() {
+        let (network, addresses) = (NetworkId::new(1), [2, 3].map(|last| Ipv4Addr::new(10, 0, 0, last)));
+        let (unreachable, receiver) = watch::channel(UnreachableTasks::default());
+        let directory = Directory::new(true).avoiding(receiver);
+        directory.add_container(&addresses.map(|address| NamedAttachment {
+            network,
+            address,
+            address6: None,
+            names: vec!["web".into()],
+        }));
+        let asker = DnsClient { networks: vec![network], ..DnsClient::default() };
+        unreachable.send_modify(|tasks| tasks.avoided = [addresses[0]].into());
+        assert_eq!(directory.addresses(&asker, "web").unwrap(), [addresses[1]]);
+        unreachable.send_modify(|tasks| tasks.avoided = addresses.into());
+        assert_eq!(directory.addresses(&asker, "web").unwrap().len(), 2);
     }
 }
