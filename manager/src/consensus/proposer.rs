@@ -146,9 +146,7 @@ impl Proposer for ForwardingProposer {
                 return Err(Refused::Outdated.into());
             }
         }
-        if self.raft.followed().is_none() {
-            keep_reserve(&self.raft, &command.transaction)?;
-        }
+        keep_reserve(&self.raft, &self.store, &command.transaction)?;
         let bytes = encoded(&self.store, command)?;
         let (began, mut until) = (self.env.uptime(), self.env.now().plus(deadlines::LEADER_WAIT));
         // The rare cases are boxed, so that each write allocates and moves less.
