@@ -52,6 +52,8 @@ pub(super) struct ProxyProcess {
     is_cut_off: bool,
     /// Whether the proxy has `table`.
     is_applied: bool,
+    /// False while the disk refuses it.
+    is_stored: bool,
     pub(super) problems: Vec<RouteProblem>,
     /// The counters as they were last read, by route and version.
     read: BTreeMap<(String, Option<u64>), Traffic>,
@@ -73,6 +75,7 @@ impl ProxyProcess {
             running: None,
             is_cut_off: false,
             is_applied: false,
+            is_stored: true,
             problems: Vec::new(),
             read: BTreeMap::new(),
         };
@@ -119,7 +122,7 @@ impl ProxyProcess {
 
     /// Starts the proxy if it does not run, and applies a table that it lacks.
     pub(super) async fn repair(&mut self) {
-        if !self.has_routes() || self.is_applied {
+        if !self.has_routes() || (self.is_applied && self.is_stored) {
             return;
         }
         let applied = match self.apply().await {
@@ -127,12 +130,24 @@ impl ProxyProcess {
             applied => applied,
         };
         self.is_applied = applied.is_ok();
+        let was_stored = std::mem::replace(&mut self.is_stored, true);
         let problem = |problem| match problem {
-            Problem::Route { id, reason } => RouteProblem { route: id, reason },
-            Problem::Certificate { names, reason } => RouteProblem { route: names.concat(), reason },
+            Problem::Route { id, reason } => Some(RouteProblem { route: id, reason }),
+            Problem::Certificate { names, reason } => Some(RouteProblem { route: names.concat(), reason }),
+            // The routes work, and the disk has a finding of its own.
+            Problem::NotStored { reason } => {
+                if was_stored {
+                    tracing::warn!(
+                        reason,
+                        "the proxy serves, but would lack its latest routes after a reboot"
+                    );
+                }
+                self.is_stored = false;
+                None
+            }
         };
         let problems = match applied {
-            Ok(problems) => problems.into_iter().map(problem).collect(),
+            Ok(problems) => problems.into_iter().filter_map(problem).collect(),
             Err(error) => vec![RouteProblem { route: String::new(), reason: error.to_string() }],
         };
         for RouteProblem { route, reason } in

@@ -225,6 +225,10 @@ pub enum Problem {
         names: Vec<String>,
         reason: String,
     },
+    /// The table is served, but is not on the disk for the time after a reboot.
+    NotStored {
+        reason: String,
+    },
 }
 
 /// Address ranges as texts.

@@ -71,8 +71,10 @@ impl Processes {
 
     pub(super) fn apply(&self, table: &Arc<Table>) -> Result<Vec<Problem>, Error> {
         let mut stored = self.stored.lock();
-        let problems = self.send(table)?;
-        self.store(&mut stored, table)?;
+        let mut problems = self.send(table)?;
+        if let Err(error) = self.store(&mut stored, table) {
+            problems.push(Problem::NotStored { reason: error.to_string() });
+        }
         Ok(problems)
     }
 
