@@ -5,6 +5,9 @@ use std::fmt;
 use skep_model::units::memory_size;
 use skep_model::{NodeState, PortConfig};
 
+/// How Docker Swarm's words for nodes that take no tasks end.
+pub(super) const NOT_AVAILABLE: &str = "not available for new tasks";
+
 /// Why a node cannot get a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
@@ -89,7 +92,7 @@ impl Filter {
     pub(super) fn text(self, count: u32) -> String {
         let nodes = if count == 1 { "node" } else { "nodes" };
         match self {
-            Self::Ready => format!("{count} {nodes} not available for new tasks"),
+            Self::Ready => format!("{count} {nodes} {NOT_AVAILABLE}"),
             Self::Resource => format!("insufficient resources on {count} {nodes}"),
             Self::Plugin => format!("missing plugin on {count} {nodes}"),
             Self::Constraint => format!("scheduling constraints not satisfied on {count} {nodes}"),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use skep_model::TaskError;
 
-use super::refusal::{Filter, Refusal};
+use super::refusal::{Filter, NOT_AVAILABLE, Refusal};
 
 /// The reasons why no node could get a task. The message is Docker Swarm's, followed by the closest node for
 /// each filter with its numbers.
@@ -51,6 +51,17 @@ impl From<Refusals> for TaskError {
     }
 }
 
+/// Whether two errors differ only in figures that change all the time. Why a node is not available does count: one that was down may
+/// be back with a full disk.
+pub(super) fn say_the_same(one: &TaskError, other: &TaskError) -> bool {
+    one.cause() == other.cause() && unavailable_node(one) == unavailable_node(other)
+}
+
+fn unavailable_node(error: &TaskError) -> Option<&str> {
+    let TaskError::NoSuitableNode { filters, examples } = error else { return None };
+    examples.split("; ").nth(filters.split("; ").position(|filter| filter.ends_with(NOT_AVAILABLE))?)
+}
+
 #[cfg(test)]
 mod tests {
     use skep_model::NodeState;
@@ -70,5 +81,15 @@ mod tests {
         let text = "no suitable node (insufficient resources on 3 nodes; 1 node not available for new tasks): \
                     memory: 512 MiB asked, at most 200 MiB free, on c; a is down";
         assert_eq!(TaskError::from(refusals).to_string(), text);
+    }
+
+    #[test]
+    fn a_node_that_is_back_with_a_full_disk_is_news() {
+        let [down, full] = [Refusal::NotReady(NodeState::Down), Refusal::DiskFull].map(|refusal| {
+            let mut refusals = Refusals::default();
+            refusals.add("a", &refusal);
+            TaskError::from(refusals)
+        });
+        assert!(say_the_same(&down, &down) && !say_the_same(&down, &full));
     }
 }

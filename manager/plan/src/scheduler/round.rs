@@ -13,7 +13,7 @@ use super::binding::{Binder, BoundSlot};
 use super::dependencies;
 use super::group::Group;
 use super::node_set::{NodeInfo, NodeSet};
-use super::refusals::Refusals;
+use super::refusals::{Refusals, say_the_same};
 use super::shared_network::{owner_of, with_sharers};
 use crate::allocator::{Addresses, prepared_node, static_places};
 use crate::comeback::DependencyWait;
@@ -281,7 +281,7 @@ fn assigned(
 /// Updates the reason in the task's status, unless only the numbers in it have changed.
 fn refused(task: &Task, error: &TaskError) -> Option<Change> {
     let waiting = task.status.state == TaskState::Pending && task.networks.is_empty();
-    if waiting && task.status.error.as_ref().is_some_and(|known| known.cause() == error.cause()) {
+    if waiting && task.status.error.as_ref().is_some_and(|known| say_the_same(known, error)) {
         return None;
     }
     let status = TaskStatus {
