@@ -69,8 +69,9 @@ impl Directories {
         for part in PARTS.iter().chain(&LATER_PARTS) {
             remove(&self.data_root.join(part))?;
         }
-        let membership = [skep_files::temporary_path(&self.membership()), self.membership()];
-        for file in [self.keys(), self.firewall(), self.audit_position()].into_iter().chain(membership) {
+        let sign_of_life = self.data_root.join(skep_engine::SIGN_OF_LIFE);
+        let files = [self.keys(), self.firewall(), self.audit_position(), self.membership(), sign_of_life];
+        for file in files.into_iter().flat_map(|file| [skep_files::temporary_path(&file), file]) {
             ignore_missing(fs::remove_file(&file)).map_err(DaemonError::file("remove", &file))?;
         }
         if let Err(error) = fs::remove_dir(&self.data_root) {

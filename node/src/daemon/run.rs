@@ -21,7 +21,7 @@ use crate::api::host::host;
 use crate::config::directories::Directories;
 use crate::config::options::DaemonOptions;
 use crate::error::DaemonError;
-use crate::housekeeping::{disk, image_budget, kept_logs, old_releases, usage};
+use crate::housekeeping::{disk, image_budget, kept_logs, old_releases, uptime, usage};
 use crate::member::running::Departure;
 use crate::membership::resume::resume;
 use crate::state::node::Node;
@@ -105,6 +105,7 @@ async fn serve(
     }
     let history = History::new(node.directories.usage());
     let _usage = env.spawn("usage", usage::record(Arc::downgrade(&node), env.clone(), history));
+    let _uptime = env.spawn("uptime", uptime::record(Arc::downgrade(&node), env.clone()));
     let shutdown = Shutdown::new();
 
     let serving = env.spawn("api", skep_api::serve(host, env.clone(), listeners, remote, shutdown.clone()));
@@ -122,6 +123,7 @@ async fn serve(
         tracing::info!("some API calls were interrupted");
     }
     drop(sockets);
+    uptime::note_stop(&node).await;
     node.stop(departure).await;
     Ok(node.successor.clone())
 }

@@ -5,4 +5,5 @@ pub(crate) mod disk;
 pub(crate) mod image_budget;
 pub(crate) mod kept_logs;
 pub(crate) mod old_releases;
+pub(crate) mod uptime;
 pub(crate) mod usage;

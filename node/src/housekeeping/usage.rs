@@ -49,9 +49,6 @@ pub(crate) fn read(
     let work = move || {
         let (at, now) = (clock.uptime(), clock.now());
         let (node, disk_size_bytes) = of_host(&data_root);
-        if let Some(engine) = &engine {
-            engine.note_uptime();
-        }
         let usages = engine.iter().flat_map(|engine| engine.containers.meter.usages());
         let containers =
             usages.map(|(one, usage)| (one.info.id.clone(), of_container(&one, &usage, now))).collect();

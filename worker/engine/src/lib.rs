@@ -69,6 +69,7 @@ pub use error::{AttachError, EngineError};
 pub use event::{EngineEvent, EngineEvents};
 pub use host::disk_space::DiskSpace;
 pub use host::disk_users::DiskUser;
+pub use host::downtime::SIGN_OF_LIFE;
 pub use host::facts::read_host_facts;
 pub use host::kernel::missing_kernel_features;
 pub use images::{ImageSearch, Images, SwarmImages};
