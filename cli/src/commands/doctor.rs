@@ -1,11 +1,15 @@
 //! `skep doctor`.
 
+use std::time::Duration;
+
 use clap::Args;
 use serde_json::Value;
 use skep_client::{Client, Failure};
 use skep_rest::Diagnosis;
 
 use crate::output;
+
+const PING_PATIENCE: Duration = Duration::from_secs(10);
 
 /// Check the swarm for problems: each node tests itself and its connections to other nodes. Shows the cause
 /// of each fault and how to fix it.
@@ -34,8 +38,14 @@ impl Doctor {
 
     /// Prints all findings, but fails only for faults at the places that `counts` accepts.
     pub(crate) async fn run_for(self, client: &Client, counts: impl Fn(&str) -> bool) -> Result<(), Failure> {
-        let value: Value =
-            if self.repair { client.post("/doctor", &()).await? } else { client.get("/doctor").await? };
+        let asking = async {
+            if self.repair { client.post("/doctor", &()).await } else { client.get("/doctor").await }
+        };
+        let value: Value = tokio::select! {
+            answer = asking => answer?,
+            // Over ssh, the user may be typing a password.
+            failure = until_daemon_hangs(client), if client.is_local() => return Err(failure),
+        };
         let found: Diagnosis = serde_json::from_value(value.clone())
             .map_err(|error| Failure::operation("the daemon's answer to /doctor cannot be read", error))?;
         if self.json {
@@ -52,6 +62,18 @@ impl Doctor {
             .iter()
             .any(|finding| (finding.is_fault() || (self.strict && finding.outage)) && counts(&finding.place));
         if faults { Err(Failure::FaultsFound) } else { Ok(()) }
+    }
+}
+
+/// Ends when the daemon does not even answer a ping. Alerts about a silent node send people here.
+async fn until_daemon_hangs(client: &Client) -> Failure {
+    loop {
+        tokio::time::sleep(PING_PATIENCE).await;
+        if tokio::time::timeout(PING_PATIENCE, client.ping()).await.is_err() {
+            let advice = "it hangs, or is still starting. Read its log with \"journalctl -u skep -e\"; \"systemctl restart skep\" \
+                          leaves containers running";
+            return Failure::operation("the daemon does not answer", advice);
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Finds what a name means. People name a container, a task or a service without saying which it is.
 
 use skep_client::{Client, Failure, Query};
-use skep_rest::{ContainerInspect, Service, Task};
+use skep_rest::{ContainerInspect, ErrorCode, Service, Task};
 
 use super::service::exec::running_task;
 use super::stack_services::of_stack;
@@ -33,6 +33,10 @@ pub(crate) async fn find(client: &Client, name: &str) -> Result<NamedObject, Fai
     };
     let service = match client.get::<Box<Service>>(&format!("/services/{segment}")).await {
         Ok(service) if service.spec.name == name => return Ok(NamedObject::Service(service)),
+        // Each further question would wait for a leader again.
+        Err(no_quorum @ Failure::Daemon { code: ErrorCode::NoQuorum | ErrorCode::Unavailable, .. }) => {
+            return container.map(NamedObject::Container).map_err(|_| no_quorum);
+        }
         other => other,
     };
     if let Ok(services) = of_stack(client, name).await

@@ -5,13 +5,17 @@ use skep_rest::Service;
 
 /// Completes "To fix it: ".
 pub(super) fn fix(service: &Service, error: Option<TaskErrorKind>) -> String {
+    let container = &service.spec.task_template.container_spec;
+    let has_files = container.secrets.iter().flatten().next().is_some()
+        || container.configs.iter().flatten().next().is_some();
+    let files = if has_files { ", and the content of its secrets and configs" } else { "" };
     match (path_in_file(service), error.and_then(compose_key)) {
         _ if is_rotation(service) => {
             "check the new content of the secret, and run skep secret update again".into()
         }
         (Some(path), Some(key)) => format!("check {path}.{key} in the compose file, and run skep up again"),
         (Some(path), None) => format!(
-            "check image, command and environment of {path} in the compose file, and run skep up again"
+            "check image, command and environment of {path} in the compose file{files}, and run skep up again"
         ),
         _ if error == Some(TaskErrorKind::BindSourceMissing) => {
             "create the path on the node of that task, or add a constraint for a node that has it".to_owned()
