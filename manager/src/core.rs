@@ -151,6 +151,19 @@ impl Core {
         self.slot.dispatcher()
     }
 
+    /// Sends alerts whenever this manager leads, until the future is dropped.
+    pub fn send_alerts(
+        &self,
+        courier: Arc<dyn crate::alerts::Courier>,
+    ) -> futures::future::BoxFuture<'static, ()> {
+        Box::pin(crate::alerts::while_leading(
+            self.env.clone(),
+            self.store().clone(),
+            self.slot.clone(),
+            courier,
+        ))
+    }
+
     pub(crate) fn slot(&self) -> &LeaderSlot {
         &self.slot
     }

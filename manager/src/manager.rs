@@ -14,7 +14,7 @@ use skep_runtime::{Env, Latest, Shutdown, Task};
 use thiserror::Error;
 
 use crate::access::autolock::Locking;
-use crate::alerts::{Courier, LeaderLookout, QuorumLookout, Rounds};
+use crate::alerts::{Courier, QuorumLookout, Rounds};
 use crate::backups::{Vault, keep_saving, keep_verifying};
 use crate::ca::Ca;
 use crate::consensus::quorum::Quorum;
@@ -217,25 +217,12 @@ impl Manager {
 
     /// Sends alerts whenever this manager leads, or has no quorum. `file` is for what it has sent without one.
     pub fn look_after_alerts(&mut self, courier: Arc<dyn Courier>, file: PathBuf) {
-        let (env, store, slot) = (self.env.clone(), Arc::clone(self.core.store()), self.core.slot().clone());
+        let (env, store) = (self.env.clone(), Arc::clone(self.core.store()));
         let (quorum, raft_id) = (self.core.quorum(), self.core.raft().id());
         let lookout =
             Arc::new(QuorumLookout { env: env.clone(), quorum, store: store.clone(), raft_id, file });
-        let own = Rounds { env, store, courier, lookout };
-        let watching = self.env.spawn("quorum alerts", own.clone().run());
-        let leading = async move {
-            loop {
-                slot.until_leading().await;
-                let Some(dispatcher) = slot.dispatcher() else { continue };
-                let term = dispatcher.proxies();
-                let rounds = Rounds { lookout: Arc::new(LeaderLookout(dispatcher)), ..own.clone() };
-                tokio::select! {
-                    biased;
-                    () = slot.until_without(&term) => {}
-                    () = rounds.run() => {}
-                }
-            }
-        };
+        let leading = self.core.send_alerts(courier.clone());
+        let watching = self.env.spawn("quorum alerts", Rounds { env, store, courier, lookout }.run());
         self.alerting = vec![watching, self.env.spawn("alerts", leading)];
     }
 

@@ -122,4 +122,6 @@ pub use shared_network::SharedNetworks;
 pub use steps::{Steps, cancelled_step};
 pub use take_back::taken_back;
 pub use update::{Staleness, Updater, judge_canary};
-pub use volumes::{VolumeRecords, copied_files, fit_together, groups, is_host_path, task_data, user_of};
+pub use volumes::{
+    VolumeRecords, copied_files, fit_together, fits_elsewhere, groups, is_host_path, task_data, user_of,
+};

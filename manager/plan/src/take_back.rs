@@ -6,10 +6,11 @@ use std::sync::Arc;
 use skep_model::{Availability, Change, Node, StopReason, Task, TaskError, TaskState, Timestamp, limits};
 use skep_store::View;
 
+use crate::comeback::is_on_standby;
 use crate::new_task::{dismiss, goal};
+use crate::restart::is_server;
 use crate::slots::emptied_because;
 use crate::update::Staleness;
-use crate::volumes::Slot;
 use crate::volumes::groups::Holds;
 
 /// The changes that make these tasks wanted again and remove their successors. They must be written together with the
@@ -24,10 +25,7 @@ pub fn taken_back(view: &View, node: &Node, now: Timestamp) -> Vec<Change> {
         let is_over = node.status.lease_expired && view.task_spec(task).is_some_and(|spec| spec.is_leased());
         let runs = matches!(task.status.state, TaskState::Starting | TaskState::Running)
             && !is_over
-            && Slot::of_task(view, task).is_none_or(|slot| {
-                slot.records().all(|record| record.node == node.id)
-                    && slot.mounts.iter().all(|it| holds.get(node.id, &it.name).is_none())
-            });
+            && holds.may_write(view, task, node.id);
         runs && task.desired == TaskState::Shutdown && task.dismissed.as_ref().is_some_and(|it| it.why == why)
     };
     let mut slots = BTreeSet::new();
@@ -42,7 +40,13 @@ pub fn taken_back(view: &View, node: &Node, now: Timestamp) -> Vec<Change> {
             [next] => {
                 let replaces_it = next.restarts.as_ref().is_some_and(|it| it.replaces == Some(task.id));
                 let waits_for_it = matches!(next.status.error.as_deref(), Some(TaskError::RunLost { .. }));
-                !next.is_given() && (replaces_it || waits_for_it)
+                if next.is_given() {
+                    // To stop it would leave its clients without a server until the successor is ready.
+                    let has_its_address = !next.networks.iter().any(|place| task.networks.contains(place));
+                    is_on_standby(view, task) && is_server(view, service) && has_its_address
+                } else {
+                    replaces_it || waits_for_it
+                }
             }
             _ => false,
         };

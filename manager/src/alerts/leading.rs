@@ -5,12 +5,31 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use skep_model::{AlertHistory, Alerting, Change, Transaction};
 use skep_plan::alerts::Survey;
-use skep_store::{View, WriteError};
+use skep_runtime::Env;
+use skep_store::{Store, View, WriteError};
 
 use super::rounds::Lookout;
+use super::{Courier, Rounds};
 use crate::dispatcher::Dispatcher;
+use crate::leader::LeaderSlot;
 
-pub(crate) struct LeaderLookout(pub(crate) Arc<Dispatcher>);
+/// Makes the leader's rounds in each term in which this manager leads. Runs until it is dropped.
+pub(crate) async fn while_leading(env: Env, store: Arc<Store>, slot: LeaderSlot, courier: Arc<dyn Courier>) {
+    loop {
+        slot.until_leading().await;
+        let Some(dispatcher) = slot.dispatcher() else { continue };
+        let term = dispatcher.proxies();
+        let lookout = Arc::new(LeaderLookout(dispatcher));
+        let rounds = Rounds { env: env.clone(), store: store.clone(), courier: courier.clone(), lookout };
+        tokio::select! {
+            biased;
+            () = slot.until_without(&term) => {}
+            () = rounds.run() => {}
+        }
+    }
+}
+
+struct LeaderLookout(Arc<Dispatcher>);
 
 #[async_trait]
 impl Lookout for LeaderLookout {

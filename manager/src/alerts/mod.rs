@@ -19,6 +19,6 @@ mod rounds;
 mod rounds_test;
 
 pub use courier::Courier;
-pub(crate) use leading::LeaderLookout;
+pub(crate) use leading::while_leading;
 pub(crate) use quorum::QuorumLookout;
-pub(crate) use rounds::Rounds;
+pub(crate) use rounds::{Rounds, survey_pause};

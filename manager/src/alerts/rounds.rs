@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use skep_model::{AlertHistory, Alerting, Channel, Notice, Receiver};
 use skep_plan::alerts::{AlertPlanner, Survey};
 use skep_runtime::{Env, Task};
-use skep_store::Store;
+use skep_store::{Store, View};
 
 use super::Courier;
 
@@ -22,6 +22,11 @@ const SAVE_TIMEOUT: Duration = Duration::from_secs(3);
 const HEARTBEAT: Duration = Duration::from_secs(52);
 /// A receiver that fails is tried after a quarter of the time that it has failed, and at least this often.
 const RETRY_LONGEST: Duration = Duration::from_secs(300);
+
+/// The time between two surveys of this swarm.
+pub(crate) fn survey_pause(view: &View) -> Duration {
+    PAUSE + PAUSE_FOR_A_NODE * u32::try_from(view.nodes().count()).unwrap_or(u32::MAX)
+}
 
 /// Finds problems, and keeps the history of their alerts.
 #[async_trait]
@@ -95,8 +100,8 @@ impl Rounds {
                     attempts.insert(receiver.id, Attempt { receiver: receiver.clone(), began, task });
                 }
             }
-            let nodes = u32::try_from(self.store.view().nodes().count()).unwrap_or(u32::MAX);
-            self.env.sleep(PAUSE + PAUSE_FOR_A_NODE * nodes).await;
+            let pause = survey_pause(&self.store.view());
+            self.env.sleep(pause).await;
         }
     }
 

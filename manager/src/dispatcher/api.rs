@@ -42,6 +42,8 @@ pub struct Dispatcher {
     admission: Admission,
     status: StatusWriter,
     pub(super) checkups: Arc<Checkups>,
+    /// The findings that dashboards got last, with the uptime then.
+    pub(super) routine: tokio::sync::Mutex<Option<(Duration, skep_model::Diagnosis)>>,
     pub(super) notes: Arc<HostNotes>,
     calls: Arc<CallQueue>,
     pub(super) images: ImageCatalogue,
@@ -77,6 +79,7 @@ impl Dispatcher {
             admission,
             status,
             checkups,
+            routine: Default::default(),
             notes,
             calls,
             images,
@@ -196,6 +199,11 @@ impl Dispatcher {
     /// The images used by services.
     pub(crate) fn named_images(&self) -> Vec<String> {
         needed::images(&self.writer.view())
+    }
+
+    /// The images that have last worked with some data, also those of removed services.
+    pub(crate) fn data_images(&self) -> Vec<String> {
+        needed::data_images(&self.writer.view())
     }
 
     /// The volumes of a node that services need.

@@ -337,6 +337,7 @@ fn swarm_view(view: &View, node: NodeId) -> Option<SwarmView> {
         certificate: node.certificate.clone(),
         has_routes: view.has_routes(),
         hands_over: node.status.shutting_down && node.is_draining(),
+        knows_of_shutdown: node.status.message == skep_model::NodeMessage::ShuttingDown,
         volumes: Some(skep_plan::groups::duties(view, node.id, login)),
     })
 }

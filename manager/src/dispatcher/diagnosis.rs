@@ -67,6 +67,19 @@ impl Dispatcher {
         surveyed(&self.evidence(&self.writer.view(), connected, answers))
     }
 
+    /// The findings of a recent survey. However many ask, they cause no more surveys than alerts do.
+    pub(crate) async fn routine_findings(&self) -> Diagnosis {
+        let mut last = self.routine.lock().await;
+        if let Some((at, diagnosis)) = &*last
+            && self.env.uptime() < *at + crate::alerts::survey_pause(&self.writer.view())
+        {
+            return diagnosis.clone();
+        }
+        let diagnosis = Diagnosis { findings: self.survey().await.findings, ..Diagnosis::default() };
+        *last = Some((self.env.uptime(), diagnosis.clone()));
+        diagnosis
+    }
+
     /// Writes only while this manager leads.
     pub(crate) fn writer(&self) -> &StoreWriter {
         &self.writer

@@ -22,6 +22,8 @@ pub struct Needed {
     /// The ids of this node's images from registries that it may prune all the same, because the swarm does not rely on it
     /// for them. An older leader names none.
     pub spare_images: Vec<String>,
+    /// The images that have last worked with some data. A service that is deployed again after its removal gets its own back.
+    pub data_images: Vec<String>,
     /// Names of volumes.
     pub volumes: Vec<String>,
 }
@@ -35,7 +37,13 @@ pub(crate) fn images(view: &View) -> Vec<String> {
     images.into_iter().map(str::to_owned).collect()
 }
 
-/// The volumes that these specs name, and those that a slot of a service has on this node.
+/// See [`Needed::data_images`].
+pub(super) fn data_images(view: &View) -> Vec<String> {
+    let images: BTreeSet<&String> = view.volumes().map(|record| &record.image).collect();
+    images.into_iter().filter(|image| !image.is_empty()).cloned().collect()
+}
+
+/// The volumes that the specs which may run again name, and those that a slot of a service has on this node.
 pub(super) fn volumes(view: &View, node: NodeId) -> Vec<String> {
     let specs = view.references().filter(Reference::is_needed);
     let named = specs.flat_map(|it| it.spec.slot_volumes(it.service.unwrap_or(ServiceId::new(0)), 1));
@@ -54,7 +62,8 @@ pub async fn needed(contacts: &Contacts) -> Result<Needed, NoLeader> {
         let mut request = Request::new(v1::NamedImagesRequest {});
         request.set_timeout(CALL_TIMEOUT);
         let answer = DispatcherClient::new(channel).named_images(request).await?.into_inner();
-        Ok(Needed { images: answer.images, spare_images: answer.spare_images, volumes: answer.volumes })
+        let v1::NamedImagesResponse { images, spare_images, data_images, volumes } = answer;
+        Ok(Needed { images, spare_images, data_images, volumes })
     });
     asked.await
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, NodeId, Object, Task, TaskId, TaskReport, TaskStatus, Timestamp, Transaction, limits,
+    Change, NodeId, Object, Task, TaskId, TaskMessage, TaskReport, TaskStatus, Timestamp, Transaction, limits,
 };
 use skep_runtime::Env;
 use skep_store::{ProposeError, StoreWriter, View, WriteError};
@@ -96,13 +96,30 @@ fn change(view: &View, task: TaskId, node: NodeId, status: &TaskStatus, now: Tim
     status.at = view.node(node).map_or(status.at, |node| node.status.leader_time(status.at, now));
     let same_state = status.state == known.status.state && !known.status.state.is_ended();
     if same_state {
-        // A restarted agent reports the state that it found, with a new time. Keep the earlier one.
-        status.at = known.status.at;
+        merge_start(&known.status, &mut status);
+    }
+    if let Some(container) = &mut status.container {
+        container.fills_new_data &= skep_plan::stores_releases(view);
     }
     super::ports::merge(view, &known.status, &mut status);
     merge_running_time(view, &known.status, &mut status);
     let is_new = known.status.state.may_become(status.state) || (same_state && known.status != status);
     is_new.then(|| Change::Update(Object::Task(Arc::new(Task { status, ..Task::clone(known) }))))
+}
+
+/// A restarted agent reports the state that it found with a new time, and counts its own restarts of the task from 0. So the known
+/// time stays, unless the node has restarted the task since, and the count never falls.
+fn merge_start(known: &TaskStatus, reported: &mut TaskStatus) {
+    let pid = |status: &TaskStatus| status.container.as_ref()?.pid;
+    let (before, counted) = (known.local_restarts(), reported.local_restarts());
+    if counted > before || (counted > 0 && pid(reported) != pid(known)) {
+        reported.message = TaskMessage::RestartedLocally { times: counted.max(before.saturating_add(1)) };
+        return;
+    }
+    reported.at = known.at;
+    if before > 0 && (counted > 0 || reported.message == TaskMessage::Started) {
+        reported.message = known.message.clone();
+    }
 }
 
 /// Keeps what the node has reported before: a restarted agent counts from 0.
@@ -117,4 +134,33 @@ fn merge_running_time(view: &View, known: &TaskStatus, reported: &mut TaskStatus
         container.monitored_ms.max(before)
     };
     container.may_take_over &= container.monitored_ms.is_some();
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_model::ContainerStatus;
+
+    use super::*;
+
+    #[test]
+    fn local_restarts_add_up_across_restarts_of_the_agent() {
+        let mut known = TaskStatus::default();
+        // The process and the agent's count; then the report with which the task has last started, and all restarts.
+        let reports = [(10, 2, (1, 2)), (10, 0, (1, 2)), (11, 1, (3, 3)), (11, 1, (3, 3))];
+        for (number, (pid, times, expected)) in (1..).zip(reports) {
+            let mut reported = TaskStatus {
+                at: Timestamp::from_nanos(number),
+                message: if times == 0 {
+                    TaskMessage::Started
+                } else {
+                    TaskMessage::RestartedLocally { times }
+                },
+                container: Some(Box::new(ContainerStatus { pid: Some(pid), ..ContainerStatus::default() })),
+                ..TaskStatus::default()
+            };
+            merge_start(&known, &mut reported);
+            assert_eq!((reported.at.as_nanos(), reported.local_restarts()), expected);
+            known = reported;
+        }
+    }
 }

@@ -15,6 +15,7 @@ pub async fn ask(contacts: &Contacts, inquiry: Inquiry) -> Result<Diagnosis, NoL
     let form = v1::DoctorRequest {
         repair: inquiry == Inquiry::Repair,
         recall: inquiry.is_passive(),
+        routine: inquiry == Inquiry::Routine,
         overlaps: inquiry == Inquiry::Overlaps,
     };
     let asked = contacts.ask_leader(|channel| async move {

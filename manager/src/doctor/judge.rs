@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use skep_model::{Check, Diagnosis, Finding, NodeReport};
 use skep_plan::alerts::Survey;
+use skep_store::View;
 
 use super::{Evidence, nodes, overlaps, paths, services};
 
@@ -46,12 +47,26 @@ pub(crate) fn recalled(evidence: &Evidence<'_>) -> Diagnosis {
 }
 
 /// The result for a member that no manager answers: what it found itself, and why the managers do not answer.
-pub fn without_managers(name: &str, report: NodeReport, reason: &str, took: Duration) -> Diagnosis {
-    let mut findings = vec![
-        Finding::fault(Check::Managers, format!("no manager answers, so only this node was checked: {reason}"))
+/// `own_state` is that of its own manager, if it has one.
+pub fn without_managers(
+    name: &str,
+    own_state: Option<&View>,
+    report: NodeReport,
+    reason: &str,
+    took: Duration,
+) -> Diagnosis {
+    let (first, path_fix) = if own_state.is_some() {
+        let first = Finding::fault(Check::Managers, "this manager has no quorum, so only this node was checked")
+            .cause(format!("the other managers are down, or this one cannot reach them: {reason}"))
+            .fix("start the managers that are down, and allow incoming TCP port 2377 on all; \"skep node ls\" shows which do not answer");
+        (first, "start that host, or repair the network between the two")
+    } else {
+        let first = Finding::fault(Check::Managers, format!("no manager answers, so only this node was checked: {reason}"))
             .cause("there is no leader, the managers are down, or this node cannot reach them")
-            .fix("run \"skep node ls\" and \"skep doctor\" on a manager; allow incoming TCP port 2377 on all managers"),
-    ];
+            .fix("run \"skep node ls\" and \"skep doctor\" on a manager; allow incoming TCP port 2377 on all managers");
+        (first, "run \"skep doctor\" on a manager, which knows both sides")
+    };
+    let mut findings = vec![first];
     let silent = report.paths.iter().filter(|path| path.is_silent());
     findings.extend(silent.map(|path| {
         let outside = if path.outside {
@@ -59,12 +74,11 @@ pub fn without_managers(name: &str, report: NodeReport, reason: &str, took: Dura
         } else {
             "its host does not answer either"
         };
-        Finding::fault(
-            Check::Paths,
-            format!("no tunnel packets come back from node {}; {outside}", path.peer),
-        )
-        .cause("the tunnel's UDP port (4789 by default) is blocked, or the host is off or disconnected")
-        .fix("run \"skep doctor\" on a manager, which knows both sides")
+        let known = own_state.and_then(|view| view.node(path.peer));
+        let peer = known.map_or_else(|| path.peer.to_string(), |node| node.description.hostname.clone());
+        Finding::fault(Check::Paths, format!("no tunnel packets come back from node {peer}; {outside}"))
+            .cause("the tunnel's UDP port (4789 by default) is blocked, or the host is off or disconnected")
+            .fix(path_fix)
     }));
     let pairs = report.paths.len();
     findings.extend(report.findings);

@@ -268,7 +268,7 @@ fn clocks_certificates_and_what_nodes_say_of_themselves_are_reported() {
 #[test]
 fn a_node_without_managers_tells_what_it_knows() {
     let report = NodeReport { paths: vec![silent(2), sound(3)], ..NodeReport::default() };
-    let diagnosis = without_managers("host1", report, "10.0.0.1:2377: no answer", Duration::ZERO);
+    let diagnosis = without_managers("host1", None, report, "10.0.0.1:2377: no answer", Duration::ZERO);
     let found = texts(&diagnosis.findings);
     assert_eq!((found.len(), diagnosis.nodes, diagnosis.pairs), (2, 1, 2));
     assert!(

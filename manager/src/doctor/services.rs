@@ -33,13 +33,17 @@ fn of_stack(view: &View, name: &str) -> Option<Finding> {
     Some(Finding::warning(Check::Services, failed).cause(cause).fix(fix).at(name).about("deployment"))
 }
 
-/// Secrets and configs stay off workers' disks. That matters if the loss of one manager leaves the swarm without a leader.
+/// Some tasks need a manager after a reboot. That matters if the loss of one manager leaves the swarm without a leader.
 fn needs_manager_to_start(view: &View, service: &Service) -> Option<Finding> {
     let (name, container) = (&service.spec.name, &service.spec.task.container);
-    if (container.secrets.is_empty() && container.configs.is_empty())
-        || service.spec.mode.is_job()
-        || view.managers().count() >= 3
-    {
+    let reason = if !container.secrets.is_empty() || !container.configs.is_empty() {
+        "its secrets and configs are not stored on workers"
+    } else if service.spec.volume_policies.iter().any(|policy| policy.copies > 0) {
+        "only managers know whether its volumes have failed over"
+    } else {
+        return None;
+    };
+    if service.spec.mode.is_job() || view.managers().count() >= 3 {
         return None;
     }
     let alive = view.wanted_tasks(service.id).filter(|task| !task.status.state.is_ended());
@@ -47,7 +51,7 @@ fn needs_manager_to_start(view: &View, service: &Service) -> Option<Finding> {
     let failed =
         format!("after a reboot of {}, service {name} waits for a manager", worker.description.hostname);
     let finding = Finding::warning(Check::Managers, failed)
-        .cause("its secrets and configs are not stored on workers, and the swarm cannot spare a manager")
+        .cause(format!("{reason}, and the swarm cannot spare a manager"))
         .fix("promote nodes until there are three managers");
     Some(finding.at(name).about("secrets").advice())
 }

@@ -144,7 +144,7 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         request: Request<v1::DoctorRequest>,
     ) -> Result<Response<v1::DoctorResponse>, Status> {
         let peer = self.authorizer.member(&request)?;
-        let v1::DoctorRequest { repair, recall, overlaps } = request.into_inner();
+        let v1::DoctorRequest { repair, recall, overlaps, routine } = request.into_inner();
         if repair && peer.role != NodeRole::Manager {
             return Err(Status::permission_denied(
                 "only a manager may start a repair: run this command on a manager",
@@ -152,6 +152,7 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         }
         let dispatcher = self.dispatcher()?;
         let diagnosis = match (recall, overlaps) {
+            (true, _) if routine => dispatcher.routine_findings().await,
             (true, true) => dispatcher.overlaps(),
             (true, false) => dispatcher.recall(),
             (false, _) => dispatcher.doctor(repair).await,
@@ -206,6 +207,7 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         let (peer, dispatcher) = (self.authorizer.member(&request)?, self.dispatcher()?);
         let (images, volumes) = (dispatcher.named_images(), dispatcher.named_volumes(peer.node));
         let spare_images = dispatcher.spare_images(peer.node);
-        Ok(Response::new(v1::NamedImagesResponse { images, volumes, spare_images }))
+        let data_images = dispatcher.data_images();
+        Ok(Response::new(v1::NamedImagesResponse { images, volumes, spare_images, data_images }))
     }
 }

@@ -9,7 +9,7 @@ use super::table::backends;
 const REQUESTS_MIN: u64 = 20;
 
 /// The routes that fail most of a meaningful number of requests, each with its service.
-pub fn error_problems<'v>(view: &'v View, proxies: &ProxyStatus) -> Vec<(&'v Service, Finding)> {
+pub(super) fn error_problems<'v>(view: &'v View, proxies: &ProxyStatus) -> Vec<(&'v Service, Finding)> {
     let failing =
         proxies.traffic.iter().filter(|it| it.traffic.requests >= REQUESTS_MIN && fails(&it.traffic));
     let failing: std::collections::BTreeMap<_, _> = failing.map(|it| (&it.route, &it.traffic)).collect();

@@ -59,7 +59,6 @@ pub fn route_state(
 ) -> RouteState {
     let ports = backends(view, service, route).iter().map(|backend| backend.port).collect();
     let mut state = RouteState { ports, ..RouteState::default() };
-    let name = route.name();
     match route.certificate.as_ref().or_else(|| own_secret(view, &route.host)) {
         _ if route.plain => {}
         Some(secret) => {
@@ -76,18 +75,32 @@ pub fn route_state(
     }
     state.findings.extend(super::basic_auth::unsupported_hash(view, route));
     state.findings.extend(super::redirect::redirect_loop(view, route));
-    for NodeProblem { node: id, problem } in
-        problems.iter().filter(|it| ["", &name, &route.host].contains(&it.problem.route.as_str()))
-    {
+    state.findings.extend(proxy_problems(view, route, problems));
+    state
+}
+
+/// The faults that keep requests from ready tasks, or show that these fail them, each with its service.
+pub fn request_problems<'v>(view: &'v View, proxies: &ProxyStatus) -> Vec<(&'v Service, Finding)> {
+    let mut found = super::error_problems(view, proxies);
+    for (service, route) in view.routes() {
+        found.extend(
+            proxy_problems(view, route, &proxies.problems).next().map(|finding| (&**service, finding)),
+        );
+    }
+    found
+}
+
+/// A finding for each node that cannot serve the route.
+fn proxy_problems(view: &View, route: &Route, problems: &[NodeProblem]) -> impl Iterator<Item = Finding> {
+    let name = route.name();
+    let own = problems.iter().filter(move |it| ["", &name, &route.host].contains(&it.problem.route.as_str()));
+    own.map(|NodeProblem { node: id, problem }| {
         let node = view.node(*id).map_or_else(|| id.to_string(), |node| node.description.hostname.clone());
         let what = if problem.route.is_empty() { "routes" } else { &problem.route };
         let finding =
             Finding::fault(Check::Services, format!("node {node} cannot serve {what}")).about(what).on([*id]);
-        state.findings.push(
-            finding.cause(&problem.reason).fix("fix the cause; the node retries automatically").at(&node),
-        );
-    }
-    state
+        finding.cause(&problem.reason).fix("fix the cause; the node retries automatically").at(&node)
+    })
 }
 
 impl RouteState {

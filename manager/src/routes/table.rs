@@ -51,6 +51,10 @@ impl Table {
                 self.names.keys().copied().chain(view.routed_services().map(|service| service.id)).collect()
             }
         };
+        // A task is on standby only while its node has its data.
+        if has_changed(Kind::Volume) || has_changed(Kind::VolumeGroup) {
+            changed.extend(self.routes.values().filter(|route| route.awaits_task).map(|route| route.service));
+        }
         let mut known = 0;
         while changed.len() > known {
             known = changed.len();

@@ -16,7 +16,10 @@ use crate::state::node::Node;
 pub(crate) async fn check(node: &Node, inquiry: Inquiry) -> Result<Diagnosis, HostError> {
     let began = node.env.uptime();
     let took = || node.env.uptime().saturating_sub(began);
-    let member = node.state.member(|member| (member.contacts(), Arc::clone(&member.engine)));
+    let member = node
+        .state
+        .member(|member| (!member.removed).then(|| (member.contacts(), Arc::clone(&member.engine))))
+        .flatten();
     match member {
         Some(member) => Ok(as_member(node, member, inquiry, took).await),
         None if inquiry.is_passive() => Ok(Diagnosis::default()),
@@ -60,7 +63,9 @@ async fn as_member(
         Err(error) => {
             // The error already says for each manager why it does not answer.
             let report = engine.check(&Checkup::default()).await;
-            without_managers(&node.facts.hostname, report, &error.to_string(), took())
+            let own_state =
+                node.state.member(|member| Some(member.manager.as_ref()?.control().view())).flatten();
+            without_managers(&node.facts.hostname, own_state.as_ref(), report, &error.to_string(), took())
         }
     }
 }
@@ -68,8 +73,7 @@ async fn as_member(
 async fn alone(node: &Node, took: impl Fn() -> Duration) -> Diagnosis {
     let (engine, firewall) = (node.engine.running(), node.setup.engine.firewall);
     let found = check_host(&node.env, &node.directories.data_root, firewall, engine.as_deref()).await;
-    let found =
-        found.into_iter().chain(unreadable_images(&node.images)).chain(judge_state(&node.state.get()));
+    let found = found.into_iter().chain(unreadable_images(&node.images)).chain(judge_state(node));
     let mut findings: Vec<_> = found.map(|finding| finding.at(&node.facts.hostname)).collect();
     findings.sort();
     let checks = u32::try_from(Check::ALONE.len()).unwrap_or(u32::MAX);
@@ -77,9 +81,16 @@ async fn alone(node: &Node, took: impl Fn() -> Duration) -> Diagnosis {
 }
 
 /// Why a member of a swarm does not take part in it.
-fn judge_state(state: &LocalNodeState) -> Option<Finding> {
+fn judge_state(node: &Node) -> Option<Finding> {
     let finding = Finding::fault(Check::Managers, "this node does not take part in its swarm");
-    match state {
+    if node.state.member(|member| member.removed) == Some(true) {
+        return Some(
+            finding
+                .cause("it was removed from the swarm")
+                .fix("run \"skep swarm leave --force\" on this host; it can then join again"),
+        );
+    }
+    match &node.state.get() {
         LocalNodeState::Locked(_) => {
             Some(finding.cause("it is locked").fix("run \"skep swarm unlock\" on this host"))
         }

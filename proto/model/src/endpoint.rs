@@ -233,5 +233,6 @@ pub struct Backend {
     /// True if it may receive new connections.
     pub ready: bool,
     /// True if managers have lost its node. It gets connections from the nodes that still reach it, while no backend is ready.
+    /// Together with `ready`, it marks the successor of such a task that is still starting, and so comes after it.
     pub standby: bool,
 }

@@ -17,7 +17,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1088,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1089,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );
@@ -155,6 +155,7 @@ fn has_open_ports(status: &TaskStatus) -> bool {
 fn for_format_10(object: &Object) -> Option<&'static str> {
     let is_monitored =
         |status: &TaskStatus| status.container.iter().any(|it| it.monitored_ms.is_some() || it.may_take_over);
+    let fills_new_data = |status: &TaskStatus| status.container.iter().any(|it| it.fills_new_data);
     match object {
         // A setting in its spec may need a later format.
         Object::Service(own) if own.spec.needed_format().0 > Cluster::FORMAT_RELEASE_STATES => None,
@@ -170,6 +171,8 @@ fn for_format_10(object: &Object) -> Option<&'static str> {
         }
         Object::Task(own) if is_monitored(&own.status) => Some("the running time of a task"),
         Object::TaskRecord(own) if is_monitored(&own.status) => Some("the running time of a task"),
+        Object::Task(own) if fills_new_data(&own.status) => Some("the age of a task's data"),
+        Object::TaskRecord(own) if fills_new_data(&own.status) => Some("the age of a task's data"),
         Object::Secret(own) if !own.purged.is_empty() => Some("the record of a purge"),
         Object::Config(own) if !own.purged.is_empty() => Some("the record of a purge"),
         Object::StackRevision(own) if own.accepts_unhealthy => {

@@ -3,9 +3,10 @@
 #[cfg(test)]
 mod tests {
     use std::fs;
+    use std::process::Command;
     use std::time::{Duration, SystemTime};
 
-    use skep_harness::{Cluster, Host, Ran, until};
+    use skep_harness::{Cluster, Host, Load, Ran, until};
 
     /// Deploys the project `shop`. Its services may merge `*quick`.
     fn up(host: &Host, services: &str) {
@@ -73,7 +74,7 @@ mod tests {
         let services = r#"
   web: {<<: *quick, command: [sh, -c, "busybox httpd; until [ -e /end ]; do sleep 0.2; done"], ports: ["8080:80"], restart: on-failure}
   pool: {<<: *quick, command: [sleep, "600"], mem_limit: 16m, memswap_limit: 16m, restart: always}
-  report: {<<: *quick, command: [sleep, "600"], deploy: {mode: replicated-job}, x-skep: {schedule: "@every 1h"}}
+  report: {<<: *quick, command: [sh, -c, "until [ -e /end ]; do sleep 0.2; done; echo no orders; exit 3"], restart: "no", deploy: {mode: replicated-job}, x-skep: {schedule: "@every 1h"}}
 "#;
         up(&host, services);
         skep(&host, "job run -d shop_report").ok();
@@ -94,6 +95,16 @@ mod tests {
         assert!(skep(&host, "events --since 10m --until 0s --filter event=oom").ok().contains("shop_pool"));
         skep(&host, "start shop").ok();
         assert!(!skep(&host, "stack ls").ok().contains("down"));
+        let web = skep(&host, "ps -q -f name=shop_web").ok();
+        for (command, state) in [("pause", "is paused"), ("unpause", "shop_web is ok")] {
+            host.skep(&[command, web.trim()]).ok();
+            until("why follows", || skep(&host, "why shop_web").out.contains(state).then_some(()));
+        }
+        let report = skep(&host, "ps -q -f name=shop_report").ok();
+        host.skep(&["exec", report.trim(), "busybox", "touch", "/end"]);
+        until("the job is quoted", || {
+            skep(&host, "doctor").out.contains("its last line: no orders").then_some(())
+        });
     }
 
     #[test]
@@ -104,12 +115,15 @@ mod tests {
   db:
     image: skep/whoami
     volumes: [rows:/rows]
+    configs: [settings]
     x-skep: {http: "http://test"}
     deploy: {placement: {constraints: [node.hostname == host1]}}
   web: {<<: *quick, command: [sleep, "600"]}
 volumes: {rows: }
+configs: {settings: {content: fast}}
 "#;
         up(cluster.host(0), services);
+        assert!(skep(cluster.host(0), "doctor").out.contains("service shop_db waits for a manager"));
         cluster.host_mut(1).kill_daemon();
         let host = cluster.host(0);
         let ask = || skep(host, "exec -T web busybox timeout 3 wget -qO- http://db");
@@ -128,7 +142,7 @@ volumes: {rows: }
     }
 
     #[test]
-    fn the_images_of_forgotten_releases_go_and_a_users_stay() {
+    fn the_images_of_forgotten_releases_go_but_not_those_of_users_or_of_data() {
         let mut host = host_with_busybox();
         let release = |number: u32| {
             let build = format!(r#"{{dockerfile_inline: "FROM busybox\nENV RELEASE={number}"}}"#);
@@ -142,6 +156,14 @@ volumes: {rows: }
         (1..=2).for_each(release);
         skep(&host, "tag web:2 web:good").ok();
         skep(&host, "down").ok();
+        let build = r#"{dockerfile_inline: "FROM busybox\nENV RELEASE=db"}"#;
+        up(
+            &host,
+            &format!(
+                " {{db: {{<<: *quick, image: 'web:db', build: {build}, volumes: ['rows:/rows'], command: [sleep, '600']}}}}\nvolumes: {{rows: }}"
+            ),
+        );
+        skep(&host, "down").ok();
         (3..=4).for_each(release);
         host.stop_daemon();
         for config in fs::read_dir(host.path("data/images/configs")).unwrap() {
@@ -150,6 +172,64 @@ volumes: {rows: }
         }
         host.start();
         until("the first image is gone", || (skep(&host, "image inspect web:1").code != 0).then_some(()));
-        skep(&host, "image inspect busybox web:good web:3 web:4").ok();
+        skep(&host, "image inspect busybox web:good web:db web:3 web:4").ok();
+    }
+
+    #[test]
+    fn replicas_spread_again_after_a_reboot_without_a_failed_request() {
+        let mut cluster = Cluster::new(1, 1);
+        up(
+            cluster.host(0),
+            " {web: {image: skep/whoami, x-skep: {http: 'http://test'}, deploy: {replicas: 2}}}",
+        );
+        let tasks_on = |host: &Host| host.skep(&["ps", "-q"]).ok().lines().count();
+        // The second time, it has no tasks to wait for. Managers must hear of its shutdown all the same.
+        for _ in 0..2 {
+            cluster.host(1).skep(&["system", "drain"]).ok();
+            cluster.host_mut(1).kill_everything();
+            let status = skep(cluster.host(0), "node inspect -f {{.Status.Message}} host1").ok();
+            assert!(status.contains("shut"), "{status}");
+            assert_eq!(tasks_on(cluster.host(0)), 2);
+            cluster.host_mut(1).start();
+            cluster.until_ready();
+        }
+        let (host, other) = (cluster.host(0), cluster.host(1));
+        let load = Load::start(&host.namespaces().host(), &[(host.namespaces().address(), 80).into()], 20);
+        // The other host must have been steady for a minute.
+        std::thread::sleep(Duration::from_secs(50));
+        until("each host has one", || ([host, other].map(tasks_on) == [1, 1]).then_some(()));
+        assert_eq!(load.count().1, [""; 0]);
+    }
+
+    #[test]
+    fn a_database_waits_for_the_disk_of_its_path() {
+        let mut host = host_with_busybox();
+        // The host's own directory is in memory, where nothing counts as data.
+        let on_disk = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        let (disk, point) = (on_disk.path().to_owned(), host.path("mnt"));
+        fs::create_dir(&point).unwrap();
+        let attach =
+            || assert!(Command::new("mount").arg("--bind").args([&disk, &point]).status().unwrap().success());
+        let detach = || assert!(Command::new("umount").arg("-l").arg(&point).status().unwrap().success());
+        attach();
+        let command = "[sh, -c, 'printf x >>/rows/starts; exec sleep 600']";
+        up(
+            &host,
+            &format!(
+                " {{db: {{<<: *quick, command: {command}, volumes: ['{}:/rows'], restart: always}}}}",
+                point.display()
+            ),
+        );
+        until("it is data", || skep(&host, "volume ls --swarm").ok().contains("shop_db.1").then_some(()));
+        host.kill_everything();
+        detach();
+        host.start();
+        until("it says why", || {
+            skep(&host, "why shop_db").out.contains("nothing is mounted at").then_some(())
+        });
+        assert!(!point.join("starts").exists());
+        attach();
+        until("it is back", || (fs::read(disk.join("starts")).unwrap() == b"xx").then_some(()));
+        detach();
     }
 }

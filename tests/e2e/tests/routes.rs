@@ -266,6 +266,18 @@ secrets: {users: {external: true}}";
             let said = host.skep(command).out;
             assert!(said.contains(problem) && said.contains("skep stack rollback shop"), "{said}");
         }
+        assert!(host.skep(&["stack", "ls"]).ok().contains(&format!("degraded: {problem}")));
+        until("the dashboard has the row and the finding", || {
+            let mut curl = std::process::Command::new("curl");
+            curl.args(["-sN", "-m", "2", "--unix-socket"])
+                .arg(host.socket())
+                .arg("http://skep/overview?usage=1");
+            let lines = String::from_utf8(curl.output().unwrap().stdout).unwrap();
+            ["Cause", "Failed"]
+                .iter()
+                .all(|key| lines.contains(&format!(r#""{key}":"{problem}"#)))
+                .then_some(())
+        });
         host.skep(&["stack", "rollback", "shop"]).ok();
         let said = host.skep(&["why", "shop"]).ok();
         assert!(!said.contains(problem) && !said.contains("skep stack rollback"), "{said}");

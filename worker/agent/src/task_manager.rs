@@ -183,7 +183,8 @@ impl TaskManager {
             };
             seen = version;
             self.status.message = message;
-            if self.status.state == TaskState::Running {
+            let is_left_unhealthy = matches!(self.status.message, TaskMessage::NeverHealthy { .. });
+            if self.status.state == TaskState::Running || is_left_unhealthy {
                 let known = self.status.container.as_deref().cloned().unwrap_or_default();
                 let ContainerStatus { monitored_ms, may_take_over, .. } = known;
                 self.status.container = controller

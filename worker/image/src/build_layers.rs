@@ -1,5 +1,6 @@
 //! The layers that a build makes and needs.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::{self, BufWriter, ErrorKind, Read};
 use std::path::{Path, PathBuf};
@@ -8,6 +9,7 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use skep_model::ImageReference;
 
+use crate::building::CACHE_OF_LABEL;
 use crate::config::ConfigFile;
 use crate::new_layers::{ExpectedLayer, NewLayers};
 use crate::outline::write_plain;
@@ -120,20 +122,46 @@ impl BuildLayers {
 
     /// Keeps the layers that this build made for later ones. An image with the label [`BUILD_LABEL`] holds them.
     ///
+    /// `release` is the id of the image that was built, if that is for a release. The layers expire with it, so those that the build has
+    /// found in the cache are kept once more.
+    ///
     /// # Errors
     /// When the store cannot be written.
-    pub fn remember(&self) -> Result<(), Error> {
-        let made = self.layers.made_here();
+    pub fn remember(&self, release: Option<&str>) -> Result<(), Error> {
+        let mut made = self.layers.made_here();
+        let mut labels = BTreeMap::from([(BUILD_LABEL.to_owned(), "layers".to_owned())]);
+        if let Some(id) = release {
+            labels.insert(CACHE_OF_LABEL.to_owned(), id.to_owned());
+            let mut inherited = self.found_in_other_caches(id);
+            inherited.retain(|layer| made.iter().all(|own| own.name != layer.name));
+            made.append(&mut inherited);
+        }
         if made.is_empty() {
             return Ok(());
         }
-        let labels = [(BUILD_LABEL.to_owned(), "layers".to_owned())].into();
         let config = Config { labels, ..Config::default() };
         let diff_ids = made.iter().map(|layer| format!("sha256:{}", layer.name)).collect();
         let comment = "layers for later builds".to_owned();
         let raw = ConfigFile::new(&config, Timestamp::now().to_string(), diff_ids, comment).bytes()?;
         let _change = self.layers.place()?;
-        self.store.reported(self.store.keep(&raw, made, &[])).map(drop)
+        let cache = self.store.reported(self.store.keep(&raw, made, &[]))?;
+        self.store.set_for_release(&cache, release.is_some())
+    }
+
+    /// The layers that this build has used, and that so far only the caches of other releases keep.
+    fn found_in_other_caches(&self, release: &str) -> Vec<Layer> {
+        let cached = |is_own: bool| {
+            let layers = self
+                .store
+                .select(|image| ((image.cache_of()? == release) == is_own).then(|| image.layers.clone()));
+            BTreeSet::from_iter(layers.into_iter().flatten())
+        };
+        let (own, others) = (cached(true), cached(false));
+        others
+            .difference(&own)
+            .filter(|name| self.layers.has_found(name))
+            .filter_map(|name| self.layers.find(name))
+            .collect()
     }
 }
 
@@ -184,7 +212,7 @@ mod tests {
         assert_eq!(fs::read(build.dir(&layers[1]).join("b")).unwrap(), b"b");
         let gone = build.compose(config, &["c".to_owned()], &[]).unwrap_err().to_string();
         assert!(gone.contains("build again"), "{gone}");
-        build.remember().unwrap();
+        build.remember(None).unwrap();
         assert_eq!(store.list().iter().filter(|image| image.is_build_layer()).count(), 1);
         assert!(store.send("shop:1").unwrap().is_original());
     }
@@ -212,7 +240,7 @@ mod tests {
         let store = ImageStore::open(&home.path().join("store")).unwrap();
         let first = BuildLayers::new(&store);
         let layer = first.take(&dir(home.path(), "a")).unwrap();
-        first.remember().unwrap();
+        first.remember(None).unwrap();
         drop(first);
         let second = BuildLayers::new(&store);
         assert!(second.has(&layer));

@@ -8,8 +8,15 @@ use crate::{Error, Image, ImageStore, unpack};
 
 /// The label of images that only keep layers for later builds.
 pub const BUILD_LABEL: &str = "skep.build";
+/// Their label with the id of the image that the build has made, if that was for a release.
+pub(crate) const CACHE_OF_LABEL: &str = "skep.build.image";
 
 impl Image {
+    /// The id of the release's image with which these layers expire.
+    pub(crate) fn cache_of(&self) -> Option<&str> {
+        self.config.labels.get(CACHE_OF_LABEL).map(String::as_str)
+    }
+
     /// Whether it only keeps layers for later builds.
     pub fn is_build_layer(&self) -> bool {
         self.config.labels.contains_key(BUILD_LABEL)

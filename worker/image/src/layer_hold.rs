@@ -37,6 +37,10 @@ impl LayerHold {
         Some(layer)
     }
 
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.names.lock().contains(name)
+    }
+
     /// Protects a layer that was just added to the store.
     pub(crate) fn add(&self, layer: &Layer) {
         let mut held = self.store.held();

@@ -57,6 +57,11 @@ impl NewLayers {
         self.made().get(name).map(|made| made.place.join("root")).filter(|place| place.exists())
     }
 
+    /// Whether [`Self::find`] has found this layer in the store.
+    pub(crate) fn has_found(&self, name: &str) -> bool {
+        self.hold.has(name)
+    }
+
     /// The layers that the store did not have.
     pub(crate) fn made_here(&self) -> Vec<Layer> {
         self.made().values().map(|made| made.layer.clone()).collect()

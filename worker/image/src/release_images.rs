@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use skep_model::ImageName;
 
@@ -49,32 +49,42 @@ impl ImageStore {
         }
     }
 
-    /// The ids of the releases' images that are not needed, and were last stored or used before `unused_since`.
-    ///
-    /// One with a tag expires only once another image of its repository is needed, so a stack that is down finds its images again.
-    pub fn expired(&self, unused_since: SystemTime, is_needed: impl Fn(&Image) -> bool) -> Vec<String> {
-        let (needed, mut others): (Vec<Image>, Vec<Image>) = self.list().into_iter().partition(is_needed);
-        let names = needed.iter().flat_map(|image| image.references.iter().chain(&image.repository_digests));
-        let in_use: BTreeSet<&str> = names.map(|name| ImageName::split(name).repository).collect();
-        let is_idle = |image: &Image| {
-            let last_use =
-                fs::metadata(store_files::config(self.root(), &image.id)).and_then(|found| found.modified());
-            last_use.is_ok_and(|at| at < unused_since)
-        };
-        others.retain(|image| {
-            let is_superseded =
-                image.references.iter().all(|tag| in_use.contains(ImageName::split(tag).repository));
-            image.for_release && is_superseded && is_idle(image)
-        });
-        others.into_iter().map(|image| image.id.0).collect()
+    /// How long ago the image was last stored or used. Blocks.
+    pub fn idle_time(&self, id: &ImageId, now: SystemTime) -> Duration {
+        let last_use = fs::metadata(store_files::config(self.root(), id)).and_then(|found| found.modified());
+        last_use.ok().and_then(|at| now.duration_since(at).ok()).unwrap_or_default()
     }
+
+    /// The ids of the releases' images that are old and not needed, and of the caches of their builds.
+    ///
+    /// One with a name expires only once another image of its repository is needed, so a stack that is down finds its images again.
+    pub fn expired(
+        &self,
+        is_old: impl Fn(&Image) -> bool,
+        is_needed: impl Fn(&Image) -> bool,
+    ) -> Vec<String> {
+        let (caches, images): (Vec<Image>, Vec<Image>) =
+            self.list().into_iter().partition(Image::is_build_layer);
+        let in_use: BTreeSet<&str> =
+            images.iter().filter(|image| is_needed(image)).flat_map(repositories).collect();
+        let (mut expired, kept): (Vec<&Image>, Vec<&Image>) = images.iter().partition(|image| {
+            let is_superseded = repositories(image).all(|repository| in_use.contains(repository));
+            image.for_release && !is_needed(image) && is_superseded && is_old(image)
+        });
+        let kept: BTreeSet<&str> = kept.iter().map(|image| image.id.0.as_str()).collect();
+        expired.extend(caches.iter().filter(|cache| cache.cache_of().is_some_and(|id| !kept.contains(id))));
+        expired.into_iter().map(|image| image.id.0.clone()).collect()
+    }
+}
+
+fn repositories(image: &Image) -> impl Iterator<Item = &str> {
+    image.references.iter().chain(&image.repository_digests).map(|name| ImageName::split(name).repository)
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
+    use crate::BuildLayers;
 
     #[test]
     fn only_superseded_images_of_releases_expire() {
@@ -102,11 +112,38 @@ mod tests {
         old.sort();
         let running = release("running", "web:3");
 
-        let (now, hour) = (SystemTime::now(), Duration::from_secs(3600));
-        assert_eq!(store.expired(now + hour, |image| image.id.0 == running), old);
-        assert!(
-            store.expired(now - hour, |image| image.id.0 == running).is_empty(),
-            "a deployment may be on its way"
+        assert_eq!(store.expired(|_| true, |image| image.id.0 == running), old);
+        assert!(store.expired(|_| false, |image| image.id.0 == running).is_empty());
+    }
+
+    #[test]
+    fn the_cache_of_a_build_goes_with_its_image_but_for_the_layers_that_later_builds_use() {
+        let home = tempfile::tempdir().unwrap();
+        let store = ImageStore::open(&home.path().join("store")).unwrap();
+        let layer = |build: &BuildLayers, content: &str| {
+            fs::create_dir(home.path().join(content)).unwrap();
+            fs::write(home.path().join(content).join(content), content).unwrap();
+            build.copy(&home.path().join(content)).unwrap()
+        };
+        let release = |build: BuildLayers, content: &str| {
+            let (known, code) = (store.known_images(), layer(&build, content));
+            let config = serde_json::json!({ "os": "linux" });
+            let id = build.compose(config, std::slice::from_ref(&code), &["web".parse().unwrap()]).unwrap().0;
+            build.remember(Some(&id)).unwrap();
+            known.mark_if_new(&id);
+            (id, code)
+        };
+        let (first, second) = (BuildLayers::new(&store), BuildLayers::new(&store));
+        let compiler = layer(&first, "compiler");
+        let (_, old_code) = release(first, "v1");
+        assert!(second.has(&compiler));
+        let (running, new_code) = release(second, "v2");
+        store
+            .prune(&store.expired(|_| true, |image| image.id.0 == running), |image| !image.for_release)
+            .unwrap();
+        assert_eq!(
+            [compiler, old_code, new_code].map(|name| BuildLayers::new(&store).has(&name)),
+            [true, false, true]
         );
     }
 }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    DependencyCondition, NodeState, Service, Task, TaskError, TaskErrorKind, TaskMessageKind, TaskState,
-    Timestamp,
+    Dependency, DependencyCondition, NodeState, Service, Task, TaskError, TaskErrorKind, TaskMessageKind,
+    TaskState, Timestamp,
 };
 use skep_store::View;
 
@@ -38,10 +38,7 @@ impl DependencyWait {
             return None;
         }
         let killed = replaced.and_then(|id| view.task(id)).filter(|old| old.was_killed_with_host());
-        // After a shutdown, the task is much older than its first chance to start.
-        let ready_nodes = view.nodes().filter(|node| node.status.state == NodeState::Ready);
-        let since = ready_nodes.map(|node| node.status.since).fold(task.meta.created_at, Ord::max);
-        dependencies(view, task).find_map(|(service, condition)| {
+        dependencies(view, task).find_map(|(service, &Dependency { condition, .. })| {
             let mut failures = view.failed_after(service.id, task.meta.created_at);
             if failures.any(|failed| !failed.was_killed_with_host()) {
                 return None;
@@ -55,9 +52,17 @@ impl DependencyWait {
                 new_release: false,
                 goal: goal.into(),
             };
-            Some(Self { reason, until: since.wait_end(longest, now)? })
+            Some(Self { reason, until: first_chance(view, task, service).wait_end(longest, now)? })
         })
     }
+}
+
+/// Since when the task and this dependency could start. After a shutdown, that is much later than the task's creation.
+fn first_chance(view: &View, task: &Task, dependency: &Service) -> Timestamp {
+    let tasks = in_same_slot(view, task).chain(view.service_tasks(dependency.id));
+    let nodes = tasks.filter_map(|other| view.node(other.node?));
+    let ready = nodes.filter(|node| node.status.state == NodeState::Ready);
+    ready.map(|node| node.status.since).fold(task.meta.created_at, Ord::max)
 }
 
 /// How long a task of a dependency is worth waiting for; none if it meets the condition. `killed` is the waiting task's
@@ -99,10 +104,13 @@ pub(crate) fn was_dependency_down(view: &View, task: &Task, at: Timestamp) -> bo
 }
 
 /// Since when all dependencies of the task have had a ready task; none while one is down. What a node had before it was away counts
-/// only from its return.
+/// only from its return. One that is optional, or stopped on purpose, may never come back, and is not waited for.
 pub(super) fn dependencies_up_since(view: &View, task: &Task) -> Option<Timestamp> {
     let mut latest = Timestamp::NEVER;
-    for (service, _) in dependencies(view, task) {
+    for (service, dependency) in dependencies(view, task) {
+        if !dependency.required || is_stopped(service) {
+            continue;
+        }
         let ready = view.wanted_tasks(service.id).filter(|theirs| is_ready(view, theirs));
         let since =
             ready.filter_map(|theirs| Some(theirs.status.at.max(view.node(theirs.node?)?.status.since)));
@@ -147,13 +155,13 @@ fn was_down(view: &View, service: &Service, at: Timestamp) -> bool {
 fn dependencies<'v>(
     view: &'v View,
     task: &Task,
-) -> impl Iterator<Item = (&'v Service, DependencyCondition)> + use<'v> {
+) -> impl Iterator<Item = (&'v Service, &'v Dependency)> + use<'v> {
     let declared = view.task_spec(task).into_iter().flat_map(|spec| &spec.depends_on);
     declared.filter_map(|dependency| {
         let service = view.service_named(&dependency.service)?;
         let ends = dependency.condition == DependencyCondition::CompletedSuccessfully
             || service.spec.mode.is_job()
             || (has_finished(view, service) && !is_server(view, service));
-        (!ends).then_some((&**service, dependency.condition))
+        (!ends).then_some((&**service, dependency))
     })
 }

@@ -3,10 +3,11 @@
 //! Often only the daemon is silent, and its containers work. Managers cannot tell, but each node's probes can. So nodes send
 //! connections to such a task while they reach its host and its service has no ready task.
 
-use skep_model::{Availability, Node, NodeMessage, NodeState, StopReason, Task, TaskErrorKind, TaskState};
+use skep_model::{Availability, Node, NodeMessage, NodeState, StopReason, Task, TaskState};
 use skep_store::View;
 
 use crate::handover::has_data;
+use crate::volumes::groups::Holds;
 
 /// Whether the node is down for lack of heartbeats alone, and no operator has given it up.
 pub fn is_only_silent(node: &Node) -> bool {
@@ -18,11 +19,15 @@ pub fn is_only_silent(node: &Node) -> bool {
 /// Whether the task was running when its node fell silent, and nothing has taken its place. One with a lease never counts: it is
 /// about to be killed.
 pub fn is_on_standby(view: &View, task: &Task) -> bool {
-    let is_silent = task.node.and_then(|id| view.node(id)).is_some_and(|node| is_only_silent(node));
-    if !is_silent
+    let Some(node) = task.node.and_then(|id| view.node(id)) else { return false };
+    if !is_only_silent(node)
         || task.status.state != TaskState::Running
         || view.task_spec(task).is_none_or(|spec| spec.is_leased())
     {
+        return false;
+    }
+    // What it wrote after a failover or restore has begun would be lost.
+    if !Holds::of(view).may_write(view, task, node.id) {
         return false;
     }
     // Its successor comes only with the next write.
@@ -38,13 +43,5 @@ pub fn is_on_standby(view: &View, task: &Task) -> bool {
     if next.restarts.as_ref().is_none_or(|history| history.replaces != Some(task.id)) {
         return false;
     }
-    // What it wrote after a failover has begun would be lost.
-    let fails_over = next.status.error.as_ref().is_some_and(|error| {
-        matches!(error.kind(), TaskErrorKind::VolumeBusy | TaskErrorKind::VolumeBeingRecovered)
-    });
-    if next.is_given() {
-        next.status.state < TaskState::Running && !has_data(view, task)
-    } else {
-        !fails_over
-    }
+    !next.is_given() || (next.status.state < TaskState::Running && !has_data(view, task))
 }

@@ -74,11 +74,15 @@ fn try_again(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, p
 
 /// None if the task may be filling an empty volume. Its successor would take half an import for a whole one.
 fn time_allowed(view: &View, task: &Task) -> Option<Duration> {
+    if task.status.container.as_ref().is_some_and(|container| container.fills_new_data) {
+        return None;
+    }
     let predecessor = task.restarts.as_ref().and_then(|history| view.task(history.replaces?));
     let twice_as_long = predecessor.and_then(|old| time_given(old)).unwrap_or_default().saturating_mul(2);
     if !has_data(view, task) {
         return Some(twice_as_long.clamp(FIRST, LONG));
     }
+    // Older nodes do not say whether data is new.
     let mut on_same_node = view.slot_tasks(task.service, task.slot).filter(|other| other.node == task.node);
     let has_served_here = on_same_node.any(|other| has_run(other) || time_given(other).is_some());
     has_served_here.then_some(twice_as_long.max(LONG))

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use skep_model::{
     MountRole, RestartCondition, RunResult, Service, Task, TaskErrorKind, TaskMessageKind, TaskState,
-    Timestamp, UpdateState, Volume, directory_volume,
+    TaskStatus, Timestamp, UpdateState, Volume, directory_volume,
 };
 use skep_store::View;
 
@@ -47,6 +47,7 @@ pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> 
         gave_up.map(|task| Problem::NotRestarted { last: task.status.clone() }),
         failing,
         stuck,
+        paused_task(view, service),
         out_of_memory(view, service, now),
         has_restart_loop(view, service, now).then_some(Problem::RestartLoop),
         left.map(|(_, warning)| Problem::DataLeftBehind { warning }),
@@ -97,13 +98,35 @@ fn failing_tasks(view: &View, service: &Service, now: Timestamp) -> Option<Probl
     if last.status.state == TaskState::Rejected {
         return Some(Problem::Rejected { last: last.status.clone() });
     }
-    let first =
-        failed.iter().find(|task| task.id != last.id && last.status.at.since(task.status.at) < SLOW_LOOP);
     Some(Problem::Crashing {
         last: last.status.clone(),
-        first: first.map(|task| task.status.clone()),
+        first: first_failure(view, service, &failed),
         next_attempt_in: next_attempt.map(|at| at.since(now)),
     })
+}
+
+/// The failure with which the present series began; none if there was only one. `failed` has the tasks that are still there. A
+/// quick loop has pushed its first one out of the slot's history before anybody looks, so the records of deleted tasks count too.
+fn first_failure(view: &View, service: &Service, failed: &[&Arc<Task>]) -> Option<TaskStatus> {
+    let deleted = view.task_records().filter(|record| {
+        (record.service, record.spec_version) == (service.id, service.spec_version)
+            && record.status.state == TaskState::Failed
+            && !record.status.container.as_ref().is_some_and(|container| container.killed_with_host)
+    });
+    let mut all =
+        Vec::from_iter(deleted.map(|record| &record.status).chain(failed.iter().map(|task| &task.status)));
+    all.sort_by_key(|status| status.at);
+    match all.chunk_by(|earlier, later| later.at.since(earlier.at) < SLOW_LOOP).next_back()? {
+        [first, _, ..] => Some(TaskStatus::clone(first)),
+        _ => None,
+    }
+}
+
+fn paused_task(view: &View, service: &Service) -> Option<Problem> {
+    let task =
+        view.wanted_tasks(service.id).find(|task| task.status.message.kind() == TaskMessageKind::Paused)?;
+    let container = task.status.container.as_ref()?.id.chars().take(12).collect();
+    Some(Problem::Paused { container, host: view.node(task.node?)?.description.hostname.clone() })
 }
 
 fn out_of_memory(view: &View, service: &Service, now: Timestamp) -> Option<Problem> {

@@ -35,7 +35,7 @@ fn of_problem(view: &View, service: &Service, problem: &Problem) -> Finding {
 
 fn of_shortfall(view: &View, service: &Service, shortfall: &Shortfall, cause: Option<Problem>) -> Finding {
     let name = &service.spec.name;
-    let finding = match cause {
+    let mut finding = match cause {
         Some(problem) => {
             let finding = of_problem(view, service, &problem);
             let failed = format!("{} ({} of {} ready)", finding.failed, shortfall.ready, shortfall.wanted);
@@ -47,6 +47,9 @@ fn of_shortfall(view: &View, service: &Service, shortfall: &Shortfall, cause: Op
             .at(name)
             .about(shortfall.code()),
     };
+    if view.service_tasks(service.id).any(|task| crate::is_on_standby(view, task)) {
+        finding.cause += "; if only that node's daemon is silent, its task there still serves";
+    }
     let nodes = BTreeSet::from_iter(finding.nodes.iter().chain(&shortfall.lost_nodes).copied());
     Finding { is_outage: shortfall.is_outage(), nodes: nodes.into_iter().collect(), ..finding }
 }

@@ -65,6 +65,11 @@ pub enum Problem {
     OutOfMemory {
         task: TaskStatus,
     },
+    /// Somebody has paused the container of a task. It still gets its share of the connections.
+    Paused {
+        container: String,
+        host: String,
+    },
     DataLeftBehind {
         warning: String,
     },
@@ -90,6 +95,7 @@ impl Problem {
             Self::Blocked { .. } | Self::Rejected { .. } => "blocked",
             Self::RestartLoop => "restart-loop",
             Self::OutOfMemory { .. } => "out-of-memory",
+            Self::Paused { .. } => "paused",
             Self::DataLeftBehind { .. } => "data-left-behind",
             Self::Outdated { .. } => "outdated",
         }
@@ -106,7 +112,17 @@ impl Problem {
         let is_fault = matches!(self, Self::RunFailed { .. }) && service.spec.schedule.is_some();
         let finding = if is_fault { Finding::fault } else { Finding::warning };
         let finding = finding(Check::Services, self.headline(name)).about(self.code());
-        finding.cause(self.to_string()).fix(self.fix(view, service)).at(name)
+        finding.cause(self.cause(view, service)).fix(self.fix(view, service)).at(name)
+    }
+
+    /// The record of a run has no output, so that comes from the first of its tasks that has failed.
+    fn cause(&self, view: &View, service: &Service) -> String {
+        let Self::RunFailed { run } = self else { return self.to_string() };
+        let of_run = view.failed_tasks(service.id).filter(|task| task.meta.created_at >= run.started_at);
+        match of_run.min_by_key(|task| task.status.at).and_then(|task| last_line(&task.status)) {
+            Some(line) => format!("{self}; its last line: {line}"),
+            None => self.to_string(),
+        }
     }
 
     fn headline(&self, name: &str) -> String {
@@ -132,6 +148,7 @@ impl Problem {
             Self::NeverHealthy { .. } => format!("a task of service {name} has never been healthy"),
             Self::Blocked { .. } | Self::Rejected { .. } => format!("a task of service {name} cannot start"),
             Self::RestartLoop => format!("service {name} is restarted again and again"),
+            Self::Paused { .. } => format!("a task of service {name} does not answer"),
             Self::DataLeftBehind { .. } => format!("service {name} has left data behind"),
             Self::Outdated { .. } => format!("a task of service {name} has missed an update"),
         }
@@ -176,6 +193,7 @@ impl Problem {
                 )
             }
             Self::OutOfMemory { .. } => "raise its memory limit, or let it start fewer processes".into(),
+            Self::Paused { container, host } => format!("run \"skep unpause {container}\" on {host}"),
             Self::Outdated { host } => format!("make room on {host}; the task is then updated"),
             Self::NoEndpoint { .. }
             | Self::Blocked { .. }
@@ -209,6 +227,7 @@ impl fmt::Display for Problem {
                 }
             }
             Self::NotRestarted { last } if last.state == TaskState::Complete => out.write_str("its program has exited with code 0"),
+            Self::Paused { container, host } => write!(out, "container {container} on {host} is paused"),
             Self::OutOfMemory { task } => task.message.fmt(out),
             Self::Rejected { last } | Self::NotRestarted { last } => out.write_str(&failure_summary(last)),
             Self::NeverHealthy { task, .. } => write!(out, "it is {}", task.message),
@@ -228,12 +247,12 @@ pub fn failure_summary(status: &TaskStatus) -> String {
     if !is_explained && status.container.as_ref().is_some_and(|container| container.killed_with_host) {
         return format!("{error}: it ended with its host or its keeper");
     }
-    match status
-        .container
-        .as_ref()
-        .and_then(|container| container.log_tail.iter().rfind(|line| !line.trim().is_empty()))
-    {
+    match last_line(status) {
         Some(line) => format!("{error}; its last line: {line}"),
         None => error,
     }
+}
+
+fn last_line(status: &TaskStatus) -> Option<&String> {
+    status.container.as_ref()?.log_tail.iter().rfind(|line| !line.trim().is_empty())
 }

@@ -69,7 +69,7 @@ impl ServiceHealth {
             Some(crash) if matches!(state, ServiceState::Ok | ServiceState::RolledBack) => {
                 let cause = match crash {
                     Problem::NotRestarted { .. } => format!("it is not restarted: {crash}"),
-                    Problem::OutOfMemory { .. } => crash.to_string(),
+                    Problem::OutOfMemory { .. } | Problem::Paused { .. } => crash.to_string(),
                     _ => format!("its tasks keep crashing: {crash}"),
                 };
                 Self { state: ServiceState::Failing, count: String::new(), cause, ..health }
@@ -78,6 +78,11 @@ impl ServiceHealth {
             // A task that is stopping still counts as running.
             None if state == ServiceState::Ok && health.shortfall.is_some() => {
                 Self { state: ServiceState::Waiting, ..health }
+            }
+            None if state == ServiceState::Updating
+                && health.shortfall.as_ref().is_some_and(Shortfall::is_outage) =>
+            {
+                Self { cause: format!("it is down; {}", health.cause), ..health }
             }
             None => health,
         }
@@ -107,6 +112,7 @@ impl ServiceHealth {
                         | Problem::Rejected { .. }
                         | Problem::NotRestarted { .. }
                         | Problem::OutOfMemory { .. }
+                        | Problem::Paused { .. }
                 )
         })
     }

@@ -29,5 +29,5 @@ pub use host_paths::is_host_path;
 pub use project_files::copied_files;
 pub use records::VolumeRecords;
 pub(crate) use slot::Slot;
-pub use slot::{fit_together, task_data, user_of};
+pub use slot::{fit_together, fits_elsewhere, task_data, user_of};
 pub(crate) use writers::{stopping_writer, write_together};

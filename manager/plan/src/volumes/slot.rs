@@ -291,6 +291,12 @@ pub fn fit_together(view: &View, specs: &[&ServiceSpec]) -> bool {
         .any(|node| matchers.iter().all(|matcher| matcher.node(node)))
 }
 
+/// Whether another node than this one meets the constraints of the service.
+pub fn fits_elsewhere(view: &View, spec: &ServiceSpec, node: &Node) -> bool {
+    let matcher = NodeMatcher::new(&spec.task.placement);
+    view.nodes().any(|other| other.id != node.id && matcher.node(other))
+}
+
 /// The record's service, if that still has the slot and mounts the volume. A stopped service keeps its slots.
 pub fn user_of<'v>(view: &'v View, record: &Volume) -> Option<&'v Arc<Service>> {
     let service = view.service_named(&record.service)?;

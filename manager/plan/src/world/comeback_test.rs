@@ -4,8 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Availability, COMPOSE_LABEL, Change, ContainerStatus, Dependency, DependencyCondition, NodeMessage,
-    NodeState, RestartCondition, ServiceId, ServiceSpec, Task, TaskMessage, TaskState, TaskStatus,
+    Availability, COMPOSE_LABEL, Change, ContainerStatus, Dependency, DependencyCondition, NodeId,
+    NodeMessage, NodeState, Object, RestartCondition, STACK_LABEL, ServiceId, ServiceSpec, Task, TaskError,
+    TaskMessage, TaskState, TaskStatus,
 };
 
 use super::fixture::{World, spec};
@@ -17,6 +18,7 @@ const WEB: u128 = 77;
 
 fn of_project(mut spec: ServiceSpec) -> ServiceSpec {
     spec.labels.insert(COMPOSE_LABEL.into(), "true".into());
+    spec.labels.insert(STACK_LABEL.into(), "shop".into());
     spec.task.restart.delay = Duration::ZERO;
     spec
 }
@@ -82,7 +84,7 @@ impl World {
         Some(waited)
     }
 
-    fn falls_silent(&mut self, node: u128) {
+    pub(super) fn falls_silent(&mut self, node: u128) {
         self.change_node(node, |node| {
             (node.status.state, node.status.message) = (NodeState::Down, NodeMessage::Silent)
         });
@@ -123,7 +125,11 @@ fn after_a_long_shutdown_it_waits_too_but_not_for_ever() {
     world.work();
     world.pass(3600);
     world.set_state(1, NodeState::Ready);
-    world.pass(119);
+    world.pass(100);
+    // Other nodes that come and go do not prolong the wait.
+    world.write(vec![Change::Create(crate::scheduler::fixture::node(2).into())]);
+    [NodeState::Down, NodeState::Ready].into_iter().for_each(|state| world.set_state(2, state));
+    world.pass(19);
     assert!(world.task_of(DB).is_given() && world.waits_for("service db to be healthy"));
     world.pass(1);
     assert!(world.task_of(WEB).is_given());
@@ -244,4 +250,61 @@ fn a_new_node_moves_nothing() {
     world.write(vec![Change::Create(crate::scheduler::fixture::node(2).into())]);
     world.pass(3600);
     assert!(world.is_crowded());
+}
+
+#[test]
+fn an_import_into_an_emptied_volume_is_never_interrupted() {
+    let mut world = World::new(1);
+    world.run_for_a_while(of_project(db("data", 1)));
+    world.becomes(WEB, TaskState::Failed);
+    let (importing, message) =
+        (world.task_of(WEB).id, TaskMessage::NeverHealthy { output: Default::default() });
+    let container = Some(Box::new(ContainerStatus { fills_new_data: true, ..ContainerStatus::default() }));
+    world.set_status(
+        WEB,
+        TaskStatus { state: TaskState::Starting, message, container, ..TaskStatus::default() },
+    );
+    world.pass(3600);
+    assert_eq!(world.task_of(WEB).id, importing);
+}
+
+#[test]
+fn a_dependency_that_was_stopped_holds_back_no_attempt() {
+    let mut world = World::with_shop();
+    world.deploy_as(DB, of_project(ServiceSpec { name: "db".into(), ..spec(0) }));
+    world.work();
+    world.becomes(WEB, TaskState::Failed);
+    assert_eq!(world.patience(), Some(30));
+}
+
+#[test]
+fn a_node_that_returns_keeps_a_server_whose_successor_is_not_ready() {
+    let mut world = World::with_shop();
+    world.write(vec![Change::Create(crate::scheduler::fixture::node(2).into())]);
+    world.falls_silent(1);
+    let kept = |world: &World| {
+        let view = world.view();
+        let changes = crate::taken_back(&view, view.node(NodeId::new(1)).unwrap(), world.now);
+        changes.iter().any(|change| {
+            matches!(change, Change::Update(Object::Task(task)) if task.service == ServiceId::new(DB) && task.is_wanted())
+        })
+    };
+    world.becomes(DB, TaskState::Starting);
+    assert!(kept(&world));
+    world.becomes(DB, TaskState::Running);
+    assert!(!kept(&world));
+}
+
+#[test]
+fn a_crash_loop_keeps_its_first_failure_when_the_task_is_gone() {
+    let mut world = World::new(1);
+    world.run_for_a_while(of_project(spec(1)));
+    for code in 1..=9 {
+        let error = Some(TaskError::NonZeroExit { code }.into());
+        world.set_status(WEB, TaskStatus { state: TaskState::Failed, error, ..TaskStatus::default() });
+        world.pass(1);
+    }
+    let cause = crate::health::findings(&world.view(), &world.service(), world.now).remove(0).cause;
+    let [first, last] = [1, 9].map(|code| TaskError::NonZeroExit { code }.brief());
+    assert_eq!(cause, format!("first {first}; lately {last}"));
 }

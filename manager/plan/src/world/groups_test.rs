@@ -443,3 +443,19 @@ fn a_failover_from_a_node_that_is_up_must_be_forced_and_stops_the_task_first() {
     world.order_ends("");
     assert!(world.homes() != [3] && world.homes() != [0]);
 }
+
+#[test]
+fn standby_ends_with_the_start_of_a_failover_whatever_the_successor_waits_for() {
+    let on_standby = |world: &World| world.count(|task| crate::is_on_standby(&world.view(), task));
+    let mut world = World::protected(Some(copies(1, false)));
+    world.go_to(None);
+    world.falls_silent(3);
+    assert_eq!(on_standby(&world), 1);
+    world.request(Request::Failover { to: None, force: true }).unwrap();
+    assert_eq!(on_standby(&world), 0);
+    for node in [1, 2] {
+        world.change_node(node, |node| node.spec.availability = Availability::Pause);
+    }
+    world.order_ends("");
+    assert_eq!((world.homes(), on_standby(&world)), (vec![0], 0));
+}

@@ -146,14 +146,24 @@ pub(super) fn backend(view: &View, service: &Service, task: &Task) -> Option<Bac
     if has_lost_address(view, service, task) {
         return None;
     }
+    let ready = serves && task.is_wanted() && view.node(task.node?).is_some_and(|node| node.may_be_there());
     Some(Backend {
         task: task.id,
         name: format!("{}.{}.{}", service.spec.name, task.slot, task.id).into(),
         node: task.node?,
         addresses: task.networks.iter().map(|place| (place.network, place.address)).collect(),
-        ready: serves && task.is_wanted() && view.node(task.node?).is_some_and(|node| node.may_be_there()),
-        standby: skep_plan::is_on_standby(view, task),
+        ready,
+        standby: skep_plan::is_on_standby(view, task) || (ready && starts_beside_standby(view, task)),
     })
+}
+
+/// Whether the task is not healthy yet, and the one that it replaces may still serve.
+fn starts_beside_standby(view: &View, task: &Task) -> bool {
+    if task.status.state != TaskState::Starting {
+        return false;
+    }
+    let predecessor = task.restarts.as_ref().and_then(|history| view.task(history.replaces?));
+    predecessor.is_some_and(|old| skep_plan::is_on_standby(view, old))
 }
 
 /// Whether connections go to tasks that are not healthy yet, because there are no others. They may need their peers to become so.

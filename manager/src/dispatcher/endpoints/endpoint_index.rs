@@ -111,6 +111,7 @@ impl Pages {
                 .collect(),
             networks: view.networks().map(|network| network.id).chain(self.networks.keys()).collect(),
             nodes: view.nodes().map(|node| node.id).chain(self.peers.keys()).collect(),
+            data_nodes: BTreeSet::new(),
             all_tasks: true,
             cluster: true,
         }

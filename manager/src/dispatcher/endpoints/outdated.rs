@@ -16,6 +16,8 @@ pub(super) struct DirtySet {
     pub(super) all_tasks: bool,
     pub(super) networks: BTreeSet<NetworkId>,
     pub(super) nodes: BTreeSet<NodeId>,
+    /// The nodes on which data was or is, if its records have changed.
+    pub(super) data_nodes: BTreeSet<NodeId>,
     /// Whether the cluster's settings changed, which can turn on encryption for all networks.
     pub(super) cluster: bool,
 }
@@ -37,6 +39,8 @@ impl DirtySet {
                 Object::Attachment(own) => self.note_service(attached_id(own.id)),
                 Object::Network(network) => drop(self.networks.insert(network.id)),
                 Object::Node(node) if nodes[0] != nodes[1] => drop(self.nodes.insert(node.id)),
+                Object::Volume(record) => drop(self.data_nodes.insert(record.node)),
+                Object::VolumeGroup(group) => drop(self.data_nodes.insert(group.node)),
                 Object::Cluster(_) => self.cluster = true,
                 _ => {}
             }
@@ -48,6 +52,12 @@ impl DirtySet {
         for node in self.nodes.clone() {
             view.node_tasks(node).for_each(|task| self.note_task(task));
             view.node_attachments(node).for_each(|own| self.note_service(attached_id(own.id)));
+        }
+        // A task is on standby only while its node has its data.
+        for node in std::mem::take(&mut self.data_nodes) {
+            if view.node(node).is_some_and(|node| skep_plan::is_only_silent(node)) {
+                view.node_tasks(node).for_each(|task| self.note_task(task));
+            }
         }
         if self.cluster {
             self.networks.extend(view.networks().map(|network| network.id));

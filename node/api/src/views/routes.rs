@@ -1,18 +1,35 @@
 //! The state of routes, with the traffic that the proxies have counted.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use skep_manager::routes::{RouteState, error_problem, forward_auth_problem, route_state};
-use skep_model::{ProxyStatus, Route, Service, Severity, Timestamp, Traffic};
+use skep_manager::routes::{RouteState, error_problem, forward_auth_problem, request_problems, route_state};
+use skep_model::{Finding, ProxyStatus, Route, Service, ServiceId, Severity, Timestamp, Traffic};
 use skep_rest::{RouteStatus, rfc3339};
+use skep_runtime::Env;
 use skep_store::View;
 
 use crate::context::api::Api;
+use crate::host::swarm::SwarmHost;
 
 /// A route is impaired if this share of its requests does not succeed. It is high, because a sound site answers 404 too.
 const IMPAIRED_PERCENT: f64 = 90.0;
 
 const IMPAIRED_REQUESTS_MIN: u64 = 20;
+
+/// Lists and metrics are useful without the requests, so they do not wait long for the leader.
+const LEADER_PATIENCE: Duration = Duration::from_secs(1);
+
+/// The services whose requests fail although they may have ready tasks, each with that finding.
+pub(crate) type FailingRequests = BTreeMap<ServiceId, Finding>;
+
+pub(crate) async fn failing_requests(swarm: &dyn SwarmHost, env: &Env, view: &View) -> FailingRequests {
+    if !view.has_routes() {
+        return FailingRequests::new();
+    }
+    let proxies = env.timeout(LEADER_PATIENCE, swarm.proxy_status()).await.ok().flatten().unwrap_or_default();
+    request_problems(view, &proxies).into_iter().map(|(service, finding)| (service.id, finding)).collect()
+}
 
 /// Without a leader, there are no figures.
 pub(crate) async fn all(api: &Api, view: &View) -> Vec<RouteStatus> {
@@ -20,12 +37,18 @@ pub(crate) async fn all(api: &Api, view: &View) -> Vec<RouteStatus> {
         return Vec::new();
     }
     let proxies = api.swarm.proxy_status().await.unwrap_or_default();
+    let has_no_quorum = api.stale.as_ref().is_some_and(|loss| loss.get().is_some());
     let traffic: BTreeMap<&String, &Traffic> =
         proxies.traffic.iter().map(|it| (&it.route, &it.traffic)).collect();
     let each = view.routes().map(|(service, route)| {
         let traffic = traffic.get(&route.name()).copied();
         let state = state(api, view, (service, route), &proxies, traffic);
-        shown(service, route, &state, traffic, &proxies)
+        let status = shown(service, route, &state, traffic, &proxies);
+        if has_no_quorum && status.state == "ok" {
+            let reason = "without a quorum, managers do not hear of tasks or requests".into();
+            return RouteStatus { state: "unknown".into(), reason, ..status };
+        }
+        status
     });
     each.collect()
 }

@@ -45,16 +45,7 @@ impl BuildHost for NodeBuilds {
         let (bases, deployed, stack_images) = (bases.clone(), deployed.clone(), stack_images.clone());
         let (quota, contexts) = (quota.clone(), contexts.clone());
         let known = build.for_release.then(|| self.images.store.known_images());
-        let network = Some(build.network.clone())
-            .filter(|name| !["", "default", "bridge", "none", "host"].contains(&name.as_str()));
-        if let Some(name) = &network
-            && !engine.networks.all().iter().any(|it| it.spec.name == *name || it.id.to_string() == *name)
-        {
-            let text = format!(
-                "network {name} not found on this node: use default, none, host, or one with the driver bridge"
-            );
-            return Err(HostError::new(HostErrorKind::Invalid, text));
-        }
+        let network = named_network(&engine, &build.network)?;
         let archive = Box::pin(StreamReader::new(context.into_stream()));
         let unpacked = self.images.receiving(move |images| {
             let dir = images.unpack_directory(SyncIoBridge::new(archive))?;
@@ -92,7 +83,11 @@ impl BuildHost for NodeBuilds {
                 outcome = steps => Some(outcome),
                 () = sender.closed() => None,
             };
-            machine.close().await;
+            let release = match &outcome {
+                Some(Ok(built)) if known.is_some() => Some(built.id.clone()),
+                _ => None,
+            };
+            machine.close(release).await;
             // Fails if the daemon is stopping.
             let _ = skep_runtime::spawn_blocking(move || drop(directories)).await;
             let Some(outcome) = outcome else { return };
@@ -114,6 +109,20 @@ impl BuildHost for NodeBuilds {
     async fn builds_prune(&self) -> Result<(Vec<String>, u64), HostError> {
         self.engine.started().await?.prune_builds().await.map_err(refused)
     }
+}
+
+/// The network of this node that a build asks for; none if it asks for one that every node has.
+fn named_network(engine: &skep_engine::Engine, name: &str) -> Result<Option<String>, HostError> {
+    if ["", "default", "bridge", "none", "host"].contains(&name) {
+        return Ok(None);
+    }
+    if !engine.networks.all().iter().any(|it| it.spec.name == name || it.id.to_string() == name) {
+        let text = format!(
+            "network {name} not found on this node: use default, none, host, or one with the driver bridge"
+        );
+        return Err(HostError::new(HostErrorKind::Invalid, text));
+    }
+    Ok(Some(name.to_owned()))
 }
 
 /// `known` is set if the image is built for a release.

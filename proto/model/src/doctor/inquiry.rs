@@ -13,12 +13,14 @@ pub enum Inquiry {
     Recall,
     /// No new checks: return only the networks that overlap addresses or routes of nodes.
     Overlaps,
+    /// Return the findings from which alerts are made. They come from cheap checks, and are some seconds old.
+    Routine,
 }
 
 impl Inquiry {
-    /// Whether managers answer from what they know, without asking the nodes.
+    /// Whether managers answer without a full checkup of the nodes.
     #[must_use]
     pub fn is_passive(self) -> bool {
-        matches!(self, Self::Recall | Self::Overlaps)
+        matches!(self, Self::Recall | Self::Overlaps | Self::Routine)
     }
 }

@@ -91,6 +91,8 @@ pub struct ContainerStatus {
     pub monitored_ms: Option<u64>,
     /// True once the node has seen it run for [`crate::UpdateConfig::handover_time`], if it monitors it for longer than that.
     pub may_take_over: bool,
+    /// True if it was left running unhealthy, and had made all files of a volume or directory by then: it may be importing.
+    pub fills_new_data: bool,
 }
 
 /// The earlier restarts in a task's slot, as far as the restart policy needs them. They are stored so that a
@@ -109,6 +111,14 @@ pub struct RestartHistory {
 }
 
 impl TaskStatus {
+    /// How often its node has restarted the container while no manager answered.
+    pub fn local_restarts(&self) -> u32 {
+        match self.message {
+            TaskMessage::RestartedLocally { times } => times,
+            _ => 0,
+        }
+    }
+
     /// The error for users; empty if there is none.
     pub fn error_text(&self) -> Redactable {
         self.error.as_deref().map(Redactable::of).unwrap_or_default()
@@ -116,6 +126,12 @@ impl TaskStatus {
 }
 
 impl Task {
+    /// How often its slot was restarted with this spec: by managers, and by its node while none answered.
+    pub fn restart_count(&self) -> u32 {
+        let by_managers = self.restarts.as_ref().map_or(0, |history| history.attempts);
+        by_managers.saturating_add(self.status.local_restarts())
+    }
+
     /// A task that is to run and has no node yet.
     pub fn new(id: TaskId, service: ServiceId, spec_version: u64, slot: u32) -> Self {
         Self {

@@ -36,6 +36,7 @@ reasons! {
     WaitingForPort { awaited: String } = "waiting-for-port" => ("waiting for {awaited}");
     StartedWithoutPort { awaited: String } = "started-without-port" => ("started without {awaited}");
     ProcessesKilled { count: u64 } = "processes-killed" => ("the kernel has killed {count} of its processes because memory ran out");
+    Paused = "paused" => ("its container is paused");
     RestartedLocally { times: u32 } = "restarted-locally" => ("restarted by its node while no manager answered ({times} in all)");
 
     /// A message of another version.

@@ -22,6 +22,8 @@ pub struct Overview {
     pub usage: BTreeMap<String, Option<NodeUsage>>,
     /// Routes, by their URLs. Like the usage, they are sent only on request.
     pub routes: BTreeMap<String, Option<crate::RouteStatus>>,
+    /// The findings from which alerts are made, by their keys. They are sent with the usage, and only to those who may run `doctor`.
+    pub findings: BTreeMap<String, Option<crate::Finding>>,
 }
 
 /// A node in short.

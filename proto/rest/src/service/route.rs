@@ -14,7 +14,7 @@ pub struct RouteStatus {
     pub service_id: String,
     /// Where it sends clients; empty if their requests go to tasks.
     pub redirect: String,
-    /// `ok`, `paused`, `waiting`, `impaired` or `failing`.
+    /// `ok`, `paused`, `waiting`, `impaired` or `failing`. Without a quorum, `unknown` takes the place of `ok`.
     pub state: String,
     /// Why it is not `ok`.
     pub reason: String,

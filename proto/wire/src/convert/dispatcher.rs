@@ -41,6 +41,7 @@ message!(SwarmView {
     certificate,
     has_routes,
     hands_over,
+    knows_of_shutdown,
     volumes
 });
 message!(TaskReport { task } nested { status });

@@ -59,7 +59,8 @@ message!(ContainerStatus {
     http_port,
     open_ports,
     monitored_ms,
-    may_take_over
+    may_take_over,
+    fills_new_data
 });
 message!(Attachment { id, node, container, name, places, error } nested { meta });
 message!(AttachedNetwork as AttachedPlace { network, aliases, address });

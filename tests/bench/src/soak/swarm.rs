@@ -18,8 +18,8 @@ pub(super) const MANAGERS: u8 = 2;
 pub(super) const NAME: &str = "shop.example.com";
 pub(super) const METRICS_PORT: u16 = 9323;
 const PORT: u16 = 8080;
-/// What has a limit gets one that is reached within minutes. No unused image fits into this budget.
-const FLAGS: [&str; 2] = ["--log-budget=200kB", "--image-budget=1MB"];
+/// What has a limit gets one that is reached within minutes.
+const LOG_BUDGET: &str = "--log-budget=200kB";
 const SNAPSHOT_INTERVAL: &str = "--snapshot-interval=500";
 
 const DOCKERFILE: &str = r#"FROM bb AS build
@@ -77,7 +77,7 @@ pub(super) struct Swarm {
 impl Swarm {
     pub(super) fn start() -> Result<Self> {
         let cluster = Cluster::with(MANAGERS, 1, |host| {
-            FLAGS.iter().for_each(|flag| host.flag(flag));
+            host.flag(LOG_BUDGET);
             host.flag(&format!("--metrics-addr={}:{METRICS_PORT}", host.namespaces().address()));
         });
         let outside = Host::on(cluster.switch(), 9);
@@ -93,7 +93,6 @@ impl Swarm {
         own.skep(0, &format!("swarm update --encrypt-networks {SNAPSHOT_INTERVAL}"))?;
         own.skep(0, &format!("backup target add {}", path("backups")))?;
         own.cluster.host(0).import_busybox("bb");
-        // It also keeps the image of the previews from the budget.
         own.skep(
             0,
             "service create -d --name crashing --restart-delay 15s -e WHOAMI_CRASH_AFTER_MS=100 skep/whoami",
@@ -102,8 +101,6 @@ impl Swarm {
         base.append_path_with_name(skep_binary(), "skep")?;
         base.finish()?;
         own.skep(0, &format!("image import {} base", path("base.tar")))?;
-        // The budget spares an image that a container uses.
-        own.skep(0, "create --name base base /skep")?;
         own.skep(0, "up --detach --wait")?;
         for host in own.hosts() {
             until("the route and the port answer", Duration::from_millis(200), || {

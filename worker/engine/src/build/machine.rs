@@ -108,12 +108,12 @@ impl BuildMachine {
         Ok(self)
     }
 
-    /// Ends the build. Its layers are kept for later ones, also if it failed.
-    pub async fn close(self) {
+    /// Ends the build. Its layers are kept for later ones, also if it failed. `release` is the id of its image, if that is for a release.
+    pub async fn close(self, release: Option<String>) {
         // Removing files may take long.
         let kept = skep_runtime::spawn_blocking(move || {
             drop(self.take_context());
-            self.layers.remember()
+            self.layers.remember(release.as_deref())
         });
         if let Ok(Err(error)) = kept.await {
             tracing::warn!(%error, "cannot keep the layers of a build for later ones");

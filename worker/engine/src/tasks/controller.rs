@@ -48,6 +48,8 @@ pub(crate) struct ContainerController {
     /// What the task is doing or waiting for, for users to see.
     pub(super) progress: Latest<TaskMessage>,
     pub(super) open_ports: Latest<OpenPorts>,
+    /// See [`ContainerStatus::fills_new_data`].
+    pub(super) fills_new_data: AtomicBool,
     /// Set if the container is made only at its start, because its volumes depend on what its predecessor writes last.
     is_put_off: AtomicBool,
     /// Whether the load balancer leaves the task out.
@@ -64,6 +66,7 @@ impl ContainerController {
             id,
             progress: Latest::new(TaskMessage::None),
             open_ports: Latest::new(OpenPorts::default()),
+            fills_new_data: AtomicBool::new(false),
             is_put_off: AtomicBool::new(false),
             has_ended: AtomicBool::new(false),
         }
@@ -355,6 +358,14 @@ impl Controller for ContainerController {
                 self.progress.set(TaskMessage::ProcessesKilled { count: reported.unwrap_or_default() });
             }
         };
+        let pauses = async {
+            loop {
+                container.state.wait_for(|state| state.paused).await;
+                self.progress.set(TaskMessage::Paused);
+                container.state.wait_for(|state| !state.paused).await;
+                self.progress.set(TaskMessage::Started);
+            }
+        };
         let end = tokio::select! {
             biased;
             state = container.state.wait_for(|state| state.phase == Phase::Exited) => match state.error == LEASE_EXPIRED {
@@ -364,6 +375,7 @@ impl Controller for ContainerController {
             _ = unhealthy, if self.assignment.spec.stops_unhealthy_tasks() => Err(self.stop_unhealthy(&container).await?),
             never = late_ports => never,
             never = oom_kills => never,
+            never = pauses => never,
         };
         self.set_ended(true).await;
         end
@@ -403,6 +415,7 @@ impl Controller for ContainerController {
         Some(ContainerStatus {
             http_port: http.unwrap_or(0),
             open_ports,
+            fills_new_data: self.fills_new_data.load(Ordering::Relaxed),
             ..self.engine.task_status(&*self.made()?)
         })
     }

@@ -1,5 +1,6 @@
 //! Takes a task's container from the start of its process until it serves: hooks, the first health check, open ports.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use skep_executor::ControllerError;
@@ -77,6 +78,8 @@ impl ContainerController {
         let failed = async {
             let reason = has(HealthStatus::Unhealthy).await.unwrap_or_default().reason();
             if self.waits_for_health(container).await {
+                let is_new = self.engine.volume_data().fills_new_data(&container.info).await.unwrap_or(true);
+                self.fills_new_data.store(is_new, Ordering::Relaxed);
                 self.progress
                     .set(TaskMessage::NeverHealthy { output: Redactable::output(reason.replace('\n', " ")) });
                 std::future::pending::<()>().await;

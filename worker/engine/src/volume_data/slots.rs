@@ -80,13 +80,17 @@ impl VolumeData {
         .await
     }
 
-    /// Fails unless this node has a task's data, apart from what users have removed.
+    /// Fails unless this node has a task's data, apart from what users have removed. A path outside the project binds no slot to an
+    /// id, but the empty mount point of a missing disk is not its data either.
     pub(crate) async fn check_task(&self, data: &TaskData) -> Result<()> {
-        if data.volumes.is_empty() {
+        if data.volumes.is_empty() && data.directories.is_empty() {
             return Ok(());
         }
-        let wanted = data.volumes.clone();
+        let (wanted, directories) = (data.volumes.clone(), data.directories.clone());
         self.blocking(move |data, _| {
+            for path in &directories {
+                data.volumes.store.check_mounted(&skep_model::directory_volume(path))?;
+            }
             wanted.iter().try_for_each(|it| data.volumes.store.check_unless_removed(it))
         })
         .await
@@ -96,6 +100,15 @@ impl VolumeData {
     pub(crate) async fn has_written(&self, container: &ContainerInfo) -> Result<bool> {
         let mounts = container.mounts.clone();
         self.blocking(move |data, _| Ok(mounts.iter().any(|mount| data.volumes.is_written_now(mount)))).await
+    }
+
+    /// Whether the container has made all files of such a place.
+    pub(crate) async fn fills_new_data(&self, container: &ContainerInfo) -> Result<bool> {
+        let (mounts, created_ns) = (container.mounts.clone(), container.created_ns);
+        self.blocking(move |data, _| {
+            Ok(mounts.iter().any(|mount| data.volumes.has_new_data(mount, created_ns)))
+        })
+        .await
     }
 
     /// Fills or updates the volumes that are writable copies, which are given by their targets.

@@ -40,7 +40,7 @@ pub(super) fn is_unmounted(point: &str, path: &Path) -> bool {
 }
 
 fn is_empty(path: &Path) -> bool {
-    !path.read_dir().is_ok_and(|mut entries| entries.next().is_some())
+    !path.is_file() && !path.read_dir().is_ok_and(|mut entries| entries.next().is_some())
 }
 
 /// The number of a file's inode and its birth time in nanoseconds, since file systems use the numbers again.

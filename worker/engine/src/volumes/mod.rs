@@ -9,6 +9,7 @@
 //! mounting.rs    file systems mounted as a volume (options `type`, `device`, `o`)
 //! identity.rs    the ids of their data (data_ids.rs), and the report for managers; disks.rs: which directories are on this host
 //! watching.rs    the first write to a slot's anonymous volume or a path of the host
+//! age.rs         whether a container has filled a volume itself
 //! subpaths.rs    creates the part of a volume that stands for a relative path
 //! writable_copy.rs  the copy of a project file to which tasks may write
 //! swap.rs        restores into a directory of the host
@@ -25,6 +26,7 @@
 //! A volume is deleted only on request. An anonymous one is also deleted with the container of its task, or
 //! with one that was created with `--rm`. One that belongs to a slot stops being anonymous when it is written.
 
+mod age;
 pub(crate) mod data_ids;
 mod disks;
 pub(crate) mod files;

@@ -15,6 +15,7 @@ use rustix::io::Errno;
 use skep_files::{Cursor, Walk, WalkEvent};
 use skep_model::{SlotPath, directory_volume};
 
+use super::age::has_only_new_files;
 use super::data_ids::write_id;
 use super::disks::is_on_disk;
 use super::store::VolumeStore;
@@ -168,6 +169,14 @@ impl Volumes {
             None => self.store.look(&name),
         }
         self.get(&name).is_some_and(|volume| !volume.is_anonymous() && !volume.is_elsewhere)
+    }
+
+    /// Whether the mount has data, all of which was made since this time. A tree that cannot be read may be new. Blocks.
+    pub(crate) fn has_new_data(&self, mount: &StoredMount, since_ns: u64) -> bool {
+        let directory = Path::new(&mount.source).join(&mount.subpath);
+        self.is_written_now(mount)
+            && directory.is_dir()
+            && has_only_new_files(&directory, since_ns.saturating_sub(TICK_NS)).unwrap_or(true)
     }
 
     /// The watch ends with the first write, or with a look after the last container has ended.

@@ -52,8 +52,11 @@ fn judge(Published { service, port, target, .. }: &Published, error: ErrorKind) 
                  logs {service}\""
             )),
         ErrorKind::TimedOut => finding("does not answer")
-            .cause("packets to the task or its answers are lost between nodes, or in a firewall of this host")
-            .fix("fix the connections between nodes that \"skep doctor\" names; look for other programs' rules with \"nft list ruleset\""),
+            .cause("the program hangs, or packets to the task or its answers are lost between nodes, or in a firewall of this host")
+            .fix(format!(
+                "read \"skep service logs {service}\"; fix the connections between nodes that \"skep doctor\" names; look for other \
+                 programs' rules with \"nft list ruleset\""
+            )),
         other => finding(&format!("cannot be connected to: {other}"))
             .cause("this host has no route to the task")
             .fix("restart the daemon of this host, which sets up its network again"),

@@ -5,8 +5,8 @@ import { bytesOf, count, cpus, sentence, timeUntil } from './format.js';
 import { tasksOf, usage } from './swarm.js';
 
 const TONES = {
-  bad: ['failing', 'failed', 'rejected', 'restarting', 'paused', 'down', 'disconnected', 'orphaned', 'removed'],
-  warn: ['waiting', 'pending', 'unknown', 'rolled back', 'data left behind', 'missed'],
+  bad: ['fault', 'failing', 'failed', 'rejected', 'restarting', 'paused', 'down', 'disconnected', 'orphaned', 'removed'],
+  warn: ['warning', 'waiting', 'pending', 'unknown', 'rolled back', 'data left behind', 'missed'],
   idle: ['drain', 'pause', 'stopping', 'shutdown', 'remove', 'complete', 'scheduled', 'superseded'],
   good: ['ok', 'running', 'succeeded'],
 };

@@ -9,7 +9,8 @@ export const services = new Map();
 export const tasks = new Map();
 export const usage = new Map();
 export const routes = new Map();
-const PARTS = { Nodes: nodes, Services: services, Tasks: tasks, Usage: usage, Routes: routes };
+export const findings = new Map();
+const PARTS = { Nodes: nodes, Services: services, Tasks: tasks, Usage: usage, Routes: routes, Findings: findings };
 
 // Grows with each change of a node, service or task; 0 before the first line.
 export let version = 0;
@@ -39,7 +40,7 @@ function apply(changes) {
       else known.delete(id);
       if (known === tasks) regroup(id, before, after);
       if (known === services) named = null;
-      if (known !== usage && known !== routes) version++;
+      if ([nodes, services, tasks].includes(known)) version++;
     }
   }
 }

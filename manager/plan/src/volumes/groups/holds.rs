@@ -23,6 +23,13 @@ impl Holds {
         self.0.get(&node)?.get(volume)
     }
 
+    /// Whether what the task writes on this node counts: its slot's data is there, and is not being moved or replaced.
+    pub(crate) fn may_write(&self, view: &View, task: &Task, node: NodeId) -> bool {
+        let Some(slot) = Slot::of_task(view, task) else { return true };
+        slot.records().all(|record| record.node == node)
+            && slot.mounts.iter().all(|mount| self.get(node, &mount.name).is_none())
+    }
+
     fn add(&mut self, view: &View, group: &VolumeGroup) {
         let mut hold = |node: NodeId, names: &[String], error: &dyn Fn(String) -> TaskError| {
             let reasons = names.iter().map(|name| (name.clone(), error(name.clone())));

@@ -81,6 +81,6 @@ async fn answer(host: &Host, env: &Env, led: bool) -> Result<Response, std::fmt:
     node::daemon(&mut sheet, host);
     node::usage(&mut sheet, &host.monitoring.reading().await);
     routes::requests(&mut sheet, &host.monitoring.route_traffic());
-    swarm::all(&mut sheet, host, led, env.now());
+    swarm::all(&mut sheet, host, led, env).await;
     Ok(([(header::CONTENT_TYPE, OPEN_METRICS)], sheet.text()?).into_response())
 }

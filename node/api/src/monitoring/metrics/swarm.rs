@@ -3,14 +3,17 @@
 use skep_manager::health::{Shortfall, problems, task_counts};
 use skep_manager::{Delays, RaftMetrics};
 use skep_model::{NodeState, STACK_LABEL, Service, TaskState};
+use skep_runtime::Env;
 use skep_store::View;
 
 use super::sheet::{Sheet, Values, labels};
 use crate::host::parts::Host;
 use crate::host::swarm::SwarmState;
+use crate::views::routes::{FailingRequests, failing_requests};
 
 /// `led` says whether a leader with a majority answers.
-pub(super) fn all(sheet: &mut Sheet, host: &Host, led: bool, now: skep_model::Timestamp) {
+pub(super) async fn all(sheet: &mut Sheet, host: &Host, led: bool, env: &Env) {
+    let now = env.now();
     let member = if let SwarmState::Member(member) = host.swarm.swarm() { Some(member) } else { None };
     let view = member.as_ref().and_then(|member| Some(member.control.as_ref()?.view()));
     let leads = led && member.is_some_and(|member| member.leader == Some(member.node));
@@ -20,7 +23,8 @@ pub(super) fn all(sheet: &mut Sheet, host: &Host, led: bool, now: skep_model::Ti
     sheet.gauge("skep_raft_has_leader", "1 if this manager reaches a leader with a majority.", led.into());
     objects(sheet, &view);
     services(sheet, &view);
-    service_problems(sheet, &view, now);
+    let failing = if led { failing_requests(&*host.swarm, env, &view).await } else { FailingRequests::new() };
+    service_problems(sheet, &view, &failing, now);
     super::releases::all(sheet, &view);
     super::volumes::all(sheet, &view, now);
     super::routes::states(sheet, &view, now);
@@ -79,8 +83,7 @@ fn services(sheet: &mut Sheet, view: &View) {
         view.task_counts(service.id).unplaced.into()
     });
     add("skep_service_restarts", "Restarts of its tasks since the last release.", &|service, _| {
-        let histories = view.wanted_tasks(service.id).filter_map(|task| task.restarts.as_deref());
-        histories.map(|history| u64::from(history.attempts)).sum()
+        view.wanted_tasks(service.id).map(|task| u64::from(task.restart_count())).sum()
     });
     add("skep_service_update_running", "1 during an update or rollback.", &|service, _| {
         service.update.as_ref().is_some_and(|update| update.shown_state().is_running()).into()
@@ -90,12 +93,14 @@ fn services(sheet: &mut Sheet, view: &View) {
     });
 }
 
-fn service_problems(sheet: &mut Sheet, view: &View, now: skep_model::Timestamp) {
+fn service_problems(sheet: &mut Sheet, view: &View, failing: &FailingRequests, now: skep_model::Timestamp) {
     let all = view.services().flat_map(|service| {
         let (name, stack) = (&service.spec.name, service.spec.stack().unwrap_or_default());
         let problems = problems(view, service, now);
         let symptom = Shortfall::of(view, service, &problems, now).map(|shortfall| shortfall.code());
-        let codes = symptom.into_iter().chain(problems.into_iter().map(|problem| problem.code()));
+        let errors = failing.contains_key(&service.id).then_some("requests-fail");
+        let codes =
+            symptom.into_iter().chain(errors).chain(problems.into_iter().map(|problem| problem.code()));
         codes.map(move |code| (labels([("service", name), ("stack", stack), ("problem", code)]), 1))
     });
     sheet.gauges("skep_service_problem", "1 for each problem that skep doctor reports about a service.", all);

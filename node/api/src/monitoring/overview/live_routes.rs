@@ -39,8 +39,6 @@ impl LiveRoutes {
     /// What the client does not know yet.
     pub(super) fn changes(&mut self) -> BTreeMap<String, Option<RouteStatus>> {
         let before = std::mem::replace(&mut self.sent, self.now.get());
-        let now = &self.sent;
-        let changed = before.keys().chain(now.keys()).filter(|url| before.get(*url) != now.get(*url));
-        changed.map(|url| (url.clone(), now.get(url).cloned())).collect()
+        super::sent::difference(&before, &self.sent).collect()
     }
 }

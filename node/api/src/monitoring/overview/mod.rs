@@ -7,6 +7,7 @@
 //! | `sent.rs`          | what a client does not know yet |
 //! | `live_usage.rs`    | asks the nodes what they use |
 //! | `live_routes.rs`   | asks the leader for the requests of routes |
+//! | `live_findings.rs` | asks the leader what is wrong |
 //! | `resources.rs`     | secrets, configs, networks and volumes, with their users |
 //! | `releases.rs`      | the settings and releases of services |
 //! | `event_stream.rs`  | `GET /overview/events`, which merges the next three |
@@ -16,6 +17,7 @@
 
 mod daemon_events;
 mod event_stream;
+mod live_findings;
 mod live_routes;
 mod live_usage;
 mod past_events;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use skep_manager::Staleness;
 use skep_manager::health::{Problem, ServiceHealth, ServiceState, lost_node, task_counts};
 use skep_model::{
-    Node, NodeId, NodeMessage, NodeState, PortConfig, STACK_LABEL, Service, Task, TaskId, TaskState,
+    Finding, Node, NodeId, NodeMessage, NodeState, PortConfig, STACK_LABEL, Service, Task, TaskId, TaskState,
     Timestamp, UpdateOrder,
 };
 use skep_rest::{JobOverview, NodeOverview, ServiceOverview, TaskOverview};
@@ -68,9 +68,21 @@ fn verdict(health: &ServiceHealth) -> (&'static str, String, String) {
     (state, reason, cause)
 }
 
-pub(super) fn service(view: &View, service: &Service, tasks: &Tasks, now: Timestamp) -> ServiceOverview {
+/// `errors` is the finding about its requests, if most of them fail.
+pub(super) fn service(
+    view: &View,
+    service: &Service,
+    tasks: &Tasks,
+    errors: Option<&Finding>,
+    now: Timestamp,
+) -> ServiceOverview {
     let (spec, (running, desired)) = (&service.spec, task_counts(view, service));
-    let (state, reason, cause) = verdict(&ServiceHealth::of(view, service, now));
+    let (state, reason, cause) = match (verdict(&ServiceHealth::of(view, service, now)), errors) {
+        (("ok", ..), Some(errors)) => {
+            (ServiceState::Failing.word(), errors.failed.clone(), errors.failed.clone())
+        }
+        (of_tasks, _) => of_tasks,
+    };
     let port = |port: &PortConfig| format!("{}:{}/{}", port.published, port.target, port.protocol);
     let update = spec.update.unwrap_or_default();
     ServiceOverview {
@@ -91,14 +103,10 @@ pub(super) fn service(view: &View, service: &Service, tasks: &Tasks, now: Timest
             .map(|before| changes(spec, &before.spec))
             .unwrap_or_default(),
         release: service.spec_version,
-        restarts: view.wanted_tasks(service.id).map(|task| u64::from(restarts(task))).sum(),
+        restarts: view.wanted_tasks(service.id).map(|task| u64::from(task.restart_count())).sum(),
         next_batch_at: next_batch(view, service, tasks, now).map(seconds),
         job: job(view, service, state),
     }
-}
-
-fn restarts(task: &Task) -> u32 {
-    task.restarts.as_ref().map_or(0, |history| history.attempts)
 }
 
 /// When a rollout that waits out its delay replaces the next tasks.
@@ -147,7 +155,7 @@ pub(super) fn tasks(view: &View, service: &Service) -> Tasks {
         since: seconds(task.status.at),
         error: task.status.error_text().to_string(),
         outdated: staleness.is_stale(task),
-        restarts: restarts(task),
+        restarts: task.restart_count(),
     };
     shown.map(|task| (task.id, row(task))).collect()
 }
@@ -156,7 +164,9 @@ fn task_state(view: &View, task: &Task) -> &'static str {
     match task.status.state {
         _ if lost_node(view, task).is_some() => "unknown",
         _ if !task.is_wanted() => "stopping",
-        state if restarts(task) > 0 && task.node.is_some() && state < TaskState::Starting => "restarting",
+        state if task.restart_count() > 0 && task.node.is_some() && state < TaskState::Starting => {
+            "restarting"
+        }
         state => state.word(),
     }
 }

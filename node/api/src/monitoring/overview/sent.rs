@@ -7,6 +7,7 @@ use skep_rest::{NodeOverview, Overview, ServiceOverview};
 use skep_store::View;
 
 use super::rows::{self, Tasks};
+use crate::views::routes::FailingRequests;
 
 /// What a client has been sent.
 #[derive(Default)]
@@ -15,6 +16,7 @@ pub(super) struct Sent {
     name: String,
     nodes: BTreeMap<NodeId, NodeOverview>,
     services: BTreeMap<ServiceId, (ServiceOverview, Tasks)>,
+    pub(super) failing: FailingRequests,
 }
 
 impl Sent {
@@ -42,6 +44,7 @@ impl Sent {
         let mut changed = view.services_changed_since(self.version).unwrap_or_else(all);
         // This state also ends with time alone.
         changed.extend(self.services.iter().filter(|(_, (row, _))| row.state == "failing").map(|(id, _)| id));
+        changed.extend(self.failing.keys());
         changed
     }
 
@@ -49,7 +52,7 @@ impl Sent {
         let (old_row, old_tasks) = self.services.remove(&id).unzip();
         let service = view.service(id);
         let tasks = service.map(|service| rows::tasks(view, service)).unwrap_or_default();
-        let row = service.map(|service| rows::service(view, service, &tasks, now));
+        let row = service.map(|service| rows::service(view, service, &tasks, self.failing.get(&id), now));
         let old_tasks = old_tasks.unwrap_or_default();
         changes.tasks.extend(difference(&old_tasks, &tasks).map(|(id, task)| (id.to_string(), task)));
         if row != old_row {
@@ -60,11 +63,11 @@ impl Sent {
 }
 
 /// The entries that are new or changed, and none for those that are gone.
-fn difference<K: Ord + Copy, V: PartialEq + Clone>(
+pub(super) fn difference<K: Ord + Clone, V: PartialEq + Clone>(
     old: &BTreeMap<K, V>,
     new: &BTreeMap<K, V>,
 ) -> impl Iterator<Item = (K, Option<V>)> {
-    let gone = old.keys().filter(|key| !new.contains_key(key)).map(|key| (*key, None));
+    let gone = old.keys().filter(|key| !new.contains_key(key)).map(|key| (key.clone(), None));
     let changed = new.iter().filter(|(key, value)| old.get(key) != Some(value));
-    gone.chain(changed.map(|(key, value)| (*key, Some(value.clone()))))
+    gone.chain(changed.map(|(key, value)| (key.clone(), Some(value.clone()))))
 }

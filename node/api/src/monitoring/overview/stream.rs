@@ -8,11 +8,14 @@ use skep_model::NodeId;
 use skep_rest::Overview;
 use skep_runtime::{Latest, Task};
 
+use super::live_findings::LiveFindings;
 use super::live_routes::LiveRoutes;
 use super::live_usage::LiveUsage;
 use super::sent::Sent;
 use crate::context::api::Api;
 use crate::context::majority::is_led;
+use crate::context::uses::Uses;
+use crate::host::daemon::DaemonHost;
 use crate::http::body::{json_line, streamed};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
@@ -30,6 +33,7 @@ struct Watcher {
     sent: Sent,
     usage: Option<LiveUsage>,
     routes: Option<LiveRoutes>,
+    findings: LiveFindings,
     took: Duration,
     led: Latest<bool>,
     _checking: Task<()>,
@@ -37,14 +41,29 @@ struct Watcher {
 
 /// `GET /overview?usage=`. It shows this manager's copy of the state, so it also works while there is no leader. It ends
 /// when this node is no longer a manager.
-pub(crate) async fn follow(api: Api, params: Params) -> Result<Response, Refusal> {
+pub(crate) async fn follow(
+    api: Api,
+    daemon_host: Uses<dyn DaemonHost>,
+    params: Params,
+) -> Result<Response, Refusal> {
     let (own, stop) = (api.managing()?.node, api.shutdown.clone().cancelled_owned());
     let usage = params.flag("usage").then(LiveUsage::default);
     let routes = usage.as_ref().map(|_| LiveRoutes::start(&api));
+    let gets_findings = usage.is_some() && api.confined().is_none();
+    let findings = LiveFindings::start(&api, gets_findings.then_some(daemon_host)).await;
     let led = Latest::new(true);
     let _checking = api.env.spawn("leader check", check_leader(api.clone(), led.clone()));
-    let mut watcher =
-        Watcher { api, own, sent: Sent::default(), usage, routes, took: Duration::ZERO, led, _checking };
+    let mut watcher = Watcher {
+        api,
+        own,
+        sent: Sent::default(),
+        usage,
+        routes,
+        findings,
+        took: Duration::ZERO,
+        led,
+        _checking,
+    };
     let lines = stream::iter(watcher.changes()).chain(stream::unfold(watcher, Watcher::next));
     Ok(streamed("application/json", lines.take_until(stop).map(|line| json_line(&line))))
 }
@@ -75,10 +94,12 @@ impl Watcher {
     fn changes(&mut self) -> Option<Overview> {
         let managing = self.api.managing().ok().filter(|managing| managing.node == self.own)?;
         let (view, began) = (managing.view(), self.api.env.uptime());
+        self.sent.failing = self.findings.failing.get();
         let mut changes =
             self.sent.changes(&view, managing.leader.filter(|_| self.led.get()), self.api.env.now());
         changes.usage = self.usage.as_mut().map(|usage| usage.changes(&self.api, &view)).unwrap_or_default();
         changes.routes = self.routes.as_mut().map(LiveRoutes::changes).unwrap_or_default();
+        changes.findings = self.findings.changes();
         self.took = self.api.env.uptime().saturating_sub(began);
         Some(changes)
     }

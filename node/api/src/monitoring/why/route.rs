@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use skep_manager::routes::{error_problems, route_for};
+use skep_manager::routes::{request_problems, route_for};
 use skep_model::units::compact_duration;
 use skep_model::{RateLimit, Route};
 use skep_rest::{Why, WhyLink, rfc3339};
@@ -84,7 +84,7 @@ pub(crate) async fn add_failing_routes(api: &Api, view: &View, why: &mut Why) {
     if !view.has_routes() || !["service", "stack"].contains(&why.kind.as_str()) {
         return;
     }
-    for (service, problem) in error_problems(view, &api.swarm.proxy_status().await.unwrap_or_default()) {
+    for (service, problem) in request_problems(view, &api.swarm.proxy_status().await.unwrap_or_default()) {
         let correct = |why: &mut Why| {
             let is_wrong = why.kind == "service" && why.name == service.spec.name && why.state == "ok";
             if is_wrong {

@@ -14,6 +14,12 @@ use super::{task, volumes};
 /// Maximum number of tasks to explain for one service: one for each distinct problem.
 const PARTS_MAX: usize = 5;
 
+/// They leave no ended task behind that would tell of them.
+fn local_restarts(view: &View, service: &Service) -> Option<String> {
+    let task = view.wanted_tasks(service.id).find(|task| task.status.local_restarts() > 0)?;
+    Some(format!("a task was {}", task.status.message))
+}
+
 pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
     let (health, groups) = (ServiceHealth::of(view, service, now), troubled_tasks(view, service));
     let waits =
@@ -28,6 +34,7 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
         draining_node(view, service),
         earlier_run(view, service),
         release_note(view, service),
+        local_restarts(view, service),
     ];
     let notes = health.other_problems().map(Problem::to_string).chain(notes.into_iter().flatten());
     let reason = notes.fold(health.summary(), |reason, note| format!("{reason}; {note}"));

@@ -1,7 +1,7 @@
 //! Says what a service's volumes have to do with its state.
 
 use skep_manager::health::volume_records;
-use skep_manager::is_host_path;
+use skep_manager::{fits_elsewhere, is_host_path};
 use skep_model::{Availability, NodeState, Service, Volume, limits};
 use skep_store::View;
 
@@ -15,6 +15,10 @@ pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
         let is_saved = group.and_then(|group| group.volume(name)).is_some_and(|own| !own.backup.target.is_empty());
         match (node.status.state, node.spec.availability) {
             _ if group.is_some_and(|group| group.active().is_some()) => None,
+            // To give up its data would start nothing.
+            (NodeState::Down, _) if !service.spec.task.placement.constraints.is_empty() && !fits_elsewhere(view, &service.spec, node) => {
+                Some(format!("the task starts when {host} is back and active. Its constraints allow no other node"))
+            }
             (NodeState::Down, Availability::Active | Availability::Pause) if is_host_path(view, record) => Some(format!(
                 "the task waits {} minutes for {host}, where it has written to {}. To start it elsewhere now, without those \
                  files: skep node update --availability drain {host}",

@@ -30,14 +30,16 @@ use crate::monitoring::why::differences;
 use crate::plan::between_views;
 use crate::resources::published_ports::check_ports;
 use crate::resources::services::logins;
+use crate::views::routes::{FailingRequests, failing_requests};
 
 /// `GET /stacks`.
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<StackSummary>>, Refusal> {
     let filters = params.filters(&["name"])?;
     let view = api.reading().await?.view();
+    let failing = failing_requests(&*api.swarm, &api.env, &view).await;
     let is_gone = |name: &str| view.is_removed_stack(name) && view.stack_networks(name).is_empty();
     let names = view.stack_names().into_iter().filter(|name| filters.prefix("name", name) && !is_gone(name));
-    Ok(Json(names.map(|name| summary(&view, name, api.env.now())).collect()))
+    Ok(Json(names.map(|name| summary(&view, name, &failing, api.env.now())).collect()))
 }
 
 /// `GET /stacks/{name}`.
@@ -47,7 +49,8 @@ pub(crate) async fn inspect(api: Api, Path(name): Path<String>) -> Result<Json<S
     if stack.is_none() && !view.stack_names().contains(&name) {
         return Err(Refusal::not_found(format!("nothing found in stack: {name}")));
     }
-    let summary = summary(&view, name, api.env.now());
+    let failing = failing_requests(&*api.swarm, &api.env, &view).await;
+    let summary = summary(&view, name, &failing, api.env.now());
     Ok(Json(StackInspect::new(summary, stack.map(|stack| &**stack))))
 }
 
@@ -233,20 +236,25 @@ pub(crate) async fn remove(api: Api, Path(name): Path<String>) -> Result<Json<St
     }))
 }
 
-fn summary(view: &View, name: String, now: skep_model::Timestamp) -> StackSummary {
+fn summary(view: &View, name: String, failing: &FailingRequests, now: Timestamp) -> StackSummary {
     let state = stack_state(view, &name);
     let (mut status, mut reason) = (state.to_string(), state.reason().to_owned());
     let shortfalls = view.stack_services(&name).into_iter().filter_map(|service| {
         Some((&service.spec.name, Shortfall::of(view, service, &problems(view, service, now), now)?))
     });
-    if let Some((service, worst)) =
-        shortfalls.min_by_key(|(service, shortfall)| (!shortfall.is_outage(), *service))
-    {
+    let trouble = match shortfalls.min_by_key(|(service, shortfall)| (!shortfall.is_outage(), *service)) {
+        Some((service, worst)) => Some((worst.code(), worst.headline(service))),
+        None => {
+            let errors = view.stack_services(&name).into_iter().find_map(|service| failing.get(&service.id));
+            errors.map(|errors| ("degraded", errors.failed.clone()))
+        }
+    };
+    if let Some((code, headline)) = trouble {
         if state == skep_manager::StackState::Deployed {
-            status = worst.code().into();
+            status = code.into();
         }
         let separator = if reason.is_empty() { "" } else { "; " };
-        reason = format!("{reason}{separator}{}", worst.headline(service));
+        reason = format!("{reason}{separator}{headline}");
     }
     StackSummary {
         status,

@@ -50,10 +50,13 @@ impl ProcessControl {
         let mut heard = began;
         loop {
             let now = self.env.uptime();
-            if swarm.get().is_some_and(|swarm| swarm.hands_over) && now < began + deadlines::SHUTDOWN_HANDOVER
-            {
+            let view = swarm.get();
+            // Even a node without tasks waits for that, or its reboot would be reported as a failure.
+            let is_unannounced =
+                view.as_ref().is_none_or(|view| !view.knows_of_shutdown) && now < began + WITHDRAWN;
+            if view.is_some_and(|view| view.hands_over) && now < began + deadlines::SHUTDOWN_HANDOVER {
                 heard = now;
-            } else if !self.tasks_remain(now.saturating_sub(heard)) {
+            } else if !is_unannounced && !self.tasks_remain(now.saturating_sub(heard)) {
                 return;
             }
             self.env.sleep(LOOK).await;

@@ -236,6 +236,7 @@ impl Container {
             open_ports: Vec::new(),
             monitored_ms: None,
             may_take_over: false,
+            fills_new_data: false,
         }
     }
 

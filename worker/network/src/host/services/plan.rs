@@ -72,10 +72,14 @@ impl ServicePlan {
         published: &PublishedNetworks,
         wanted: impl Fn(&Key) -> bool,
     ) {
-        let listed =
-            || service.serving().filter(|backend| backend.ready || !left_out.is_unreachable(backend.node));
-        let best = listed().map(|backend| left_out.rank(backend)).min();
-        let ready = || listed().filter(|backend| Some(left_out.rank(backend)) == best);
+        let is_listed =
+            |backend: &&Backend| backend.ready || (backend.standby && !left_out.is_unreachable(backend.node));
+        let listed = || service.backends.iter().filter(is_listed);
+        // Ready tasks come first, then those on standby, then their successors that are still starting.
+        let rank =
+            |backend: &Backend| (backend.standby, backend.standby && backend.ready, left_out.rank(backend));
+        let best = listed().map(rank).min();
+        let ready = || listed().filter(|backend| Some(rank(backend)) == best);
         let local = || ready().filter(|backend| tunnel_plan.is_here(backend));
         let here_only = service.prefer_local && local().next().is_some();
         let backends: Vec<_> = if here_only { local().collect() } else { ready().collect() };
@@ -252,8 +256,8 @@ mod tests {
         let cells = [Cell::new("a", vec![on(1, 5)]), Cell::new("b", vec![on(1, 6)])];
         let mut web = service("web", 100, &[&cells[0], &cells[1]]);
         (web.backends[1].ready, web.backends[1].standby) = (false, true);
-        for (is_first_ready, chosen) in [(true, 5), (false, 6)] {
-            web.backends[0].ready = is_first_ready;
+        for (is_first_ready, is_starting, chosen) in [(true, false, 5), (false, false, 6), (true, true, 6)] {
+            (web.backends[0].ready, web.backends[0].standby) = (is_first_ready, is_starting);
             assert_eq!(
                 at(&plan(&table(1, vec![web.clone()])), vip(1, 100)),
                 [(on(1, chosen).address.into(), None)]

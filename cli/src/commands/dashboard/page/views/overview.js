@@ -3,7 +3,7 @@
 import { h } from '../dom.js';
 import { count, natural, sentence } from '../format.js';
 import { badge, card, empty, filter, heading, link, meters, needsAttention, nodeBadge, paging, reason, stackBadge, stackLink, tone, worstFirst } from '../parts.js';
-import { nodes, nodeState, services, sorted, taskName, tasks, tasksOf } from '../swarm.js';
+import { findings, nodes, nodeState, services, sorted, taskName, tasks, tasksOf } from '../swarm.js';
 
 const CHIPS_MAX = 40;
 const SIGNS = { good: 'running', 'good.outdated': 'old release', busy: 'starting', warn: 'waiting or unknown', bad: 'failing', idle: 'stopping or done' };
@@ -38,9 +38,16 @@ function summary() {
 
 function attention(page) {
   const row = (kind, one, state, text) => h('li', { key: one.id }, state, link(kind, one), h('span.reason', text));
+  const [badNodes, badServices] = [sorted(nodes).filter((node) => node.Problem), sorted(services).filter(needsAttention).sort(worstFirst)];
+  // A node or service has one row, and its page has the rest.
+  const listed = new Set([...badNodes.map(({ Name }) => Name), ...badServices.flatMap(({ Name, Stack }) => [Name, Stack])]);
+  const found = (severity, state) => [...findings.values()].filter(({ Place, Severity }) => Severity === severity && !listed.has(Place))
+    .map(({ id, Place, Failed, Fix }) => h('li', { key: id }, badge(state), h('b', Place), h('span.reason', `${sentence(Failed)}. ${sentence(Fix)}`)));
   const rows = [
-    ...sorted(nodes).filter((node) => node.Problem).map((node) => row('nodes', node, nodeBadge(node.State), sentence(node.Problem))),
-    ...sorted(services).filter(needsAttention).sort(worstFirst).map((one) => row('services', one, badge(one.State), reason(one))),
+    ...badNodes.map((node) => row('nodes', node, nodeBadge(node.State), sentence(node.Problem))),
+    ...found('FAULT', 'fault'),
+    ...badServices.map((one) => row('services', one, badge(one.State), reason(one))),
+    ...found('WARN', 'warning'),
   ];
   return rows.length > 0 && card('Needs attention', null, page(rows, (part) => h('ul.attention', part)));
 }

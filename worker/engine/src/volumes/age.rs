@@ -1,0 +1,70 @@
+//! Tells whether a container has found a volume empty, and has filled it itself.
+//!
+//! The identity of data cannot say that: it stays when somebody empties a directory in place.
+
+use std::io;
+use std::path::Path;
+
+use rustix::fs::{AtFlags, CWD, FileType, StatxFlags, fstat, statx};
+use rustix::io::Errno;
+use skep_files::{Cursor, Walk, WalkEvent};
+
+/// Whether the tree has files, and all were made after this time. Empty and hidden files do not count, since `.gitignore` and
+/// the like outlast `rm -r data/*`. Blocks.
+pub(crate) fn has_only_new_files(directory: &Path, since_ns: u64) -> io::Result<bool> {
+    // With the dot, the directory itself may be a link.
+    let mut walk = Walk::new(Cursor::open(CWD, directory.join("."))?)?;
+    let device = fstat(walk.here())?.st_dev;
+    let mut has_files = false;
+    while let Some(step) = walk.step()? {
+        match step {
+            WalkEvent::File(name) if !name.as_bytes().starts_with(b".") => {
+                let wanted = StatxFlags::BASIC_STATS | StatxFlags::BTIME;
+                let found = match statx(walk.here(), &name, AtFlags::SYMLINK_NOFOLLOW, wanted) {
+                    Err(Errno::NOENT) => continue,
+                    found => found?,
+                };
+                if FileType::from_raw_mode(found.stx_mode.into()) != FileType::RegularFile
+                    || found.stx_size == 0
+                {
+                    continue;
+                }
+                // Not every file system records when a file was made: see statx(2).
+                let has_birth_time = found.stx_mask & StatxFlags::BTIME.bits() != 0;
+                let made = if has_birth_time { found.stx_btime } else { found.stx_ctime };
+                if i128::from(made.tv_sec) * 1_000_000_000 + i128::from(made.tv_nsec) < since_ns.into() {
+                    return Ok(false);
+                }
+                has_files = true;
+            }
+            WalkEvent::Entered(_) if fstat(walk.here())?.st_dev != device => walk.skip(),
+            WalkEvent::File(_) | WalkEvent::Entered(_) | WalkEvent::Left(_) => {}
+        }
+    }
+    Ok(has_files)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::time::{Duration, UNIX_EPOCH};
+
+    use super::*;
+
+    #[test]
+    fn a_directory_that_was_emptied_in_place_has_new_data() {
+        let home = tempfile::tempdir().unwrap();
+        let write = |name: &str| fs::write(home.path().join(name), "rows").unwrap();
+        fs::create_dir(home.path().join("base")).unwrap();
+        write(".gitignore");
+        assert!(!has_only_new_files(home.path(), 0).unwrap(), "nothing was written");
+        write("base/old");
+        let since = u64::try_from(UNIX_EPOCH.elapsed().unwrap().as_nanos()).unwrap();
+        // The kernel's clock for files lags.
+        std::thread::sleep(Duration::from_millis(50));
+        write("base/new");
+        assert!(!has_only_new_files(home.path(), since).unwrap());
+        fs::remove_file(home.path().join("base/old")).unwrap();
+        assert!(has_only_new_files(home.path(), since).unwrap());
+    }
+}
