@@ -55,6 +55,7 @@ mod storage;
 mod tier;
 mod transport;
 mod upstream;
+mod visitor;
 mod wire;
 mod world;
 

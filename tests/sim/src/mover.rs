@@ -151,7 +151,7 @@ pub(crate) async fn until(world: &World, patience: Duration, fits: impl Fn(&View
 }
 
 /// Returns whether the command was carried out, or its object does not exist.
-async fn give<F>(world: &World, command: impl FnOnce(ControlApi) -> F) -> bool
+pub(crate) async fn give<F>(world: &World, command: impl FnOnce(ControlApi) -> F) -> bool
 where
     F: Future<Output = Result<(), ControlError>> + Send + 'static,
 {

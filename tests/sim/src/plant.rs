@@ -27,4 +27,8 @@ pub(crate) enum Plant {
     NoLease,
     /// A daemon does not announce its restart.
     SilentRestart,
+    /// The swarm does not know that a site needs its database.
+    NoDependency,
+    /// Alerts reach nobody.
+    NoAlerts,
 }

@@ -23,6 +23,8 @@ use crate::programs::Programs;
 use crate::releaser::release;
 use crate::restarter;
 use crate::rival::Rival;
+use crate::scenario::Scenario;
+use crate::visitor::visit;
 use crate::world::World;
 
 /// Number of users with their own services.
@@ -81,7 +83,12 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
         if let Some(violation) = world.violation() {
             return Err(violation);
         }
-        if healing.is_none() && world.events.elapsed() >= faults_end {
+        // A night takes as long as its failure, which must not be repaired early.
+        let is_over = match world.scenario {
+            Scenario::Nights => busy.iter().all(JoinHandle::is_finished),
+            _ => world.events.elapsed() >= faults_end,
+        };
+        if healing.is_none() && is_over {
             let (own, busy) = (Arc::clone(world), std::mem::take(&mut busy));
             healing = Some(spawn_outside(async move { healing::heal(&own, busy).await }));
         }
@@ -93,6 +100,11 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
 
 fn start_users(world: &Arc<World>, faults_end: Duration) -> Vec<JoinHandle<()>> {
     let nemesis = || (!world.scenario.is_calm()).then(|| spawn_outside(Nemesis::new(world).run(faults_end)));
+    if world.scenario == Scenario::Nights {
+        // The other user has finished before the failure begins.
+        let client = Client::new(world, 0).run(world.events.elapsed() + Duration::from_secs(8));
+        return vec![spawn_outside(client), spawn_outside(visit(Arc::clone(world)))];
+    }
     if world.scenario.has_operator() {
         let client = spawn_outside(Client::new(world, 0).run(faults_end));
         return [client, spawn_outside(operate(Arc::clone(world), faults_end))]

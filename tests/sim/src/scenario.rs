@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 
-/// What happens in a run. All but the last two have the users of `services`.
+/// What happens in a run. All but the last three have the users of `services`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Scenario {
     /// Users create, update and remove services, under all faults.
@@ -27,6 +27,8 @@ pub(crate) enum Scenario {
     Commands,
     /// The random operator under all faults.
     Operator,
+    /// A visitor asks a shop every second, through one long failure.
+    Nights,
 }
 
 impl Scenario {
@@ -59,6 +61,6 @@ impl Scenario {
 
     /// Whether there are no random faults, so that the outcome of each deliberate one can be checked.
     pub(crate) fn is_calm(self) -> bool {
-        matches!(self, Self::Moves | Self::Restarts | Self::Commands)
+        matches!(self, Self::Moves | Self::Restarts | Self::Commands | Self::Nights)
     }
 }

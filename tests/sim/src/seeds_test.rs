@@ -11,8 +11,8 @@ use crate::outcome::Outcome;
 use crate::plant::Plant;
 use crate::run::run;
 use crate::scenario::Scenario::{
-    self, Commands, Elections, Moves, Operator, Releases, Restarts, Services, Sessions, Tokens, Upgrades,
-    Volumes,
+    self, Commands, Elections, Moves, Nights, Operator, Releases, Restarts, Services, Sessions, Tokens,
+    Upgrades, Volumes,
 };
 use crate::search::search;
 use crate::tier::Tier::{self, Messages, Wire};
@@ -114,6 +114,8 @@ fn planted_bugs_are_found() {
         (Plant::NoLastPass, Moves, Messages, 13, ""),
         (Plant::NoLease, Moves, Messages, 13, ""),
         (Plant::SilentRestart, Restarts, Messages, 1, "down during its restart"),
+        (Plant::NoDependency, Nights, Messages, 3, "does not serve"),
+        (Plant::NoAlerts, Nights, Messages, 3, "is not reported"),
     ];
     for (plant, scenario, tier, seeds, words) in planted {
         let finds = |seed| {
@@ -187,6 +189,11 @@ fn the_operator_finds_a_planted_bug_and_shrinks_its_commands() {
 fn a_slow_restart_costs_no_task() {
     all_hold(Restarts, Messages, 100..=104);
     all_hold(Restarts, Wire, 101..=102);
+}
+
+#[test]
+fn each_kind_of_outage_is_reported_and_ends_by_itself() {
+    all_hold(Nights, Messages, 100..=106);
 }
 
 #[test]

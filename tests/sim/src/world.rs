@@ -41,6 +41,7 @@ pub(crate) enum Stream {
     Restarter,
     Operator,
     Shop,
+    Visitor,
     Clients = 100,
     Rivals = 200,
 }
