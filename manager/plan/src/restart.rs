@@ -60,7 +60,7 @@ impl Reconciler for Restart {
         // A task with a volume may wait for one of another service, and a dependency may turn out to have been down.
         let shares = |id| {
             view.service(id).is_some_and(|it| {
-                it.spec.has_named_volumes() || it.spec.keeps_data() || !it.spec.depends_on.is_empty()
+                it.spec.has_named_volumes() || it.spec.follows_data() || !it.spec.depends_on.is_empty()
             })
         };
         services.retain(|each| {

@@ -50,7 +50,16 @@ pub(super) fn volumes(view: &View, node: NodeId) -> Vec<String> {
     let recorded =
         view.volumes().filter(|own| own.node == node && view.service_named(&own.service).is_some());
     let names = named.map(|volume| volume.name).chain(recorded.map(|own| own.name.clone()));
-    names.collect::<BTreeSet<_>>().into_iter().collect()
+    let mut names: BTreeSet<String> = names.collect();
+    for volume in
+        view.node(node).iter().flat_map(|node| &node.description.data).flat_map(|data| &data.volumes)
+    {
+        let owner = volume.owner.as_ref().and_then(|owner| view.service_named(&owner.service));
+        if owner.is_some_and(|service| service.spec.has_written_globally(volume)) {
+            names.insert(volume.name.clone());
+        }
+    }
+    names.into_iter().collect()
 }
 
 /// Asks the leader.

@@ -159,7 +159,8 @@ impl MovePlan {
             self.notes.insert(format!("leave {shown} behind: each run of a job starts with a new volume"));
             return;
         }
-        if named.is_empty() && (!spec.keeps_anonymous_volumes() || self.volumes.contains_key(&from.name)) {
+        // A global service has no slot to which the volume could be given.
+        if named.is_empty() && (!spec.follows_data() || self.volumes.contains_key(&from.name)) {
             self.obstacles.insert(format!(
                 "the anonymous volume {shown} would not be kept: mount it as the external volume {}",
                 from.name

@@ -17,12 +17,12 @@ impl ComposeFile {
             self.base.parent().is_some()
                 && matches!(&mount.kind, MountKind::Bind { source, .. } if Path::new(source).starts_with(&self.base))
         };
-        for spec in stack.services.iter_mut().filter(|spec| !spec.mode.is_global()) {
+        for spec in &mut stack.services {
             let mut targets: Vec<_> =
                 spec.task.container.mounts.iter().filter(is_in_project).map(|it| it.target.clone()).collect();
             targets.sort();
             spec.labels.entry(KEEP_DATA_LABEL.into()).or_insert_with(|| "true".into());
-            if !targets.is_empty() {
+            if !targets.is_empty() && !spec.mode.is_global() {
                 let first = deployed.get(&spec.name).and_then(|known| known.labels.get(PROJECT_NODE_LABEL));
                 spec.labels.entry(PROJECT_PATHS_LABEL.into()).or_insert_with(|| targets.join(":"));
                 spec.labels

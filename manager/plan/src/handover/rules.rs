@@ -1,12 +1,11 @@
 //! The rules that all handovers share.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
     Availability, Change, FailureAction, HealthTest, NodeState, Service, ServiceId, ServiceSpec, Task,
-    TaskState, Timestamp, UpdateConfig, UpdateOrder, UpdateState, Volume,
+    TaskState, Timestamp, UpdateConfig, UpdateOrder, UpdateState,
 };
 use skep_store::{Scratch, View};
 
@@ -37,10 +36,15 @@ pub(crate) fn config_of(view: &View, service: &Service) -> UpdateConfig {
 /// beside the old tasks.
 pub fn data_prevents_overlap(view: &View, service: &Service) -> bool {
     let spec = &service.spec;
-    let is_mounted = |record: &Arc<Volume>| user_of(view, record).is_some();
-    spec.keeps_anonymous_volumes()
-        && spec.canary.is_none()
-        && view.anonymous_volumes_of_service(&spec.name).any(is_mounted)
+    if !spec.keeps_anonymous_volumes() || spec.canary.is_some() {
+        return false;
+    }
+    if spec.mode.is_global() {
+        let mut reported =
+            view.nodes().flat_map(|node| &node.description.data).flat_map(|data| &data.volumes);
+        return reported.any(|volume| spec.has_written_globally(volume));
+    }
+    view.anonymous_volumes_of_service(&spec.name).any(|record| user_of(view, record).is_some())
 }
 
 /// A task may need those that share its network, and they follow only when it has stopped.

@@ -267,7 +267,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
     /// No task starts on a volume while another stops there, so the services that share one take turns.
     fn shares_busy_volume(&self, old: &Task, next: &Task) -> bool {
         let view = self.view;
-        let has_data = self.service.spec.has_named_volumes() || self.service.spec.keeps_data();
+        let has_data = self.service.spec.has_named_volumes() || self.service.spec.follows_data();
         let Some(node) = next.node.or(old.node).filter(|_| has_data) else { return false };
         let starting =
             view.node_wanted(node).filter(|it| it.status.state == TaskState::Ready && is_next_up(view, it));

@@ -71,7 +71,9 @@ impl<'v> Round<'v> {
         let marks = view.waiting_marks(waiting.service, waiting.version);
         let of_mark = |mark| view.waiting_for(waiting.service, waiting.version, mark);
         let may_have_data = waiting.spec.has_named_volumes()
-            || view.owner(waiting.service).is_some_and(|it| it.spec.keeps_data() || it.spec.home().is_some());
+            || view
+                .owner(waiting.service)
+                .is_some_and(|it| it.spec.follows_data() || it.spec.home().is_some());
         if (may_have_data || shares_network) && group.blocked().is_none() {
             // Tasks whose volume already exists on a node come first, so that no other task takes their
             // place. Each has its own reason for waiting.

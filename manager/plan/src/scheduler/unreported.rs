@@ -20,7 +20,7 @@ pub(super) struct UnreportedWrites<'v> {
 
 impl<'v> UnreportedWrites<'v> {
     pub(super) fn note_placed(&mut self, task: &Task, slot: &Slot<'_>) {
-        if slot.current.keeps_data() {
+        if slot.current.follows_data() {
             self.placed.insert((task.service, task.slot));
         }
     }
@@ -33,7 +33,7 @@ impl<'v> UnreportedWrites<'v> {
     /// The node on which an earlier task of the slot may be writing its first data.
     pub(super) fn node_of(&self, view: &'v View, task: &Task, slot: &Slot<'v>) -> Option<NodeId> {
         let spec = slot.current;
-        if !spec.keeps_data() {
+        if !spec.follows_data() {
             return None;
         }
         let may_write = spec.task.container.mounts.iter().any(|mount| {

@@ -61,7 +61,7 @@ impl Reconciler for VolumeRecords {
         };
         for service in services
             .iter()
-            .filter(|it| it.spec.has_named_volumes() || (it.spec.keeps_data() && it.spec.uses_its_host()))
+            .filter(|it| it.spec.has_named_volumes() || (it.spec.follows_data() && it.spec.uses_its_host()))
         {
             view.wanted_tasks(service.id)
                 .for_each(|task| plan.group(unrecorded(view, task, now).unwrap_or_default()));
@@ -124,9 +124,12 @@ fn unrecorded(view: &View, task: &Task, now: Timestamp) -> Option<Vec<Change>> {
     Some(records.map(|record| Change::Create(record.into())).collect())
 }
 
-/// The record for an anonymous volume that has been written, unless its slot has gone on without it.
+/// The record for an anonymous volume that has been written, unless its slot has gone on without it, or its service is global.
 fn anonymous(view: &View, node: &Node, volume: &NodeVolume, now: Timestamp) -> Option<Vec<Change>> {
     let SlotPath { service, slot, target } = volume.owner.as_ref().filter(|_| !volume.dispensable)?;
+    if *slot == 0 {
+        return None;
+    }
     let tasks = view.service_named(service).into_iter().flat_map(|it| view.slot_tasks(it.id, *slot));
     let last = tasks.filter(|task| task.is_given()).max_by_key(|task| task.meta.created_at);
     // One without an id stands for data that was lost or removed.

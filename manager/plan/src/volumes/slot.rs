@@ -4,9 +4,9 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use skep_model::{
-    BindingRule, BoundVolume, Change, DataId, DataMount, LeftCopy, Meta, Mount, MountKind, MountRole, Node,
-    ObjectKey, STOPPED_LABEL, Service, ServiceId, ServiceSpec, Task, TaskData, TaskError, TaskId, Timestamp,
-    Volume, clean_path, directory_volume,
+    BindingRule, BoundVolume, Change, DataId, DataMount, LeftCopy, Meta, MountRole, Node, ObjectKey,
+    STOPPED_LABEL, Service, ServiceId, ServiceSpec, Task, TaskData, TaskError, TaskId, Timestamp, Volume,
+    directory_volume,
 };
 use skep_store::View;
 
@@ -50,24 +50,23 @@ impl<'v> Slot<'v> {
         current: &'v ServiceSpec,
     ) -> Self {
         let mut mounts = spec.data_mounts(service, number, current);
-        let hides = |mount: &Mount, target: &str| {
-            clean_path(&mount.target) == clean_path(target)
-                && !matches!(&mount.kind, MountKind::Volume(volume) if volume.name.is_empty())
-                // A writable copy of it is such a volume.
-                && !spec.task.container.has_copy_of(mount)
-        };
-        let anonymous =
-            current.keeps_data().then(|| view.anonymous_volumes(&current.name, number)).into_iter().flatten();
-        let visible =
-            anonymous.filter(|it| !spec.task.container.mounts.iter().any(|mount| hides(mount, &it.target)));
+        let anonymous = current
+            .follows_data()
+            .then(|| view.anonymous_volumes(&current.name, number))
+            .into_iter()
+            .flatten();
+        let visible = anonymous.filter(|it| !spec.hides_anonymous_volume(&it.target));
         mounts.extend(
             visible.map(|it| DataMount {
                 name: it.mounted_name().to_owned(),
                 binding: BindingRule::OnceWritten,
             }),
         );
-        let paths = spec.writable_paths(service, number, current, MountRole::HostPath);
-        let mut host_paths: Vec<String> = paths.iter().map(|path| directory_volume(path)).collect();
+        let mut host_paths = Vec::new();
+        if current.follows_data() {
+            let paths = spec.writable_paths(service, number, current, MountRole::HostPath);
+            host_paths.extend(paths.iter().map(|path| directory_volume(path)));
+        }
         host_paths.sort();
         host_paths.dedup();
         Self { view, service, current, number, mounts, host_paths }
@@ -324,7 +323,8 @@ pub fn task_data(view: &View, task: &Task) -> TaskData {
         directory: record.directory.clone(),
         target: record.target.clone(),
     };
-    let borrows = slot.service != task.service && slot.current.keeps_anonymous_volumes();
+    let borrows =
+        slot.service != task.service && slot.current.follows_data() && slot.current.keeps_anonymous_volumes();
     let paths = |role| spec.writable_paths(slot.service, slot.number, slot.current, role);
     TaskData {
         volumes: slot.records().map(bound).collect(),

@@ -151,3 +151,22 @@ fn the_record_remembers_what_the_file_calls_its_directory() {
     let record = view.volumes().next().unwrap();
     assert_eq!((record.stack.as_str(), record.path_in_file.as_str()), ("shop", "../pg"));
 }
+
+#[test]
+fn a_global_service_keeps_its_data_without_records() {
+    let spec = ServiceSpec { mode: skep_model::ServiceMode::Global, ..with_path(UpdateOrder::StartFirst) };
+    let mut world = World::new(1);
+    world.change_node(1, |node| node.description.data = Some(NodeData::default()));
+    world.deploy(spec);
+    world.finish();
+    let owner = Some(SlotPath { service: "web".into(), slot: 0, target: "/rows".into() });
+    world.change_node(1, |node| {
+        node.description.put_volume(NodeVolume { owner, ..written("rows".into()) });
+        node.description.put_volume(NodeVolume { directory: PATH.into(), ..written(directory_volume(PATH)) });
+    });
+    let view = world.view();
+    let data = task_data(&view, view.tasks().next().unwrap());
+    assert_eq!((data.directories, data.keeps_anonymous), (vec![PATH.to_owned()], true));
+    assert_eq!(view.volumes().count(), 0);
+    assert!(!world.overlaps_in_release());
+}

@@ -64,10 +64,13 @@ fn project_files(view: &View, service: &Service) -> Vec<String> {
 /// What is decided about the places for data that are no plain named volumes.
 fn places(service: &Service) -> Vec<String> {
     let spec = &service.spec;
-    let writable =
-        spec.task.container.mounts.iter().filter(|mount| !mount.read_only && !spec.mode.is_global());
+    let writable = spec.task.container.mounts.iter().filter(|mount| !mount.read_only);
     let notes = writable.filter_map(|mount| {
         let what = match (spec.role_of(mount), &mount.kind) {
+            (MountRole::AnonymousVolume | MountRole::HostPath, _) if spec.mode.is_global() => {
+                "is data once it is written: each node keeps its own"
+            }
+            _ if spec.mode.is_global() => return None,
             (MountRole::AnonymousVolume, _) => "is an anonymous volume: once it is written, the task stays with it",
             (MountRole::BoundVolume, _) => {
                 "is a directory of the host: the task stays there, unless it is on a shared file system"

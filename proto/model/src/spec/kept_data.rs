@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    DOCKER_SOCKETS, HOME_LABEL, Mount, MountKind, NodeId, ServiceId, ServiceSpec, VolumeMount,
-    directory_volume,
+    DOCKER_SOCKETS, HOME_LABEL, Mount, MountKind, NodeId, NodeVolume, ServiceId, ServiceSpec, VolumeMount,
+    clean_path, directory_volume,
 };
 
 /// With the value `true`, a service's anonymous volumes and paths of the host count as data. `skep up` sets it.
@@ -67,12 +67,38 @@ impl VolumeMount {
 impl ServiceSpec {
     /// See [`KEEP_DATA_LABEL`].
     pub fn keeps_data(&self) -> bool {
-        !self.mode.is_global() && self.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value == "true")
+        self.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value == "true")
+    }
+
+    /// Whether that data decides where its tasks run. Those of a global service never change nodes, so it needs no records.
+    pub fn follows_data(&self) -> bool {
+        self.keeps_data() && !self.mode.is_global()
     }
 
     /// Not in a job, whose runs start afresh.
     pub fn keeps_anonymous_volumes(&self) -> bool {
         self.keeps_data() && !self.mode.is_job()
+    }
+
+    /// Whether another mount takes the place of an anonymous volume at this path.
+    pub fn hides_anonymous_volume(&self, target: &str) -> bool {
+        self.task.container.mounts.iter().any(|mount| {
+            clean_path(&mount.target) == clean_path(target)
+                && !matches!(&mount.kind, MountKind::Volume(volume) if volume.name.is_empty())
+                // A writable copy of it is such a volume.
+                && !self.task.container.has_copy_of(mount)
+        })
+    }
+
+    /// Whether this is a global service, and a node's volume is an anonymous one that its task there has written and keeps.
+    pub fn has_written_globally(&self, volume: &NodeVolume) -> bool {
+        let Some(owner) = &volume.owner else { return false };
+        self.mode.is_global()
+            && self.keeps_anonymous_volumes()
+            && owner.service == self.name
+            && owner.slot == 0
+            && !volume.dispensable
+            && !self.hides_anonymous_volume(&owner.target)
     }
 
     pub fn project_node(&self) -> Option<NodeId> {
@@ -93,7 +119,9 @@ impl ServiceSpec {
             MountKind::Volume(_) | MountKind::Tmpfs { .. } => MountRole::Unkept,
             MountKind::Bind { .. } if self.task.container.has_copy_of(mount) => MountRole::Configuration,
             MountKind::Bind { .. } if !self.keeps_data() => MountRole::Unkept,
-            MountKind::Bind { .. } if self.is_in_project(mount) && !self.is_leased() => {
+            MountKind::Bind { .. }
+                if self.is_in_project(mount) && self.follows_data() && !self.is_leased() =>
+            {
                 MountRole::ProjectPath
             }
             MountKind::Bind { source, .. } if DOCKER_SOCKETS.contains(&source.as_str()) => MountRole::Unkept,

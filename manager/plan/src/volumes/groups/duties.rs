@@ -108,7 +108,9 @@ fn adopted(view: &View, node: NodeId) -> Vec<AdoptedTask> {
     let mut all = Vec::new();
     for (id, version, _) in view.specs_on_node(node) {
         let Some(service) = view.service(id).filter(|service| service.spec.keeps_data()) else { continue };
-        let kept_less = |spec: &ServiceSpec| !spec.keeps_data() || !spec.labels.contains_key(HOME_LABEL);
+        let kept_less = |spec: &ServiceSpec| {
+            !spec.keeps_data() || (spec.follows_data() && !spec.labels.contains_key(HOME_LABEL))
+        };
         if view.release(id, version).is_some_and(|release| kept_less(&release.spec)) {
             let tasks =
                 view.node_tasks(node).filter(|task| (task.service, task.spec_version) == (id, version));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use skep_manager::{is_host_path, user_of};
-use skep_model::{DataId, Node, TaskState, Volume};
+use skep_model::{DataId, MountRole, Node, TaskState, Volume, directory_volume};
 use skep_rest::SwarmVolume;
 use skep_store::View;
 
@@ -22,12 +22,7 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<SwarmVolum
     let reported =
         view.nodes().flat_map(|node| node.description.volumes.iter().map(move |name| (node, name)));
     let unrecorded = reported.filter(|(node, name)| view.volumes_named(name, Some(node.id)).next().is_none());
-    let global = view.services().filter(|service| service.spec.mode.is_global());
-    let global: BTreeMap<String, &str> = global
-        .flat_map(|own| {
-            own.spec.binding_volumes(own.id, 0).into_iter().map(|name| (name, &own.spec.name[..]))
-        })
-        .collect();
+    let global = global_users(&view);
     let protected = |node, name: &str, volume| SwarmVolume {
         protection: protection::shown(&view, now, node, name),
         ..volume
@@ -59,14 +54,32 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<SwarmVolum
     Ok(Json(all))
 }
 
+/// The global service that uses each volume, path or anonymous volume.
+fn global_users(view: &View) -> BTreeMap<String, &str> {
+    let mut users = BTreeMap::new();
+    for service in view.services().filter(|service| service.spec.mode.is_global()) {
+        let spec = &service.spec;
+        let mut names = Vec::from_iter(spec.binding_volumes(service.id, 0));
+        let paths = spec.writable_paths(service.id, 0, spec, MountRole::HostPath);
+        names.extend(paths.iter().map(|path| directory_volume(path)));
+        let reported = view.nodes().flat_map(|node| &node.description.data).flat_map(|data| &data.volumes);
+        names.extend(reported.filter(|it| spec.has_written_globally(it)).map(|it| it.name.clone()));
+        users.extend(names.into_iter().map(|name| (name, spec.name.as_str())));
+    }
+    users
+}
+
 /// A volume without a record. Global services need none, because their tasks never change nodes.
 fn on(node: &Node, name: &str, global: Option<&str>) -> SwarmVolume {
+    // An anonymous volume remembers its global service, which finds it again after a removal.
+    let owner = node.volume(name).and_then(|it| it.owner.as_ref()).filter(|owner| owner.slot == 0);
     SwarmVolume {
+        target: owner.map(|owner| owner.target.clone()).unwrap_or_default(),
         name: name.to_owned(),
         node_id: node.id.to_string(),
         hostname: node.description.hostname.clone(),
         node_state: node.status.state.to_string(),
-        service: global.unwrap_or_default().to_owned(),
+        service: global.or(owner.map(|owner| owner.service.as_str())).unwrap_or_default().to_owned(),
         in_use: global.is_some(),
         data_id: node.volume(name).map(|it| shown(it.id)).unwrap_or_default(),
         directory: node.volume(name).map(|it| it.directory.clone()).unwrap_or_default(),
