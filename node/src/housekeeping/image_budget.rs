@@ -54,6 +54,6 @@ async fn tidy(node: &Arc<Node>, budget_bytes: u64) {
 }
 
 pub(super) fn is_used(image: &Image, needed: &NeededImages, engine: Option<&Engine>) -> bool {
-    needed.is_named(image)
+    needed.is_kept(image)
         || engine.is_some_and(|engine| engine.containers.store.image_user(&image.id.to_string()).is_some())
 }

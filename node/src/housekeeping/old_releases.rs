@@ -60,10 +60,9 @@ async fn remove_expired(node: &Arc<Node>, deployed: &mut DeployedImages) -> bool
     let (Some(engine), Some(contacts)) = (node.engine.running(), node.state.member(Member::contacts)) else {
         return false;
     };
-    let Ok(mut answer) = skep_manager::needed(&contacts).await else { return false };
-    answer.images.append(&mut answer.data_images);
+    let Ok(answer) = skep_manager::needed(&contacts).await else { return false };
     let needed = NeededImages::from(answer);
-    let images = node.images.select(|image| Some((image.id.clone(), needed.is_named(image))));
+    let images = node.images.select(|image| Some((image.id.clone(), needed.is_kept(image))));
     let retired = deployed.retired(images, node.env.uptime());
     if engine.is_building() {
         return false;
@@ -74,7 +73,7 @@ async fn remove_expired(node: &Arc<Node>, deployed: &mut DeployedImages) -> bool
         let is_old = |image: &Image| {
             store.idle_time(&image.id, now) >= if retired.contains(&image.id) { GRACE } else { AGE_MIN }
         };
-        let expired = store.expired(is_old, |image| needed.is_named(image));
+        let expired = store.expired(is_old, |image| needed.is_kept(image));
         store.prune(&expired, |image| !image.for_release || is_used(image, &needed, Some(&engine)))
     });
     match removal.await {

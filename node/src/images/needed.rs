@@ -15,6 +15,8 @@ pub(crate) struct NeededImages {
     names: BTreeSet<String>,
     /// See [`Needed::spare_images`].
     spare: BTreeSet<String>,
+    /// See [`Needed::data_images`], in the same forms as `names`.
+    of_data: BTreeSet<String>,
 }
 
 impl NeededImages {
@@ -28,9 +30,13 @@ impl NeededImages {
     }
 
     /// Whether a service names the image.
-    pub(crate) fn is_named(&self, image: &Image) -> bool {
-        let mut names = image.references.iter().chain(&image.repository_digests).chain(&image.copy_of);
-        names.any(|name| self.names.contains(name)) || self.names.contains(&image.id.to_string())
+    fn is_named(&self, image: &Image) -> bool {
+        is_among(&self.names, image)
+    }
+
+    /// Whether only a user may remove the image: a service names it, or it is the last one that has worked with some data.
+    pub(crate) fn is_kept(&self, image: &Image) -> bool {
+        self.is_named(image) || is_among(&self.of_data, image)
     }
 
     /// Whether no service needs the image, or this node could get it again.
@@ -41,10 +47,21 @@ impl NeededImages {
 
 impl From<Needed> for NeededImages {
     fn from(answer: Needed) -> Self {
-        let references = answer.images.iter().filter_map(|name| name.parse::<ImageReference>().ok());
-        let names = references.flat_map(|name| names_of(&name)).collect();
-        Self { names, spare: answer.spare_images.into_iter().collect() }
+        let in_all_forms = |images: &[String]| {
+            let references = images.iter().filter_map(|name| name.parse::<ImageReference>().ok());
+            references.flat_map(|name| names_of(&name)).collect()
+        };
+        Self {
+            names: in_all_forms(&answer.images),
+            of_data: in_all_forms(&answer.data_images),
+            spare: answer.spare_images.into_iter().collect(),
+        }
     }
+}
+
+fn is_among(names: &BTreeSet<String>, image: &Image) -> bool {
+    let mut own = image.references.iter().chain(&image.repository_digests).chain(&image.copy_of);
+    own.any(|name| names.contains(name)) || names.contains(&image.id.to_string())
 }
 
 /// An image may be stored under the tag or the digest that a service names, and the digest may be its id.
@@ -86,5 +103,12 @@ mod tests {
         assert!(!naming(name.clone(), Vec::new()).may_prune(&pulled), "an older leader says nothing");
         assert!(naming(name, vec![id.to_string()]).may_prune(&pulled));
         assert!(naming("other".into(), Vec::new()).may_prune(&pulled));
+    }
+
+    #[test]
+    fn only_a_user_removes_the_image_of_data() {
+        let needed = NeededImages::from(Needed { data_images: vec!["db:1".into()], ..Needed::default() });
+        let image = Image { references: vec!["docker.io/library/db:1".into()], ..Image::default() };
+        assert!(needed.is_kept(&image) && needed.may_prune(&image));
     }
 }
