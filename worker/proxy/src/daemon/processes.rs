@@ -127,6 +127,8 @@ impl Processes {
 
     fn store(&self, stored: &mut Option<Arc<Table>>, table: &Arc<Table>) -> Result<(), Error> {
         if stored.as_ref() != Some(table) {
+            // A failure may remove the old one.
+            *stored = None;
             stored::store(&self.directory.path, table)?;
             *stored = Some(Arc::clone(table));
         }

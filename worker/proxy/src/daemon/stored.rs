@@ -44,6 +44,7 @@ pub(super) fn set_aside_if_unreadable(directory: &Path) {
     }
 }
 
+/// If the disk has no room, an older table with other routes is removed: it may lack a password. That usually makes the room.
 pub(super) fn store(directory: &Path, table: &Table) -> Result<(), Error> {
     let write = || -> io::Result<()> {
         skep_files::replace_private(
@@ -51,7 +52,18 @@ pub(super) fn store(directory: &Path, table: &Table) -> Result<(), Error> {
             &serde_json::to_vec(&StoredTable { format: FORMAT, table })?,
         )
     };
-    write().map_err(Error::io(format!("storing the routes in {}", directory.display())))
+    let mut written = write();
+    if written.is_err() && load(directory).ok().flatten().is_some_and(|old| !admits_the_same(&old, table)) {
+        remove(directory)?;
+        written = skep_files::sync_directory(directory).and_then(|()| write());
+    }
+    written.map_err(Error::io(format!("storing the routes in {}", directory.display())))
+}
+
+fn admits_the_same(old: &Table, new: &Table) -> bool {
+    old.routes == new.routes
+        && old.trusted_proxies == new.trusted_proxies
+        && old.proxy_protocol_from == new.proxy_protocol_from
 }
 
 pub(super) fn remove(directory: &Path) -> Result<(), Error> {
@@ -59,5 +71,24 @@ pub(super) fn remove(directory: &Path) -> Result<(), Error> {
     match fs::remove_file(directory.join(NAME)) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         other => other.map_err(Error::io(format!("removing the routes from {}", directory.display()))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Pool, Route};
+
+    #[test]
+    fn a_table_that_cannot_be_replaced_stays_only_if_it_lacks_no_guard() {
+        let directory = tempfile::tempdir().unwrap();
+        let open = Table { routes: vec![Route::default()], ..Table::default() };
+        store(directory.path(), &open).unwrap();
+        fs::create_dir(skep_files::temporary_path(&directory.path().join(NAME))).unwrap();
+        store(directory.path(), &Table { pools: vec![Pool::default()], ..open.clone() }).unwrap_err();
+        assert_eq!(load(directory.path()).unwrap(), Some(open.clone()));
+        let guarded = Table { routes: vec![Route { internal: true, ..Route::default() }], ..open };
+        store(directory.path(), &guarded).unwrap_err();
+        assert_eq!(load(directory.path()).unwrap(), None);
     }
 }
