@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{Availability, Change, Node, StopReason, Task, TaskError, TaskState, Timestamp, limits};
+use skep_model::{
+    Availability, Change, Node, StopReason, Task, TaskError, TaskId, TaskState, Timestamp, limits,
+};
 use skep_store::View;
 
 use crate::comeback::is_on_standby;
@@ -14,8 +16,8 @@ use crate::update::Staleness;
 use crate::volumes::groups::Holds;
 
 /// The changes that make these tasks wanted again and remove their successors. They must be written together with the
-/// node's return, before it hears that the tasks were to stop.
-pub fn taken_back(view: &View, node: &Node, now: Timestamp) -> Vec<Change> {
+/// node's return, before it hears that the tasks were to stop. `running` has those that it says it still runs.
+pub fn taken_back(view: &View, node: &Node, running: &[TaskId], now: Timestamp) -> Vec<Change> {
     if node.spec.availability == Availability::Drain {
         return Vec::new();
     }
@@ -43,7 +45,10 @@ pub fn taken_back(view: &View, node: &Node, now: Timestamp) -> Vec<Change> {
                 if next.is_given() {
                     // To stop it would leave its clients without a server until the successor is ready.
                     let has_its_address = !next.networks.iter().any(|place| task.networks.contains(place));
-                    is_on_standby(view, task) && is_server(view, service) && has_its_address
+                    running.contains(&task.id)
+                        && is_on_standby(view, task)
+                        && is_server(view, service)
+                        && has_its_address
                 } else {
                     replaces_it || waits_for_it
                 }

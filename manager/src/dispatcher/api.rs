@@ -297,8 +297,11 @@ impl Dispatcher {
                 next.status.lease_expired = false;
                 // A node that said that it stops was told to stop its tasks.
                 let was_cut_off = known.status.message == NodeMessage::Silent && !arrival.leaving;
-                let mut changes =
-                    if was_cut_off { skep_plan::taken_back(view, known, now) } else { Vec::new() };
+                let mut changes = if was_cut_off {
+                    skep_plan::taken_back(view, known, &arrival.running_tasks, now)
+                } else {
+                    Vec::new()
+                };
                 changes.extend(super::identities::paused_targets(view, known, arrival.description.host_id));
                 changes.extend((next != **known).then(|| Change::Update(next.into())));
                 Ok((Transaction { changes }, ()))

@@ -252,9 +252,17 @@ async fn a_greeting_names_the_tasks_that_an_earlier_session_has_left_running() {
     bench.shutdown.cancel();
     agent.join().await.unwrap().unwrap();
     let bench = Bench { shutdown: Shutdown::new(), ..bench };
-    let _agent = bench.start();
+    let agent = bench.start();
     let greetings = bench.script.running_tasks.wait_for(|all| all.len() == 3).await;
-    assert_eq!(greetings[2], [], "the host may have rebooted");
+    assert_eq!(greetings[2], [task], "only the daemon has restarted");
+
+    bench.shutdown.cancel();
+    agent.join().await.unwrap().unwrap();
+    bench.executor.end(task, 137);
+    let bench = Bench { shutdown: Shutdown::new(), ..bench };
+    let _agent = bench.start();
+    let greetings = bench.script.running_tasks.wait_for(|all| all.len() == 4).await;
+    assert_eq!(greetings[3], [], "the host has rebooted");
 }
 
 #[tokio::test]

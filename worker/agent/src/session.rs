@@ -33,7 +33,7 @@ type Opened = (SessionUpdate, Updates, Option<HostRanges>);
 /// Runs a session until it ends, and returns the reason.
 pub(crate) async fn run(shared: &TaskContext, manager: Arc<dyn Manager>, tasks: &mut Tasks) -> SessionError {
     let asked = shared.checkup.get_versioned().0;
-    match open_in_turn(shared, &*manager, tasks.kept_running()).await {
+    match open_in_turn(shared, &*manager, tasks.kept_running().await).await {
         Err(error) => error,
         Ok((first, updates, ranges)) => {
             let session = first.session;

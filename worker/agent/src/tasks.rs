@@ -30,13 +30,21 @@ impl Tasks {
         self.is_confirmed = true;
     }
 
-    /// The tasks that an earlier session of this agent has left running. Those with a lease may have lost it since.
-    pub(crate) fn kept_running(&self) -> Vec<TaskId> {
-        if !self.is_confirmed {
-            return Vec::new();
+    /// The tasks that an earlier session has left running. Those with a lease may have lost it since.
+    pub(crate) async fn kept_running(&self) -> Vec<TaskId> {
+        let mut kept = Vec::new();
+        for (latest, _) in self.running.values() {
+            let task = latest.get();
+            if task.desired != TaskState::Running || task.spec.is_leased() {
+                continue;
+            }
+            if self.is_confirmed
+                || self.shared.executor.controller(&task).await.is_ok_and(|it| it.is_running())
+            {
+                kept.push(task.id);
+            }
         }
-        let is_kept = |task: &TaskAssignment| task.desired == TaskState::Running && !task.spec.is_leased();
-        self.running.iter().filter(|(_, (latest, _))| latest.read(is_kept)).map(|(id, _)| *id).collect()
+        kept
     }
 
     pub(crate) fn ids(&self) -> BTreeSet<TaskId> {

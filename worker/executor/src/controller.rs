@@ -38,6 +38,9 @@ pub trait Controller: Send + Sync {
     /// The container's current status; none if there is no container.
     async fn status(&self) -> Option<ContainerStatus>;
 
+    /// Whether its process has been started, and has not ended.
+    fn is_running(&self) -> bool;
+
     /// The last lines of the container's output, oldest first, limited to what managers keep for a failed
     /// task.
     async fn log_tail(&self) -> Vec<String> {

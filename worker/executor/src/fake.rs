@@ -427,6 +427,10 @@ impl Controller for FakeController {
         self.container().map(|_| ContainerStatus::default())
     }
 
+    fn is_running(&self) -> bool {
+        self.container().is_some_and(|it| matches!(it.get(), FakeContainer::Running | FakeContainer::Sick(_)))
+    }
+
     async fn log_tail(&self) -> Vec<String> {
         self.executor.machine.lock().output.get(&self.task.id).cloned().unwrap_or_default()
     }

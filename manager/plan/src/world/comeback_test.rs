@@ -281,18 +281,20 @@ fn a_dependency_that_was_stopped_holds_back_no_attempt() {
 fn a_node_that_returns_keeps_a_server_whose_successor_is_not_ready() {
     let mut world = World::with_shop();
     world.write(vec![Change::Create(crate::scheduler::fixture::node(2).into())]);
+    let server = world.task_of(DB).id;
     world.falls_silent(1);
-    let kept = |world: &World| {
+    let kept = |world: &World, running: &[skep_model::TaskId]| {
         let view = world.view();
-        let changes = crate::taken_back(&view, view.node(NodeId::new(1)).unwrap(), world.now);
+        let changes = crate::taken_back(&view, view.node(NodeId::new(1)).unwrap(), running, world.now);
         changes.iter().any(|change| {
             matches!(change, Change::Update(Object::Task(task)) if task.service == ServiceId::new(DB) && task.is_wanted())
         })
     };
     world.becomes(DB, TaskState::Starting);
-    assert!(kept(&world));
+    assert!(kept(&world, &[server]));
+    assert!(!kept(&world, &[]), "its host has lost power");
     world.becomes(DB, TaskState::Running);
-    assert!(!kept(&world));
+    assert!(!kept(&world, &[server]));
 }
 
 #[test]

@@ -276,7 +276,7 @@ fn a_script_on_a_lost_node_runs_again_only_on_request() {
         (0, 1)
     );
     let view = world.view();
-    assert!(!taken_back(&view, view.node(NodeId::new(1)).unwrap(), world.now).is_empty());
+    assert!(!taken_back(&view, view.node(NodeId::new(1)).unwrap(), &[], world.now).is_empty());
     world.write(crate::Transition::restart(&view, &world.service(), world.now).changes());
     world.settle();
     assert_eq!(moved(&world), 1);

@@ -43,6 +43,7 @@ struct SignOfLife {
 #[derive(Debug)]
 pub(crate) struct DowntimeLog {
     file: PathBuf,
+    boot: String,
     written: Mutex<SignOfLife>,
     last_downtime: Option<Downtime>,
 }
@@ -81,7 +82,12 @@ impl DowntimeLog {
         let last = fs::read(&file).ok().and_then(|bytes| serde_json::from_slice::<SignOfLife>(&bytes).ok());
         let last_downtime =
             last.filter(|sign| sign.boot != boot).map(|sign| Downtime { sign, booted_at, back_at: now });
-        Self { file, written: Mutex::new(SignOfLife { boot, ..SignOfLife::default() }), last_downtime }
+        Self {
+            file,
+            boot: boot.clone(),
+            written: Mutex::new(SignOfLife { boot, ..SignOfLife::default() }),
+            last_downtime,
+        }
     }
 
     pub(crate) fn finding(&self, now: Timestamp) -> Option<Finding> {
@@ -93,7 +99,7 @@ impl DowntimeLog {
         let finding = Finding::warning(Check::Managers, downtime.text())
             .cause(sign.affected())
             .fix("if nobody has planned that, read the host's log from before: journalctl -b -1 -e")
-            .about(format!("off-{}", self.written.lock().boot.replace(' ', "-")));
+            .about(format!("off-{}", self.boot.replace(' ', "-")));
         Some(Finding { is_notice: true, ..finding.advice() })
     }
 

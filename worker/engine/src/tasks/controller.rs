@@ -318,6 +318,7 @@ impl Controller for ContainerController {
             // A volume may have been replaced before the container held it.
             data.check_task(&self.assignment.data).await.map_err(volume_rejected)?;
             data.adopt(&self.in_slot()).await.map_err(temporary)?;
+            self.note_existing_data(&container).await;
             if self.assignment.expected_ports.must_listen {
                 self.containers.directories.of(&self.id).mark(NOT_READY).map_err(temporary)?;
             }
@@ -418,6 +419,10 @@ impl Controller for ContainerController {
             fills_new_data: self.fills_new_data.load(Ordering::Relaxed),
             ..self.engine.task_status(&*self.made()?)
         })
+    }
+
+    fn is_running(&self) -> bool {
+        self.container().is_some_and(|container| container.state.get().phase == Phase::Running)
     }
 
     async fn log_tail(&self) -> Vec<String> {

@@ -13,11 +13,19 @@ use super::readiness::Readiness;
 use crate::containers::model::container::Container;
 use crate::containers::model::health::HealthStatus;
 use crate::containers::model::state::Phase;
+use crate::volumes::age::FileAge;
 
 /// Marks a container whose post-start hooks have all run.
 pub(super) const HOOKS_DONE: &str = "hooked";
 /// Marks a container that clients could not reach yet. Only such a one is stopped because nothing listens.
 pub(super) const NOT_READY: &str = "not-ready";
+/// How often a task that is left unhealthy is checked for an import.
+const IMPORT_CHECK: Duration = Duration::from_secs(1);
+
+/// Marks a container whose mount at this position had data before its start.
+fn had_data(mount: usize) -> String {
+    format!("had-data-{mount}")
+}
 
 impl ContainerController {
     /// None if the task has no ports to wait for, or no process.
@@ -78,10 +86,17 @@ impl ContainerController {
         let failed = async {
             let reason = has(HealthStatus::Unhealthy).await.unwrap_or_default().reason();
             if self.waits_for_health(container).await {
-                let is_new = self.engine.volume_data().fills_new_data(&container.info).await.unwrap_or(true);
-                self.fills_new_data.store(is_new, Ordering::Relaxed);
-                self.progress
-                    .set(TaskMessage::NeverHealthy { output: Redactable::output(reason.replace('\n', " ")) });
+                let message =
+                    TaskMessage::NeverHealthy { output: Redactable::output(reason.replace('\n', " ")) };
+                if !self.is_importing(container).await {
+                    self.progress.set(message.clone());
+                    // An import may download for long before it writes.
+                    while !self.is_importing(container).await {
+                        self.engine.env.sleep(IMPORT_CHECK).await;
+                    }
+                }
+                self.fills_new_data.store(true, Ordering::Relaxed);
+                self.progress.set(message);
                 std::future::pending::<()>().await;
             }
         };
@@ -91,6 +106,26 @@ impl ContainerController {
             _ = has(HealthStatus::Healthy) => Ok(()),
             () = failed => Err(self.stop_unhealthy(container).await?),
         }
+    }
+
+    /// Notes which mounts have data before the container starts. If it replaces all of that, its successor will do so too.
+    pub(super) async fn note_existing_data(&self, container: &Container) {
+        let may_wait = self.assignment.waits_for_health || self.assignment.data.waits_for_health_once_written;
+        if !may_wait || container.info.programs.health.is_none() || container.info.mounts.is_empty() {
+            return;
+        }
+        let existing = self.engine.volume_data().mounts_of_age(&container.info, FileAge::SomeOld).await;
+        for mount in existing.unwrap_or_default() {
+            // Without the mark, the task is only protected more than it needs.
+            drop(self.containers.directories.of(&self.id).mark(&had_data(mount)));
+        }
+    }
+
+    /// Whether the container has begun to fill a mount that it found empty.
+    async fn is_importing(&self, container: &Container) -> bool {
+        let filled = self.engine.volume_data().mounts_of_age(&container.info, FileAge::AllNew).await;
+        let directory = self.containers.directories.of(&self.id);
+        filled.unwrap_or_default().into_iter().any(|mount| !directory.is_marked(&had_data(mount)))
     }
 
     /// Whether it is left running although it has never been healthy. Managers did not know yet what it would write: it may be

@@ -9,6 +9,7 @@ use super::VolumeData;
 use super::data::Result;
 use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::state::Phase;
+use crate::volumes::age::FileAge;
 use crate::volumes::stored_mount::StoredMount;
 use crate::volumes::{ANONYMOUS, CopySource, InitialContent, Owner, Volume, WritableCopy};
 
@@ -102,11 +103,13 @@ impl VolumeData {
         self.blocking(move |data, _| Ok(mounts.iter().any(|mount| data.volumes.is_written_now(mount)))).await
     }
 
-    /// Whether the container has made all files of such a place.
-    pub(crate) async fn fills_new_data(&self, container: &ContainerInfo) -> Result<bool> {
+    /// The positions of the container's mounts whose data has this age, compared with the container.
+    pub(crate) async fn mounts_of_age(&self, container: &ContainerInfo, age: FileAge) -> Result<Vec<usize>> {
         let (mounts, created_ns) = (container.mounts.clone(), container.created_ns);
         self.blocking(move |data, _| {
-            Ok(mounts.iter().any(|mount| data.volumes.has_new_data(mount, created_ns)))
+            Ok((0..mounts.len())
+                .filter(|at| data.volumes.data_age(&mounts[*at], created_ns) == age)
+                .collect())
         })
         .await
     }

@@ -9,13 +9,20 @@ use rustix::fs::{AtFlags, CWD, FileType, StatxFlags, fstat, statx};
 use rustix::io::Errno;
 use skep_files::{Cursor, Walk, WalkEvent};
 
-/// Whether the tree has files, and all were made after this time. Empty and hidden files do not count, since `.gitignore` and
-/// the like outlast `rm -r data/*`. Blocks.
-pub(crate) fn has_only_new_files(directory: &Path, since_ns: u64) -> io::Result<bool> {
+/// When the files of a tree were made. Empty and hidden files do not count, since `.gitignore` and the like outlast `rm -r data/*`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FileAge {
+    NoFiles,
+    AllNew,
+    SomeOld,
+}
+
+/// Files are new if they were made after this time. Blocks.
+pub(crate) fn file_age(directory: &Path, since_ns: u64) -> io::Result<FileAge> {
     // With the dot, the directory itself may be a link.
     let mut walk = Walk::new(Cursor::open(CWD, directory.join("."))?)?;
     let device = fstat(walk.here())?.st_dev;
-    let mut has_files = false;
+    let mut age = FileAge::NoFiles;
     while let Some(step) = walk.step()? {
         match step {
             WalkEvent::File(name) if !name.as_bytes().starts_with(b".") => {
@@ -33,15 +40,15 @@ pub(crate) fn has_only_new_files(directory: &Path, since_ns: u64) -> io::Result<
                 let has_birth_time = found.stx_mask & StatxFlags::BTIME.bits() != 0;
                 let made = if has_birth_time { found.stx_btime } else { found.stx_ctime };
                 if i128::from(made.tv_sec) * 1_000_000_000 + i128::from(made.tv_nsec) < since_ns.into() {
-                    return Ok(false);
+                    return Ok(FileAge::SomeOld);
                 }
-                has_files = true;
+                age = FileAge::AllNew;
             }
             WalkEvent::Entered(_) if fstat(walk.here())?.st_dev != device => walk.skip(),
             WalkEvent::File(_) | WalkEvent::Entered(_) | WalkEvent::Left(_) => {}
         }
     }
-    Ok(has_files)
+    Ok(age)
 }
 
 #[cfg(test)]
@@ -57,14 +64,14 @@ mod tests {
         let write = |name: &str| fs::write(home.path().join(name), "rows").unwrap();
         fs::create_dir(home.path().join("base")).unwrap();
         write(".gitignore");
-        assert!(!has_only_new_files(home.path(), 0).unwrap(), "nothing was written");
+        assert_eq!(file_age(home.path(), 0).unwrap(), FileAge::NoFiles);
         write("base/old");
         let since = u64::try_from(UNIX_EPOCH.elapsed().unwrap().as_nanos()).unwrap();
         // The kernel's clock for files lags.
         std::thread::sleep(Duration::from_millis(50));
         write("base/new");
-        assert!(!has_only_new_files(home.path(), since).unwrap());
+        assert_eq!(file_age(home.path(), since).unwrap(), FileAge::SomeOld);
         fs::remove_file(home.path().join("base/old")).unwrap();
-        assert!(has_only_new_files(home.path(), since).unwrap());
+        assert_eq!(file_age(home.path(), since).unwrap(), FileAge::AllNew);
     }
 }

@@ -26,7 +26,7 @@
 //! A volume is deleted only on request. An anonymous one is also deleted with the container of its task, or
 //! with one that was created with `--rm`. One that belongs to a slot stops being anonymous when it is written.
 
-mod age;
+pub(crate) mod age;
 pub(crate) mod data_ids;
 mod disks;
 pub(crate) mod files;

@@ -15,7 +15,7 @@ use rustix::io::Errno;
 use skep_files::{Cursor, Walk, WalkEvent};
 use skep_model::{SlotPath, directory_volume};
 
-use super::age::has_only_new_files;
+use super::age::{FileAge, file_age};
 use super::data_ids::write_id;
 use super::disks::is_on_disk;
 use super::store::VolumeStore;
@@ -168,15 +168,21 @@ impl Volumes {
             Some(times) => self.look_at_directory(&mount.source, times),
             None => self.store.look(&name),
         }
-        self.get(&name).is_some_and(|volume| !volume.is_anonymous() && !volume.is_elsewhere)
+        self.is_local_data(&name)
     }
 
-    /// Whether the mount has data, all of which was made since this time. A tree that cannot be read may be new. Blocks.
-    pub(crate) fn has_new_data(&self, mount: &StoredMount, since_ns: u64) -> bool {
+    fn is_local_data(&self, name: &str) -> bool {
+        self.get(name).is_some_and(|volume| !volume.is_anonymous() && !volume.is_elsewhere)
+    }
+
+    /// The age of the data to which a mount may write. A tree that cannot be read may be new. Blocks.
+    pub(crate) fn data_age(&self, mount: &StoredMount, since_ns: u64) -> FileAge {
         let directory = Path::new(&mount.source).join(&mount.subpath);
-        self.is_written_now(mount)
-            && directory.is_dir()
-            && has_only_new_files(&directory, since_ns.saturating_sub(TICK_NS)).unwrap_or(true)
+        let is_data = !mount.read_only && mount.volume().is_some_and(|name| self.is_local_data(&name));
+        if !is_data || !directory.is_dir() {
+            return FileAge::NoFiles;
+        }
+        file_age(&directory, since_ns.saturating_sub(TICK_NS)).unwrap_or(FileAge::AllNew)
     }
 
     /// The watch ends with the first write, or with a look after the last container has ended.
