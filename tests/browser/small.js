@@ -74,6 +74,16 @@ async function takesThePicture(page) {
   if (process.env.SKEP_RENEW_DOCS) fs.writeFileSync(PICTURE, picture);
 }
 
+async function findingsComeAndGo(page) {
+  const send = (disk) => watcher.write(`${JSON.stringify({ Nodes: {}, Services: {}, Tasks: {}, Usage: {}, Findings: { disk } })}\n`);
+  const row = page.locator('.attention li', { hasText: '/srv/disk' });
+  send({ Severity: 'FAULT', Place: HOSTS[1], Failed: 'the disk at /srv/disk has 0 of 54 MiB left', Fix: 'remove files that are not needed, or enlarge the disk' });
+  await row.waitFor();
+  await look(page, 'findings');
+  send(null);
+  await row.waitFor({ state: 'detached' });
+}
+
 async function plotsHaveTimesCapacityAndReleases(page) {
   const cpus = page.locator('figure').first();
   const texts = (selector, figure = cpus) => figure.locator(selector).allInnerTexts();
@@ -106,6 +116,7 @@ async function aDrainOfANodeThatIsDownLosesData(page) {
 run(async (open) => {
   const page = await open((await dashboard(`-H unix://${socket} dashboard --name production`)).address());
   await takesThePicture(page);
+  await findingsComeAndGo(page);
   await plotsHaveTimesCapacityAndReleases(page);
   await aDrainOfANodeThatIsDownLosesData(page);
 });

@@ -244,7 +244,7 @@ impl Client {
         }
         let request = request.body(body).map_err(|error| Failure::operation(doing(), error))?;
         // Boxed, because every command holds this future.
-        let answer = Box::pin(self.connections.send(request)).await;
+        let answer = Box::pin(self.unless_daemon_hangs(self.connections.send(request))).await;
         if matches!(&answer, Err(SendError::Broken(reason)) if !reason.contains("fatal alert")) {
             self.lost_answer(&method, path);
         }

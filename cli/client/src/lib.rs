@@ -22,6 +22,7 @@ mod doubt;
 mod endpoint;
 mod failure;
 mod filters;
+mod hung_daemon;
 mod lines;
 mod liveness;
 mod logs;

@@ -175,7 +175,7 @@ impl Visitor {
             let now = self.world.events.elapsed();
             if self.is_served() {
                 self.served_at = now;
-            } else if now >= self.served_at + REPORTED_AFTER && self.failure.is_some() {
+            } else if now >= self.served_at + REPORTED_AFTER {
                 self.check_reported()?;
             } else if matches!(self.failure, Some((Failure::StalledDaemon, _))) {
                 return Err("the shop is down although only a daemon is silent".into());

@@ -18,7 +18,7 @@ impl Ls {
         let mut stacks = client.get::<Option<Vec<StackSummary>>>("/stacks").await?.unwrap_or_default();
         stacks.sort_by(|one, other| natural(&one.name, &other.name));
         // Scripts for Docker's table get it as long as there is nothing to say.
-        let is_plain = stacks.iter().all(|stack| stack.reason.is_empty());
+        let is_plain = stacks.iter().all(|stack| stack.reason.is_empty() && stack.status != "stopped");
         let rows = stacks.into_iter().map(|stack| {
             vec![
                 ("Name", stack.name),

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{NodeId, Service, Task, TaskState, Timestamp};
+use skep_model::{NodeId, Service, Task, TaskMessageKind, TaskState, Timestamp};
 use skep_store::View;
 
 use super::Problem;
@@ -32,7 +32,10 @@ impl Shortfall {
         if service.spec.mode.is_job() || service.is_finished() {
             return None;
         }
-        let serves = |task: &Arc<Task>| is_ready(view, task) || was_meant_to_end(view, service, task);
+        let serves = |task: &Arc<Task>| {
+            let is_paused = task.status.message.kind() == TaskMessageKind::Paused;
+            (is_ready(view, task) && !is_paused) || was_meant_to_end(view, service, task)
+        };
         if view.wanted_tasks(service.id).all(serves) {
             return None;
         }

@@ -158,6 +158,11 @@ impl Api {
         }
     }
 
+    /// Whether [`Self::reading`] has found that the managers have lost their quorum.
+    pub(crate) fn has_no_quorum(&self) -> bool {
+        self.stale.as_ref().is_some_and(|loss| loss.get().is_some())
+    }
+
     /// This node as a manager whose state includes everything that was acknowledged before this call. Without a quorum, a
     /// plain read gets the state that it has.
     pub(crate) async fn reading(&self) -> Result<Managing, Refusal> {

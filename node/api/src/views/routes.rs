@@ -1,12 +1,10 @@
 //! The state of routes, with the traffic that the proxies have counted.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use skep_manager::routes::{RouteState, error_problem, forward_auth_problem, request_problems, route_state};
 use skep_model::{Finding, ProxyStatus, Route, Service, ServiceId, Severity, Timestamp, Traffic};
 use skep_rest::{RouteStatus, rfc3339};
-use skep_runtime::Env;
 use skep_store::View;
 
 use crate::context::api::Api;
@@ -17,18 +15,27 @@ const IMPAIRED_PERCENT: f64 = 90.0;
 
 const IMPAIRED_REQUESTS_MIN: u64 = 20;
 
-/// Lists and metrics are useful without the requests, so they do not wait long for the leader.
-const LEADER_PATIENCE: Duration = Duration::from_secs(1);
-
 /// The services whose requests fail although they may have ready tasks, each with that finding.
 pub(crate) type FailingRequests = BTreeMap<ServiceId, Finding>;
 
-pub(crate) async fn failing_requests(swarm: &dyn SwarmHost, env: &Env, view: &View) -> FailingRequests {
+/// What a view says in place of "ok" when it cannot know.
+pub(crate) const REQUESTS_UNKNOWN: &str = "no leader says whether its requests succeed";
+
+/// None if no leader answers.
+pub(crate) async fn failing_requests(swarm: &dyn SwarmHost, view: &View) -> Option<FailingRequests> {
     if !view.has_routes() {
-        return FailingRequests::new();
+        return Some(FailingRequests::new());
     }
-    let proxies = env.timeout(LEADER_PATIENCE, swarm.proxy_status()).await.ok().flatten().unwrap_or_default();
-    request_problems(view, &proxies).into_iter().map(|(service, finding)| (service.id, finding)).collect()
+    let problems = request_problems(view, &swarm.proxy_status().await?);
+    Some(problems.into_iter().map(|(service, finding)| (service.id, finding)).collect())
+}
+
+/// None if no leader answers.
+pub(crate) async fn proxy_status(api: &Api) -> Option<ProxyStatus> {
+    if api.has_no_quorum() {
+        return None;
+    }
+    api.swarm.proxy_status().await
 }
 
 /// Without a leader, there are no figures.
@@ -36,19 +43,13 @@ pub(crate) async fn all(api: &Api, view: &View) -> Vec<RouteStatus> {
     if !view.has_routes() {
         return Vec::new();
     }
-    let proxies = api.swarm.proxy_status().await.unwrap_or_default();
-    let has_no_quorum = api.stale.as_ref().is_some_and(|loss| loss.get().is_some());
+    let proxies = proxy_status(api).await;
     let traffic: BTreeMap<&String, &Traffic> =
-        proxies.traffic.iter().map(|it| (&it.route, &it.traffic)).collect();
+        proxies.iter().flat_map(|it| &it.traffic).map(|it| (&it.route, &it.traffic)).collect();
     let each = view.routes().map(|(service, route)| {
         let traffic = traffic.get(&route.name()).copied();
-        let state = state(api, view, (service, route), &proxies, traffic);
-        let status = shown(service, route, &state, traffic, &proxies);
-        if has_no_quorum && status.state == "ok" {
-            let reason = "without a quorum, managers do not hear of tasks or requests".into();
-            return RouteStatus { state: "unknown".into(), reason, ..status };
-        }
-        status
+        let state = state(api, view, (service, route), proxies.as_ref(), traffic);
+        shown(service, route, &state, traffic, proxies.as_ref())
     });
     each.collect()
 }
@@ -57,10 +58,11 @@ pub(crate) fn state(
     api: &Api,
     view: &View,
     (service, route): (&Service, &Route),
-    proxies: &ProxyStatus,
+    proxies: Option<&ProxyStatus>,
     traffic: Option<&Traffic>,
 ) -> RouteState {
-    let mut state = route_state(view, service, route, &proxies.problems, api.env.now());
+    let problems = proxies.map(|it| it.problems.as_slice()).unwrap_or_default();
+    let mut state = route_state(view, service, route, problems, api.env.now());
     // The route that it asks may be of a stack that the caller does not see.
     let whole = api.confined().and_then(|_| api.managing().ok()).map(|it| it.control.view());
     state.findings.extend(forward_auth_problem(whole.as_ref().unwrap_or(view), route));
@@ -73,11 +75,12 @@ pub(crate) fn shown(
     route: &Route,
     state: &RouteState,
     traffic: Option<&Traffic>,
-    proxies: &ProxyStatus,
+    proxies: Option<&ProxyStatus>,
 ) -> RouteStatus {
     let traffic = traffic.cloned().unwrap_or_default();
     let Traffic { requests, errors, .. } = traffic;
     let (word, reason) = match verdict(service, route, state) {
+        ("ok", _) if proxies.is_none() => ("unknown", REQUESTS_UNKNOWN.into()),
         // Refusing is the job of internal and denying routes.
         ("ok", _)
             if requests >= IMPAIRED_REQUESTS_MIN
@@ -104,7 +107,7 @@ pub(crate) fn shown(
             rfc3339(state.expires_at)
         },
         addresses: state.addresses.clone(),
-        requests_per_second: requests as f64 / proxies.period.as_secs_f64().max(1.0),
+        requests_per_second: requests as f64 / proxies.map_or(1.0, |it| it.period.as_secs_f64().max(1.0)),
         error_percent: traffic.percent(errors),
         client_error_percent: traffic.percent(traffic.client_errors),
         abandoned_percent: traffic.percent(traffic.abandoned),

@@ -27,6 +27,8 @@ const AGAIN: Duration = Duration::from_secs(3);
 const AGAIN_TIMES: u32 = 40;
 // A daemon answers no probes while it restarts. Afterwards its node must not count as unreachable.
 const _: () = assert!(AGAIN.as_secs() * AGAIN_TIMES as u64 >= skep_model::deadlines::RESTART_GRACE.as_secs());
+/// A path to a node that has fallen silent is measured within this time, so that the alert about it has the right cause.
+const AFTER_SILENCE: Duration = Duration::from_secs(10);
 /// How recent a node's probe must be to count as heard, when all nodes probe at the same time.
 const HEARD_NOW: Duration = Duration::from_secs(3);
 /// Interval of attempts to find out whether a path with a small MTU has been repaired although routers
@@ -182,6 +184,11 @@ async fn watch_liveness(shared: Arc<SharedProber>) {
         if silent != applied
             && let Some(host) = shared.host.upgrade()
         {
+            let soon = Instant::now() + AFTER_SILENCE;
+            for node in silent.keys() {
+                shared.state().due.entry(*node).and_modify(|due| *due = soon.min(*due));
+            }
+            shared.changed.notify_one();
             applied.clone_from(&silent);
             if let Err(error) = host.call(move |host| host.set_silent(silent)).await {
                 tracing::warn!(%error, "cannot take the tasks of silent nodes out of the load balancer");

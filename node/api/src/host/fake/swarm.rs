@@ -115,7 +115,7 @@ impl SwarmHost for FakeHost {
     }
 
     async fn proxy_status(&self) -> Option<ProxyStatus> {
-        None
+        Some(ProxyStatus::default())
     }
 }
 

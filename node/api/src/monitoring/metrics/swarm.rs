@@ -23,8 +23,8 @@ pub(super) async fn all(sheet: &mut Sheet, host: &Host, led: bool, env: &Env) {
     sheet.gauge("skep_raft_has_leader", "1 if this manager reaches a leader with a majority.", led.into());
     objects(sheet, &view);
     services(sheet, &view);
-    let failing = if led { failing_requests(&*host.swarm, env, &view).await } else { FailingRequests::new() };
-    service_problems(sheet, &view, &failing, now);
+    let failing = if led { failing_requests(&*host.swarm, &view).await } else { None };
+    service_problems(sheet, &view, &failing.unwrap_or_default(), now);
     super::releases::all(sheet, &view);
     super::volumes::all(sheet, &view, now);
     super::routes::states(sheet, &view, now);

@@ -13,6 +13,8 @@ use crate::host::daemon::DaemonHost;
 use crate::views::routes::{FailingRequests, failing_requests};
 
 const PERIOD: Duration = Duration::from_secs(3);
+/// How long the first line waits for the leader.
+const FIRST_ANSWER: Duration = Duration::from_secs(1);
 
 pub(super) struct LiveFindings {
     pub(super) failing: Latest<FailingRequests>,
@@ -22,9 +24,10 @@ pub(super) struct LiveFindings {
 }
 
 impl LiveFindings {
-    /// Without a `doctor`, it follows only the requests. Those are known when it returns, so that the first line is right.
+    /// Without a `doctor`, it follows only the requests. While no leader answers, what is known of them stays.
     pub(super) async fn start(api: &Api, doctor: Option<Uses<dyn DaemonHost>>) -> Self {
-        let (failing, all) = (Latest::new(failing_now(api).await), Latest::new(BTreeMap::new()));
+        let first = api.env.timeout(FIRST_ANSWER, failing_now(api)).await.ok().flatten();
+        let (failing, all) = (Latest::new(first.unwrap_or_default()), Latest::new(BTreeMap::new()));
         let (own, latest_failing, latest) = (api.clone(), failing.clone(), all.clone());
         let asking = async move {
             loop {
@@ -34,7 +37,9 @@ impl LiveFindings {
                     latest.set(incidents.map(|finding| (finding.key(), finding.into())).collect());
                 }
                 own.env.sleep(PERIOD).await;
-                latest_failing.set(failing_now(&own).await);
+                if let Some(failing) = failing_now(&own).await {
+                    latest_failing.set(failing);
+                }
             }
         };
         Self { failing, all, sent: BTreeMap::new(), _asking: api.env.spawn("findings", asking) }
@@ -47,9 +52,7 @@ impl LiveFindings {
     }
 }
 
-async fn failing_now(api: &Api) -> FailingRequests {
-    match api.managing().map(|managing| managing.view()) {
-        Ok(view) => failing_requests(&*api.swarm, &api.env, &view).await,
-        Err(_) => FailingRequests::new(),
-    }
+async fn failing_now(api: &Api) -> Option<FailingRequests> {
+    let view = api.managing().ok()?.view();
+    failing_requests(&*api.swarm, &view).await
 }

@@ -11,7 +11,7 @@ use skep_store::View;
 use super::service;
 use crate::context::api::Api;
 use crate::http::refusal::Refusal;
-use crate::views::routes::{shown, state};
+use crate::views::routes::{REQUESTS_UNKNOWN, proxy_status, shown, state};
 
 /// None if the reference is no URL, nor a host that has a route.
 pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Option<Result<Why, Refusal>> {
@@ -27,10 +27,11 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
         let is_url = reference.contains("://") || !paths.is_empty();
         return is_url.then(|| Err(Refusal::not_found(format!("no route matches {reference}: {others}"))));
     };
-    let (proxies, now) = (api.swarm.proxy_status().await.unwrap_or_default(), api.env.now());
-    let traffic = proxies.traffic.iter().find(|it| it.route == route.name()).map(|it| &it.traffic);
-    let state = state(api, view, (service, route), &proxies, traffic);
-    let status = shown(service, route, &state, traffic, &proxies);
+    let (proxies, now) = (proxy_status(api).await, api.env.now());
+    let traffic =
+        proxies.iter().flat_map(|it| &it.traffic).find(|it| it.route == route.name()).map(|it| &it.traffic);
+    let state = state(api, view, (service, route), proxies.as_ref(), traffic);
+    let status = shown(service, route, &state, traffic, proxies.as_ref());
     let ports: Vec<String> = BTreeSet::from_iter(&state.ports).iter().map(ToString::to_string).collect();
     let target = match route.forwards() {
         true => format!(
@@ -84,7 +85,8 @@ pub(crate) async fn add_failing_routes(api: &Api, view: &View, why: &mut Why) {
     if !view.has_routes() || !["service", "stack"].contains(&why.kind.as_str()) {
         return;
     }
-    for (service, problem) in request_problems(view, &api.swarm.proxy_status().await.unwrap_or_default()) {
+    let Some(proxies) = proxy_status(api).await else { return doubt_routed_services(view, why) };
+    for (service, problem) in request_problems(view, &proxies) {
         let correct = |why: &mut Why| {
             let is_wrong = why.kind == "service" && why.name == service.spec.name && why.state == "ok";
             if is_wrong {
@@ -96,6 +98,15 @@ pub(crate) async fn add_failing_routes(api: &Api, view: &View, why: &mut Why) {
         if !correct(why) && why.parts.iter_mut().any(correct) && why.state == "ok" {
             (why.state, why.reason) = ("not ok".into(), problem.failed);
         }
+    }
+}
+
+/// Takes "ok" away from a service with routes, and from its stack.
+fn doubt_routed_services(view: &View, why: &mut Why) {
+    why.parts.iter_mut().for_each(|part| doubt_routed_services(view, part));
+    let is_routed = why.kind == "service" && view.service_named(&why.name).is_some_and(|it| it.has_routes());
+    if why.state == "ok" && (is_routed || why.parts.iter().any(|part| part.state == "unknown")) {
+        (why.state, why.reason) = ("unknown".into(), format!("{REQUESTS_UNKNOWN}; {}", why.reason));
     }
 }
 

@@ -30,16 +30,16 @@ use crate::monitoring::why::differences;
 use crate::plan::between_views;
 use crate::resources::published_ports::check_ports;
 use crate::resources::services::logins;
-use crate::views::routes::{FailingRequests, failing_requests};
+use crate::views::routes::{FailingRequests, REQUESTS_UNKNOWN, failing_requests};
 
 /// `GET /stacks`.
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<StackSummary>>, Refusal> {
     let filters = params.filters(&["name"])?;
     let view = api.reading().await?.view();
-    let failing = failing_requests(&*api.swarm, &api.env, &view).await;
+    let failing = if api.has_no_quorum() { None } else { failing_requests(&*api.swarm, &view).await };
     let is_gone = |name: &str| view.is_removed_stack(name) && view.stack_networks(name).is_empty();
     let names = view.stack_names().into_iter().filter(|name| filters.prefix("name", name) && !is_gone(name));
-    Ok(Json(names.map(|name| summary(&view, name, &failing, api.env.now())).collect()))
+    Ok(Json(names.map(|name| summary(&view, name, failing.as_ref(), api.env.now())).collect()))
 }
 
 /// `GET /stacks/{name}`.
@@ -49,8 +49,8 @@ pub(crate) async fn inspect(api: Api, Path(name): Path<String>) -> Result<Json<S
     if stack.is_none() && !view.stack_names().contains(&name) {
         return Err(Refusal::not_found(format!("nothing found in stack: {name}")));
     }
-    let failing = failing_requests(&*api.swarm, &api.env, &view).await;
-    let summary = summary(&view, name, &failing, api.env.now());
+    let failing = if api.has_no_quorum() { None } else { failing_requests(&*api.swarm, &view).await };
+    let summary = summary(&view, name, failing.as_ref(), api.env.now());
     Ok(Json(StackInspect::new(summary, stack.map(|stack| &**stack))))
 }
 
@@ -236,7 +236,7 @@ pub(crate) async fn remove(api: Api, Path(name): Path<String>) -> Result<Json<St
     }))
 }
 
-fn summary(view: &View, name: String, failing: &FailingRequests, now: Timestamp) -> StackSummary {
+fn summary(view: &View, name: String, failing: Option<&FailingRequests>, now: Timestamp) -> StackSummary {
     let state = stack_state(view, &name);
     let (mut status, mut reason) = (state.to_string(), state.reason().to_owned());
     let shortfalls = view.stack_services(&name).into_iter().filter_map(|service| {
@@ -245,7 +245,7 @@ fn summary(view: &View, name: String, failing: &FailingRequests, now: Timestamp)
     let trouble = match shortfalls.min_by_key(|(service, shortfall)| (!shortfall.is_outage(), *service)) {
         Some((service, worst)) => Some((worst.code(), worst.headline(service))),
         None => {
-            let errors = view.stack_services(&name).into_iter().find_map(|service| failing.get(&service.id));
+            let errors = view.stack_services(&name).into_iter().find_map(|service| failing?.get(&service.id));
             errors.map(|errors| ("degraded", errors.failed.clone()))
         }
     };
@@ -255,6 +255,9 @@ fn summary(view: &View, name: String, failing: &FailingRequests, now: Timestamp)
         }
         let separator = if reason.is_empty() { "" } else { "; " };
         reason = format!("{reason}{separator}{headline}");
+    }
+    if reason.is_empty() && failing.is_none() && view.stack_services(&name).iter().any(|it| it.has_routes()) {
+        reason = REQUESTS_UNKNOWN.into();
     }
     StackSummary {
         status,
