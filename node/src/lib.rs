@@ -29,6 +29,7 @@ mod proxy;
 mod state;
 
 pub use config::options::{DaemonOptions, TlsFiles};
+pub use daemon::process::limit_thread_caches;
 pub use daemon::purge::purge;
 pub use daemon::run::run;
 pub use error::DaemonError;

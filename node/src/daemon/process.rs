@@ -1,6 +1,8 @@
 //! Prepares the daemon's process, and returns free memory to the kernel.
 #![expect(unsafe_code, reason = "tuning glibc's allocator needs FFI calls")]
 
+use std::os::unix::process::CommandExt;
+use std::process::Command;
 use std::time::Duration;
 
 use nix::sys::signal::SigSet;
@@ -15,6 +17,27 @@ const LOOK: Duration = Duration::from_secs(3);
 /// How much the amount of free memory must change before it is returned, in bytes. Returning it takes a
 /// millisecond or two.
 const CHANGE_BYTES: i32 = 512 * 1024;
+
+/// Starts the program again in this process, with smaller caches in the allocator. Returns if that has been done, or fails.
+///
+/// glibc lets each thread keep seven freed blocks of each size up to 1 KiB. With thirty threads, that adds up to 7 MiB over hours,
+/// scattered so that no page around them can be returned. The limit is read only from the environment, at the start.
+#[expect(clippy::disallowed_methods, reason = "it is our own binary")]
+pub fn limit_thread_caches() {
+    const TUNABLES: &str = "GLIBC_TUNABLES";
+    let mut arguments = std::env::args_os();
+    if std::env::var_os(TUNABLES).is_none()
+        && let (Ok(program), Some(name)) = (std::env::current_exe(), arguments.next())
+    {
+        drop(
+            Command::new(program)
+                .arg0(name)
+                .args(arguments)
+                .env(TUNABLES, "glibc.malloc.tcache_max=256")
+                .exec(),
+        );
+    }
+}
 
 /// Unblocks signals that the parent blocked, raises the limit of open files, and lets the allocator keep
 /// little free memory.

@@ -31,6 +31,8 @@ use crate::state::successor::Successor;
 const WORKER_THREADS: usize = 2;
 /// Largest number of threads for blocking calls. Each costs memory once it has been used.
 const BLOCKING_THREADS_MAX: usize = 16;
+/// How long such a thread may be idle. They take turns, so with tokio's 10 s a few calls a second keep them all alive.
+const BLOCKING_THREAD_IDLE: std::time::Duration = std::time::Duration::from_secs(1);
 /// Sockets for containers that may wait for the API to start. An engine opens one.
 const LISTENERS_QUEUED: usize = 16;
 /// Connections from other hosts that may wait for it.
@@ -53,6 +55,7 @@ pub fn run(
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(WORKER_THREADS)
         .max_blocking_threads(BLOCKING_THREADS_MAX)
+        .thread_keep_alive(BLOCKING_THREAD_IDLE)
         .enable_all()
         .build()
         .map_err(|source| DaemonError::File { what: "start threads".into(), source })?;
