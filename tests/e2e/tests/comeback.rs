@@ -6,6 +6,8 @@ mod tests {
     use std::process::Command;
     use std::time::{Duration, SystemTime};
 
+    use nix::sys::signal::{Signal, kill};
+    use nix::unistd::Pid;
     use skep_harness::{Cluster, Host, Load, Ran, until};
 
     /// Deploys the project `shop`. Its services may merge `*quick`.
@@ -99,6 +101,7 @@ mod tests {
         for (command, state) in [("pause", "is paused"), ("unpause", "shop_web is ok")] {
             host.skep(&[command, web.trim()]).ok();
             until("why follows", || skep(&host, "why shop_web").out.contains(state).then_some(()));
+            assert_eq!(skep(&host, "stack ls").ok().contains("down"), command == "pause");
         }
         let report = skep(&host, "ps -q -f name=shop_report").ok();
         host.skep(&["exec", report.trim(), "busybox", "touch", "/end"]);
@@ -164,15 +167,19 @@ configs: {settings: {content: fast}}
             ),
         );
         skep(&host, "down").ok();
+        release(9);
+        let young = skep(&host, "image inspect -f {{.Id}} web:9").ok().replace("sha256:", "");
+        skep(&host, "down").ok();
         (3..=4).for_each(release);
         host.stop_daemon();
-        for config in fs::read_dir(host.path("data/images/configs")).unwrap() {
-            let file = fs::File::open(config.unwrap().path()).unwrap();
+        let configs = fs::read_dir(host.path("data/images/configs")).unwrap().map(|it| it.unwrap().path());
+        for config in configs.filter(|path| !path.to_string_lossy().contains(young.trim())) {
+            let file = fs::File::open(config).unwrap();
             file.set_modified(SystemTime::now() - Duration::from_secs(7200)).unwrap();
         }
         host.start();
         until("the first image is gone", || (skep(&host, "image inspect web:1").code != 0).then_some(()));
-        skep(&host, "image inspect busybox web:good web:db web:3 web:4").ok();
+        skep(&host, "image inspect busybox web:good web:db web:9 web:3 web:4").ok();
     }
 
     #[test]
@@ -203,6 +210,15 @@ configs: {settings: {content: fast}}
 
     #[test]
     fn a_database_waits_for_the_disk_of_its_path() {
+        waits_for_its_disk("replicated");
+    }
+
+    #[test]
+    fn a_global_service_waits_for_the_disk_of_its_path() {
+        waits_for_its_disk("global");
+    }
+
+    fn waits_for_its_disk(mode: &str) {
         let mut host = host_with_busybox();
         // The host's own directory is in memory, where nothing counts as data.
         let on_disk = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
@@ -216,11 +232,11 @@ configs: {settings: {content: fast}}
         up(
             &host,
             &format!(
-                " {{db: {{<<: *quick, command: {command}, volumes: ['{}:/rows'], restart: always}}}}",
+                " {{db: {{<<: *quick, command: {command}, volumes: ['{}:/rows'], restart: always, deploy: {{mode: {mode}, update_config: {{monitor: 1ms}}}}}}}}",
                 point.display()
             ),
         );
-        until("it is data", || skep(&host, "volume ls --swarm").ok().contains("shop_db.1").then_some(()));
+        until("it is data", || skep(&host, "volume ls --swarm").ok().contains("shop_db").then_some(()));
         host.kill_everything();
         detach();
         host.start();
@@ -231,5 +247,78 @@ configs: {settings: {content: fast}}
         attach();
         until("it is back", || (fs::read(disk.join("starts")).unwrap() == b"xx").then_some(()));
         detach();
+    }
+
+    #[test]
+    fn a_global_service_keeps_its_anonymous_volume_until_it_is_removed_with_it() {
+        let host = host_with_busybox();
+        for release in ["a", "b"] {
+            let command = format!("[sh, -c, 'printf {release} >>/rows/starts; exec sleep 600']");
+            let deploy = "{mode: global, update_config: {monitor: 1ms}}";
+            up(
+                &host,
+                &format!(" {{db: {{<<: *quick, command: {command}, volumes: [/rows], deploy: {deploy}}}}}"),
+            );
+            until("it is data", || skep(&host, "volume ls --swarm").ok().contains("shop_db").then_some(()));
+        }
+        until("it has both", || (skep(&host, "exec -T db cat /rows/starts").out == "ab").then_some(()));
+        skep(&host, "down --volumes --yes").ok();
+        assert_eq!(skep(&host, "volume ls -q").ok().trim(), "");
+    }
+
+    #[test]
+    fn names_resolve_while_the_daemon_hangs_or_is_dead() {
+        let mut host = host_with_busybox();
+        let services = r#"
+  db: {image: skep/whoami, deploy: {update_config: {monitor: 1ms}}}
+  web:
+    <<: *quick
+    command: [sh, -c, "while sleep 0.1; do wget -qO- http://db >/dev/null && printf x >>/log/answers; done"]
+    volumes: [./log:/log]
+"#;
+        up(&host, services);
+        let answers = host.path("shop/log/answers");
+        let until_answered = |times| {
+            let count = || fs::metadata(&answers).map_or(0, |file| file.len());
+            let before = count();
+            until("the site finds its database", || (count() > before + times).then_some(()));
+        };
+        let line = format!("skep\0fallback-dns\0{}", host.path("run").display());
+        let fallbacks =
+            || {
+                let processes = fs::read_dir("/proc").unwrap().flatten().map(|entry| entry.path());
+                Vec::from_iter(processes.filter(|it| {
+                    fs::read(it.join("cmdline")).is_ok_and(|it| it.starts_with(line.as_bytes()))
+                }))
+            };
+        // The fallback hears of changes once a second.
+        until_answered(30);
+        let first = until("it runs", || fallbacks().pop());
+        kill(Pid::from_raw(host.daemon_pid().unwrap().cast_signed()), Signal::SIGSTOP).unwrap();
+        until_answered(3);
+        host.kill_daemon();
+        until_answered(3);
+        host.start();
+        until("the next daemon has its own", || {
+            matches!(&fallbacks()[..], [only] if *only != first).then_some(())
+        });
+        skep(&host, "down").ok();
+        until("it has ended", || fallbacks().is_empty().then_some(()));
+    }
+
+    #[test]
+    fn a_full_disk_of_a_volume_is_a_fault() {
+        let host = host_with_busybox();
+        let root = host.path("").display().to_string();
+        let shell = |line: &str| {
+            assert!(Command::new("sh").args(["-ec", line]).current_dir(&root).status().unwrap().success())
+        };
+        shell("truncate -s 16M image; mkfs.ext4 -q image; mkdir disk; mount -o loop image disk");
+        let command = "[sh, -c, 'cat /dev/zero >/rows/all; exec sleep 600']";
+        up(&host, &format!(" {{db: {{<<: *quick, command: {command}, volumes: ['{root}disk:/rows']}}}}"));
+        until("doctor names it", || {
+            skep(&host, "doctor").out.contains(&format!("the disk at {root}disk has 0 of")).then_some(())
+        });
+        shell("umount -l disk");
     }
 }

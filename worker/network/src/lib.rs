@@ -98,9 +98,9 @@ mod tunnel_restart_test;
 mod tunnel_test;
 
 pub use check::{check_basics, check_host, check_node_ports, check_port, check_published_ports, try_kernel};
-pub use dns::DnsServers;
 #[doc(hidden)]
 pub use dns::fuzzing;
+pub use dns::{DNS_ARGUMENT, DnsServers, run_dns};
 pub use error::{NetworkError, Result};
 pub use firewall::FirewallMode;
 pub use host::{

@@ -12,9 +12,12 @@ use skep_model::{EndpointTable, Finding, PathReport, TaskId, TunnelKey};
 use tokio::sync::watch;
 
 use crate::check;
-use crate::dns::{Directory, DnsClient, DnsServers, NamedAttachment, RunningServer, serve};
+use crate::dns::{
+    ContainerDns, Directory, DnsClient, DnsServers, Fallback, NamedAttachment, RunningServer, held_name,
+    serve,
+};
 use crate::firewall::{Exceptions, FirewallMode};
-use crate::host::{ContainerLink, Host, HostThread, container_side, links};
+use crate::host::{ContainerLink, Host, HostThread, REMEMBERED, container_side, links};
 use crate::namespace::in_namespace;
 use crate::namespace_setup::NamespaceSetup;
 use crate::probe::Prober;
@@ -55,18 +58,12 @@ pub struct Network {
     directory: Arc<Directory>,
     upstreams: Arc<DnsServers>,
     descriptors: Arc<dyn DescriptorStore>,
-    served: Mutex<BTreeMap<String, Resolver>>,
+    served: Arc<Mutex<BTreeMap<String, RunningServer>>>,
+    fallback: Option<Fallback>,
     /// Whether containers on this host have IPv6. If not, the IPv6 subnets of networks are ignored.
     ipv6: bool,
     tunnel_key: watch::Receiver<TunnelKey>,
     unreachable: watch::Receiver<UnreachableTasks>,
-}
-
-/// The DNS server of one container.
-#[derive(Debug)]
-struct Resolver {
-    places: Vec<NamedAttachment>,
-    _serving: RunningServer,
 }
 
 impl Network {
@@ -79,6 +76,7 @@ impl Network {
     pub async fn open(options: Options) -> Result<Self> {
         let Options { directory, dns_upstreams, mtu, descriptors, firewall, wireguard } = options;
         let (exceptions, store) = (Exceptions::new(&directory), Arc::clone(&descriptors));
+        let remembered = directory.join(REMEMBERED);
         let host = HostThread::start(move || {
             let failure =
                 |source| NetworkError::File { action: "make", path: directory.display().to_string(), source };
@@ -92,18 +90,29 @@ impl Network {
         let fresh = host.call(|host| host.remembered()).await?.is_empty();
         let (tunnel_key, ipv6, unreachable) =
             host.call(|host| Ok((host.tunnel_key(), host.ipv6(), host.unreachable_tasks()))).await?;
+        let (directory, served) =
+            (Arc::new(Directory::new(fresh).avoiding(unreachable.clone())), Arc::default());
+        let start = || {
+            Fallback::start(remembered, Arc::clone(&descriptors), Arc::clone(&directory), Arc::clone(&served))
+        };
+        let fallback = wireguard.has_program.then(start).transpose();
+        let failure = |error: std::io::Error| NetworkError::Program {
+            program: "fallback DNS".into(),
+            reason: error.to_string(),
+        };
         Ok(Self {
+            fallback: fallback.map_err(failure)?,
             watcher: Mutex::new(Some(Watcher::start(&host, exceptions, firewall).await?)),
             firewall,
             prober: Prober::start(&host),
             host,
             tunnel_key,
-            unreachable: unreachable.clone(),
+            unreachable,
             ipv6,
-            directory: Arc::new(Directory::new(fresh).avoiding(unreachable)),
+            directory,
             upstreams: Arc::new(dns_upstreams),
             descriptors,
-            served: Mutex::default(),
+            served,
         })
     }
 
@@ -155,7 +164,8 @@ impl Network {
         let namespace = Arc::new(sandbox.namespace.try_clone().map_err(failure)?);
         in_namespace(namespace, move || container_side::change_container(&former, &addresses, source))
             .await??;
-        let names = self.served().get(&sandbox.container).map(|resolver| resolver.places.clone());
+        let names =
+            self.served().get(&sandbox.container).map(|resolver| resolver.server.container.places.clone());
         self.directory.remove_container(&names.unwrap_or_default());
         self.connect(sandbox, true).await
     }
@@ -389,6 +399,7 @@ impl Network {
     /// When the kernel refuses. Call it again to continue.
     pub async fn close(&self) -> Result<()> {
         self.stop_watching();
+        self.fallback.iter().for_each(Fallback::close);
         let remembered = self.host.call(|host| host.collect(&BTreeSet::new())).await?;
         let served: Vec<_> = self.served().keys().cloned().collect();
         for container in remembered.iter().chain(&served) {
@@ -418,14 +429,14 @@ impl Network {
         self.watcher.lock()
     }
 
-    fn served(&self) -> parking_lot::MutexGuard<'_, BTreeMap<String, Resolver>> {
+    fn served(&self) -> parking_lot::MutexGuard<'_, BTreeMap<String, RunningServer>> {
         self.served.lock()
     }
 
     fn end_dns(&self, container: &str) {
         let resolver = self.served().remove(container);
         if let Some(resolver) = resolver {
-            self.directory.remove_container(&resolver.places);
+            self.directory.remove_container(&resolver.server.container.places);
         }
         self.descriptors.drop_held(&held_name(container));
     }
@@ -464,15 +475,12 @@ impl Network {
         let copies: std::io::Result<Vec<_>> = sockets.iter().map(OwnedFd::try_clone).collect();
         self.descriptors.hold(&name, copies.map_err(failure)?);
         let directory = Arc::clone(&self.directory);
-        let serving = serve(sockets, asker, directory, upstreams).map_err(failure)?;
-        self.directory.add_container(&places);
-        self.served().insert(container, Resolver { places, _serving: serving });
+        let serving =
+            serve(sockets, ContainerDns { asker, places, upstreams }, directory).map_err(failure)?;
+        self.directory.add_container(&serving.server.container.places);
+        self.served().insert(container, serving);
         Ok(())
     }
-}
-
-fn held_name(container: &str) -> String {
-    format!("dns-{container}")
 }
 
 /// All names under which other containers on the host find a container: its names, its id and its short id.

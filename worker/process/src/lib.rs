@@ -1,4 +1,4 @@
-//! What the processes that outlive the daemon have in common: the proxy, and WireGuard in user space.
+//! What the processes that outlive the daemon have in common: the proxy, the fallback DNS server, and WireGuard in user space.
 
 pub mod channel;
 mod start;

@@ -93,6 +93,16 @@ impl Directory {
         let _ = tokio::time::timeout(FIRST_TABLE_TIMEOUT, receiver.wait_for(|ready| *ready)).await;
     }
 
+    /// Changes with each table. It is false before the first.
+    pub(super) fn tables(&self) -> watch::Receiver<bool> {
+        self.ready.subscribe()
+    }
+
+    /// A directory with these names from a table.
+    pub(super) fn of(zones: Zones) -> Self {
+        Self { zones: RwLock::new(zones), ..Self::new(true) }
+    }
+
     /// Takes over the names of a full table, or the changes of a partial one; `undo` is what
     /// [`EndpointTable::merge`] returned for it.
     pub(crate) fn follow(&self, table: &EndpointTable, undo: &EndpointTable) {
@@ -152,7 +162,7 @@ impl Directory {
         Some(found.into_iter().filter_map(|(_, address6)| address6).filter(|_| asker.ipv6).collect())
     }
 
-    fn zones(&self) -> RwLockReadGuard<'_, Zones> {
+    pub(super) fn zones(&self) -> RwLockReadGuard<'_, Zones> {
         self.zones.read()
     }
 

@@ -3,6 +3,7 @@
 
 mod answer;
 mod directory;
+mod fallback;
 mod forward;
 #[doc(hidden)]
 pub mod fuzzing;
@@ -12,10 +13,12 @@ mod server;
 mod zones;
 
 pub(crate) use directory::{Directory, DnsClient, NamedAttachment};
+pub(crate) use fallback::Fallback;
+pub use fallback::{DNS_ARGUMENT, run_dns};
 pub(crate) use forward::Upstreams;
 pub(crate) use listener::open_listener;
 pub use resolv_conf::DnsServers;
-pub(crate) use server::{RunningServer, serve};
+pub(crate) use server::{ContainerDns, RunningServer, held_name, serve};
 
 use std::net::Ipv4Addr;
 use std::time::Duration;

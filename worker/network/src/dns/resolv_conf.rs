@@ -8,7 +8,7 @@ use nix::net::if_::if_nametoindex;
 use super::{RESOLVER, Upstreams};
 
 /// The DNS servers for names that are not ours.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 pub enum DnsServers {
     /// Those of `/etc/resolv.conf`. It is read for each query, because DHCP clients and VPNs change it at any time.
     OfHost,

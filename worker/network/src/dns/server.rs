@@ -12,14 +12,28 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use super::answer::{Decision, decide};
-use super::{Directory, DnsClient, DnsServers, IDLE_TIMEOUT, IN_FLIGHT};
+use super::{Directory, DnsClient, DnsServers, IDLE_TIMEOUT, IN_FLIGHT, NamedAttachment};
 
 /// Largest UDP query in bytes.
 const QUERY_BYTES: usize = 4096;
 
+/// What a container's DNS server must know about it.
+#[derive(Debug)]
+pub(crate) struct ContainerDns {
+    pub(crate) asker: DnsClient,
+    pub(crate) places: Vec<NamedAttachment>,
+    pub(crate) upstreams: Arc<DnsServers>,
+}
+
+/// The name under which a container's sockets outlive the daemon.
+pub(crate) fn held_name(container: &str) -> String {
+    format!("dns-{container}")
+}
+
 /// A running DNS server of a container; it stops when this is dropped.
 #[derive(Debug)]
 pub(crate) struct RunningServer {
+    pub(crate) server: Arc<Server>,
     tasks: [JoinHandle<()>; 2],
 }
 
@@ -30,19 +44,19 @@ impl Drop for RunningServer {
 }
 
 #[derive(Debug)]
-struct Server {
-    asker: DnsClient,
+pub(crate) struct Server {
+    pub(crate) container: ContainerDns,
+    pub(super) udp: UdpSocket,
+    pub(super) tcp: TcpListener,
     directory: Arc<Directory>,
-    upstreams: Arc<DnsServers>,
     in_flight: Arc<Semaphore>,
 }
 
 /// Serves the sockets that [`super::open_listener`] opened, on the current async runtime.
 pub(crate) fn serve(
     sockets: Vec<OwnedFd>,
-    asker: DnsClient,
+    container: ContainerDns,
     directory: Arc<Directory>,
-    upstreams: Arc<DnsServers>,
 ) -> io::Result<RunningServer> {
     let mut sockets = sockets.into_iter();
     let (Some(udp), Some(tcp)) = (sockets.next(), sockets.next()) else {
@@ -51,24 +65,25 @@ pub(crate) fn serve(
     let udp = UdpSocket::from_std(udp.into())?;
     let tcp = TcpListener::from_std(tcp.into())?;
     let in_flight = Arc::new(Semaphore::new(IN_FLIGHT));
-    let server = Arc::new(Server { asker, directory, upstreams, in_flight });
-    let datagrams = tokio::spawn(serve_udp(Arc::clone(&server), Arc::new(udp)));
-    Ok(RunningServer { tasks: [datagrams, tokio::spawn(serve_tcp(server, tcp))] })
+    let server = Arc::new(Server { container, udp, tcp, directory, in_flight });
+    let tasks = [tokio::spawn(serve_udp(Arc::clone(&server))), tokio::spawn(serve_tcp(Arc::clone(&server)))];
+    Ok(RunningServer { server, tasks })
 }
 
-async fn serve_udp(server: Arc<Server>, socket: Arc<UdpSocket>) {
+async fn serve_udp(server: Arc<Server>) {
+    let socket = &server.udp;
     server.directory.wait().await;
     while socket.readable().await.is_ok() {
-        while let Some((query, client, failure)) = server.next_foreign(&socket) {
+        while let Some((query, client, failure)) = server.next_foreign(socket) {
             let Ok(permit) = Arc::clone(&server.in_flight).try_acquire_owned() else {
                 let _ = socket.try_send_to(&failure, client);
                 continue;
             };
-            let (server, socket) = (Arc::clone(&server), Arc::clone(&socket));
+            let server = Arc::clone(&server);
             tokio::spawn(async move {
-                let answer = server.upstreams.current().ask(&query, false).await.unwrap_or(failure);
+                let answer = server.container.upstreams.current().ask(&query, false).await.unwrap_or(failure);
                 // The client may be gone.
-                let _ = socket.send_to(&answer, client).await;
+                let _ = server.udp.send_to(&answer, client).await;
                 drop(permit);
             });
         }
@@ -84,7 +99,7 @@ impl Server {
         loop {
             let (length, client) = socket.try_recv_from(&mut buffer).ok()?;
             let query = &buffer[..length];
-            match decide(query, false, &self.asker, &self.directory) {
+            match decide(query, false, &self.container.asker, &self.directory) {
                 // If the send buffer is full the answer is lost, as on any network.
                 Decision::Reply(answer) => drop(socket.try_send_to(&answer, client)),
                 Decision::Forward { failure } => return Some((query.to_vec(), client, failure)),
@@ -94,10 +109,10 @@ impl Server {
     }
 
     async fn answer_tcp(&self, query: &[u8]) -> Option<Vec<u8>> {
-        match decide(query, true, &self.asker, &self.directory) {
+        match decide(query, true, &self.container.asker, &self.directory) {
             Decision::Reply(answer) => Some(answer),
             Decision::Forward { failure } => {
-                Some(self.upstreams.current().ask(query, true).await.unwrap_or(failure))
+                Some(self.container.upstreams.current().ask(query, true).await.unwrap_or(failure))
             }
             Decision::Ignore => None,
         }
@@ -117,11 +132,11 @@ impl Server {
     }
 }
 
-async fn serve_tcp(server: Arc<Server>, listener: TcpListener) {
+async fn serve_tcp(server: Arc<Server>) {
     server.directory.wait().await;
     loop {
         let Ok(permit) = Arc::clone(&server.in_flight).acquire_owned().await else { return };
-        match listener.accept().await {
+        match server.tcp.accept().await {
             Ok((stream, _)) => {
                 let server = Arc::clone(&server);
                 tokio::spawn(async move {

@@ -9,7 +9,7 @@ use skep_model::{Backend, EndpointService, EndpointTable, NetworkId, ServiceId, 
 /// The names from the endpoint table, network by network.
 #[derive(Debug, Default)]
 pub(crate) struct Zones {
-    zones: BTreeMap<NetworkId, Zone>,
+    pub(super) zones: BTreeMap<NetworkId, Zone>,
     /// The ingress network, on which containers cannot reach each other.
     pub(super) ingress: Option<NetworkId>,
 }
@@ -17,11 +17,11 @@ pub(crate) struct Zones {
 /// The names on one network in lower case, each with the services that have it: several services may share an
 /// alias.
 #[derive(Debug, Default)]
-struct Zone {
-    subnet: Option<Subnet>,
-    subnet6: Option<Subnet6>,
-    names: HashMap<String, Vec<(ServiceId, Ipv4Addr)>>,
-    pointers: HashMap<Ipv4Addr, Vec<(ServiceId, String)>>,
+pub(super) struct Zone {
+    pub(super) subnet: Option<Subnet>,
+    pub(super) subnet6: Option<Subnet6>,
+    pub(super) names: HashMap<String, Vec<(ServiceId, Ipv4Addr)>>,
+    pub(super) pointers: HashMap<Ipv4Addr, Vec<(ServiceId, String)>>,
 }
 
 impl Zones {

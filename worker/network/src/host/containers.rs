@@ -296,7 +296,7 @@ impl Host {
 
     /// Every container that was attached and not detached, by this daemon or a previous one.
     pub(crate) fn remembered(&self) -> Result<Vec<String>> {
-        let path = self.directory.join("containers");
+        let path = self.directory.join(super::REMEMBERED);
         let entries = match fs::read_dir(&path) {
             Ok(entries) => entries,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Vec::new()),
@@ -331,14 +331,14 @@ impl Host {
     }
 
     fn remember(&self, container: &str) -> Result<()> {
-        let directory = self.directory.join("containers");
+        let directory = self.directory.join(super::REMEMBERED);
         fs::create_dir_all(&directory).map_err(|source| file("make", directory.clone(), source))?;
         let path = directory.join(container);
         fs::write(&path, "").map_err(|source| file("write", path, source))
     }
 
     fn disremember(&self, container: &str) -> Result<()> {
-        let path = self.directory.join("containers").join(container);
+        let path = self.directory.join(super::REMEMBERED).join(container);
         match fs::remove_file(&path) {
             Err(source) if source.kind() != std::io::ErrorKind::NotFound => Err(file("remove", path, source)),
             _ => Ok(()),

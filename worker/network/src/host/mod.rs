@@ -39,3 +39,6 @@ pub use links::{GATEWAY, LINK_GROUP, ROUTE_PROTOCOL, is_container_link};
 pub use observed::Observed;
 pub(crate) use state::Host;
 pub(crate) use thread::HostThread;
+
+/// The directory with a file for each container that was attached and not detached.
+pub(crate) const REMEMBERED: &str = "containers";

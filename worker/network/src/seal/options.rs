@@ -5,7 +5,8 @@
 pub struct WireGuardOptions {
     /// Whether to use the kernel's if there is one.
     pub(crate) prefers_kernel: bool,
-    /// Whether the running program calls [`crate::run_wireguard`] when asked to. If not, ours runs in threads.
+    /// Whether the running program calls [`crate::run_wireguard`] and [`crate::run_dns`] when asked to. If not, our WireGuard
+    /// runs in threads, and DNS has no fallback.
     pub(crate) has_program: bool,
 }
 
