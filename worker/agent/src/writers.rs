@@ -15,7 +15,13 @@ pub(crate) struct Stopping(Latest<Arc<BTreeMap<TaskId, Vec<String>>>>);
 
 pub(crate) fn written(task: &TaskAssignment) -> Vec<String> {
     let anonymous = task.data.volumes.iter().filter(|it| !it.target.is_empty()).map(|it| it.name.clone());
-    task.spec.written_volumes(task.service, task.slot).into_iter().chain(anonymous).collect()
+    let mut names =
+        Vec::from_iter(task.spec.written_volumes(task.service, task.slot).into_iter().chain(anonymous));
+    // Managers do not name the anonymous volumes of a global service, so one name stands for them all.
+    if task.data.keeps_anonymous && task.spec.mode.is_global() {
+        names.push(format!("(anonymous, of {})", task.spec.name));
+    }
+    names
 }
 
 impl Stopping {
@@ -97,5 +103,18 @@ mod tests {
         assert!(waiting.as_mut().now_or_never().is_none());
         stopping.remove(TaskId::new(1));
         assert!(waiting.now_or_never().is_some());
+    }
+
+    #[test]
+    fn a_global_service_waits_for_its_own_anonymous_volumes() {
+        let [old, new] = [1, 2].map(|id| {
+            let mut task = task(id, "", false);
+            Arc::make_mut(&mut task.spec).mode = skep_model::ServiceMode::Global;
+            task.data.keeps_anonymous = true;
+            task
+        });
+        let stopping = Stopping::new();
+        stopping.add(&old);
+        assert!(stopping.until_free(&new, drop).now_or_never().is_none());
     }
 }
