@@ -30,7 +30,7 @@ COPY --from=build /built /built
 ENTRYPOINT ["/skep", "whoami"]
 "#;
 
-/// `Load` asks for the host name `test`.
+/// `Load` asks for the host name `test`. With `agent`, each host always has a container, so that its fallback DNS server stays and is measured.
 const STACK: &str = r#"name: shop
 x-skep: {on_failure: rollback}
 services:
@@ -51,6 +51,11 @@ services:
     stop_signal: KILL
     volumes: ["db:/data"]
     logging: *small
+  agent:
+    image: bb
+    command: [sleep, "1000000"]
+    stop_signal: KILL
+    deploy: {mode: global}
   report:
     image: bb
     command: [echo, 42 orders]
