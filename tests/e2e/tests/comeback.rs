@@ -210,15 +210,15 @@ configs: {settings: {content: fast}}
 
     #[test]
     fn a_database_waits_for_the_disk_of_its_path() {
-        waits_for_its_disk("replicated");
+        waits_for_its_disk("replicated", "shop_db.1");
     }
 
     #[test]
     fn a_global_service_waits_for_the_disk_of_its_path() {
-        waits_for_its_disk("global");
+        waits_for_its_disk("global", "shop_db");
     }
 
-    fn waits_for_its_disk(mode: &str) {
+    fn waits_for_its_disk(mode: &str, user: &str) {
         let mut host = host_with_busybox();
         // The host's own directory is in memory, where nothing counts as data.
         let on_disk = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
@@ -236,7 +236,7 @@ configs: {settings: {content: fast}}
                 point.display()
             ),
         );
-        until("it is data", || skep(&host, "volume ls --swarm").ok().contains("shop_db").then_some(()));
+        until("it is data", || skep(&host, "volume ls --swarm").ok().contains(user).then_some(()));
         host.kill_everything();
         detach();
         host.start();
