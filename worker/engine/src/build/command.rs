@@ -153,7 +153,7 @@ impl BuildMachine {
         self.engine
             .containers
             .store
-            .rewrite_record(ContainerInfo { standalone: Some(standalone), ..container.info.clone() }, None)
+            .rewrite_record(ContainerInfo { standalone: Some(standalone), ..container.info.clone() })
             .await
     }
 }

@@ -187,6 +187,8 @@ pub struct Container {
     /// Held while a standalone container is started, cleaned up or removed: only one of these happens at a
     /// time. Holds the time of the last end after which it was cleaned up.
     pub(crate) turn: Arc<tokio::sync::Mutex<Option<u64>>>,
+    /// Held while its record is written. Its process may end at any time, whoever has the turn.
+    pub(crate) recording: Arc<parking_lot::Mutex<()>>,
     /// Clients waiting to attach to the container's next run.
     pub(crate) waiting: Arc<PendingClients>,
 }
@@ -200,6 +202,7 @@ impl Container {
             health: Latest::new(None),
             damage: None,
             turn: Arc::default(),
+            recording: Arc::default(),
             waiting: Arc::default(),
         }
     }

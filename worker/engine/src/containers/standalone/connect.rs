@@ -196,8 +196,7 @@ impl StandaloneNetworks {
                 return Err(error);
             }
         }
-        let ended = (state.phase == Phase::Exited).then_some(state);
-        self.store.rewrite_record(info, ended).await
+        self.store.rewrite_record(info).await
     }
 }
 

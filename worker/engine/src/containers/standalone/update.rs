@@ -65,7 +65,7 @@ impl StandaloneContainers {
             standalone: Some(Box::new(standalone)),
             ..container.info.clone()
         };
-        self.store.rewrite_record(info, (state.phase == Phase::Exited).then_some(state)).await?;
+        self.store.rewrite_record(info).await?;
         if let Some(container) = self.table.get(&container.info.id) {
             self.store.announce("update", &container);
         }

@@ -119,60 +119,61 @@ impl ContainerStore {
         self.events.announce(event);
     }
 
-    /// Writes a container's record. One that could not be read is left as it is: another version of skep may
-    /// know it.
-    pub(crate) fn write_record(
+    /// Writes the newest description of a container, whose `recording` the caller holds. A record that could not be read is left
+    /// as it is: another version of skep may know it.
+    fn write_record(
         &self,
-        container: &Container,
+        id: &str,
         ended: Option<ContainerState>,
         durability: Durability,
     ) -> Result<(), EngineError> {
-        if container.damage.is_some() {
+        let Some(container) = self.table.get(id).filter(|container| container.damage.is_none()) else {
             return Ok(());
-        }
-        let stored = StoredContainer { info: container.info.clone(), ended };
-        self.directories.of(&container.info.id).write(&stored, durability)
+        };
+        self.directories.of(id).write(&StoredContainer { info: container.info.clone(), ended }, durability)
     }
 
-    /// Replaces the record of a standalone container in memory and on disk.
-    pub(crate) async fn rewrite_record(
-        self: &Arc<Self>,
-        info: ContainerInfo,
-        ended: Option<ContainerState>,
-    ) -> Result<(), EngineError> {
-        self.replace_record(info, ended, Durability::This).await
+    /// Replaces the description of a standalone container in memory and on disk.
+    pub(crate) async fn rewrite_record(self: &Arc<Self>, info: ContainerInfo) -> Result<(), EngineError> {
+        let present_end = |state: ContainerState| (state.phase == Phase::Exited).then_some(state);
+        self.replace_record(info, present_end, Durability::This).await
     }
 
-    /// The same. Without a restart policy, a power failure may undo what concerns only one run.
+    /// The same at the start or end of a run. Without a restart policy, a power failure may undo it.
     pub(crate) async fn record_run(
         self: &Arc<Self>,
         info: ContainerInfo,
         ended: Option<ContainerState>,
     ) -> Result<(), EngineError> {
         let durability = of_run(&info);
-        self.replace_record(info, ended, durability).await
+        self.replace_record(info, |_| ended, durability).await
     }
 
+    /// `ended` gets the container's state at the time of the write.
     async fn replace_record(
         self: &Arc<Self>,
         info: ContainerInfo,
-        ended: Option<ContainerState>,
+        ended: impl FnOnce(ContainerState) -> Option<ContainerState> + Send + 'static,
         durability: Durability,
     ) -> Result<(), EngineError> {
         self.table.replace(info.clone());
         let (this, container) = (Arc::clone(self), self.table.find(&info.id)?);
-        let written = skep_runtime::spawn_blocking(move || this.write_record(&container, ended, durability));
+        let written = skep_runtime::spawn_blocking(move || {
+            let _recording = container.recording.lock();
+            this.write_record(&info.id, ended(container.state.get()), durability)
+        });
         written.await?
     }
 
     pub(crate) fn record_exit(&self, container: &Container, state: ContainerState) {
+        let _recording = container.recording.lock();
         if container.state.get().phase == Phase::Exited {
             return;
         }
         // One that is removed now needs no record of its end.
         let goes = container.info.standalone.as_ref().is_some_and(|standalone| standalone.auto_remove);
         let durability = of_run(&container.info);
-        if !goes && let Err(error) = self.write_record(container, Some(state.clone()), durability) {
+        if !goes && let Err(error) = self.write_record(&container.info.id, Some(state.clone()), durability) {
             tracing::warn!(%error, "cannot record how a container ended");
         }
         let oom = state.oom_killed;
@@ -196,9 +197,7 @@ impl ContainerStore {
             standalone: Some(Box::new(standalone)),
             ..container.info.clone()
         };
-        let state = container.state.get();
-        let ended = (state.phase == Phase::Exited).then_some(state);
-        if let Err(error) = self.rewrite_record(info, ended).await {
+        if let Err(error) = self.rewrite_record(info).await {
             tracing::warn!(container = container.info.id, %error, "cannot record a container's restart policy");
         }
     }
@@ -214,4 +213,31 @@ impl ContainerStore {
 pub(crate) fn of_run(info: &ContainerInfo) -> Durability {
     let restarts = info.standalone.as_ref().is_some_and(|own| own.restarts.mode != StoredMode::Never);
     if restarts { Durability::This } else { Durability::Either }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_rename_and_an_exit_at_the_same_time_are_both_recorded() {
+        let home = tempfile::tempdir().unwrap();
+        let directories = Arc::new(Directories::open(home.path().into()).unwrap());
+        let store = ContainerStore::new(Env::real(), EngineEvents::new(), Arc::default(), directories);
+        let state = |phase| ContainerState { phase, ..ContainerState::default() };
+        for number in 0..200 {
+            let info = ContainerInfo { id: format!("{number:064}"), ..ContainerInfo::default() };
+            store.directories.of(&info.id).create(&[]).unwrap();
+            let (container, other) =
+                (store.table.insert(info.clone(), state(Phase::Running)), Arc::clone(&store));
+            let exit = std::thread::spawn(move || other.record_exit(&container, state(Phase::Exited)));
+            store.rewrite_record(ContainerInfo { name: "new".into(), ..info }).await.unwrap();
+            exit.join().unwrap();
+        }
+        let found = store.directories.load(|_| false).unwrap();
+        assert_eq!(
+            found.iter().filter(|it| it.stored.info.name == "new" && it.stored.ended.is_some()).count(),
+            200
+        );
+    }
 }
