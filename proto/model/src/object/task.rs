@@ -91,7 +91,7 @@ pub struct ContainerStatus {
     pub monitored_ms: Option<u64>,
     /// True once the node has seen it run for [`crate::UpdateConfig::handover_time`], if it monitors it for longer than that.
     pub may_take_over: bool,
-    /// True if it was left running unhealthy, and had made all files of a volume or directory by then: it may be importing.
+    /// True while it is left running unhealthy and may be importing, because it has made all files of a volume or directory.
     pub fills_new_data: bool,
 }
 

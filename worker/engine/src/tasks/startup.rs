@@ -21,6 +21,8 @@ pub(super) const HOOKS_DONE: &str = "hooked";
 pub(super) const NOT_READY: &str = "not-ready";
 /// How often a task that is left unhealthy is checked for an import.
 const IMPORT_CHECK: Duration = Duration::from_secs(1);
+/// The same while it imports. Each check then visits all its files.
+const IMPORT_END_CHECK: Duration = Duration::from_secs(15);
 
 /// Marks a container whose mount at this position had data before its start.
 fn had_data(mount: usize) -> String {
@@ -88,16 +90,7 @@ impl ContainerController {
             if self.waits_for_health(container).await {
                 let message =
                     TaskMessage::NeverHealthy { output: Redactable::output(reason.replace('\n', " ")) };
-                if !self.is_importing(container).await {
-                    self.progress.set(message.clone());
-                    // An import may download for long before it writes.
-                    while !self.is_importing(container).await {
-                        self.engine.env.sleep(IMPORT_CHECK).await;
-                    }
-                }
-                self.fills_new_data.store(true, Ordering::Relaxed);
-                self.progress.set(message);
-                std::future::pending::<()>().await;
+                self.report_imports(container, message).await;
             }
         };
         tokio::select! {
@@ -108,24 +101,38 @@ impl ContainerController {
         }
     }
 
-    /// Notes which mounts have data before the container starts. If it replaces all of that, its successor will do so too.
+    /// Reports this message, and again whenever an import begins or ends: it may download for long before it writes. Never returns.
+    async fn report_imports(&self, container: &Container, message: TaskMessage) {
+        let mut reported = None;
+        loop {
+            let is_importing = self.is_importing(container).await;
+            if reported != Some(is_importing) {
+                reported = Some(is_importing);
+                self.fills_new_data.store(is_importing, Ordering::Relaxed);
+                self.progress.set(message.clone());
+            }
+            self.engine.env.sleep(if is_importing { IMPORT_END_CHECK } else { IMPORT_CHECK }).await;
+        }
+    }
+
+    /// Notes which mounts have data before the container starts.
     pub(super) async fn note_existing_data(&self, container: &Container) {
         let may_wait = self.assignment.waits_for_health || self.assignment.data.waits_for_health_once_written;
         if !may_wait || container.info.programs.health.is_none() || container.info.mounts.is_empty() {
             return;
         }
-        let existing = self.engine.volume_data().mounts_of_age(&container.info, FileAge::SomeOld).await;
-        for mount in existing.unwrap_or_default() {
+        let ages = self.engine.volume_data().mount_ages(&container.info).await;
+        for (mount, _) in ages.into_iter().enumerate().filter(|(_, age)| *age == FileAge::SomeOld) {
             // Without the mark, the task is only protected more than it needs.
             drop(self.containers.directories.of(&self.id).mark(&had_data(mount)));
         }
     }
 
-    /// Whether the container has begun to fill a mount that it found empty.
     async fn is_importing(&self, container: &Container) -> bool {
-        let filled = self.engine.volume_data().mounts_of_age(&container.info, FileAge::AllNew).await;
-        let directory = self.containers.directories.of(&self.id);
-        filled.unwrap_or_default().into_iter().any(|mount| !directory.is_marked(&had_data(mount)))
+        let (directory, now_ns) =
+            (self.containers.directories.of(&self.id), self.engine.env.now().as_nanos());
+        let mut ages = self.engine.volume_data().mount_ages(&container.info).await.into_iter().enumerate();
+        ages.any(|(mount, age)| age.may_be_import(directory.is_marked(&had_data(mount)), now_ns))
     }
 
     /// Whether it is left running although it has never been healthy. Managers did not know yet what it would write: it may be

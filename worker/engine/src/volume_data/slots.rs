@@ -103,15 +103,13 @@ impl VolumeData {
         self.blocking(move |data, _| Ok(mounts.iter().any(|mount| data.volumes.is_written_now(mount)))).await
     }
 
-    /// The positions of the container's mounts whose data has this age, compared with the container.
-    pub(crate) async fn mounts_of_age(&self, container: &ContainerInfo, age: FileAge) -> Result<Vec<usize>> {
+    /// The age of the data in each of the container's mounts, compared with the container.
+    pub(crate) async fn mount_ages(&self, container: &ContainerInfo) -> Vec<FileAge> {
         let (mounts, created_ns) = (container.mounts.clone(), container.created_ns);
-        self.blocking(move |data, _| {
-            Ok((0..mounts.len())
-                .filter(|at| data.volumes.data_age(&mounts[*at], created_ns) == age)
-                .collect())
-        })
-        .await
+        let ages = self.blocking(move |data, _| {
+            Ok(mounts.iter().map(|mount| data.volumes.data_age(mount, created_ns)).collect())
+        });
+        ages.await.unwrap_or_else(|_| vec![FileAge::Unknown; container.mounts.len()])
     }
 
     /// Fills or updates the volumes that are writable copies, which are given by their targets.

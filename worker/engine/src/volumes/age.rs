@@ -4,8 +4,9 @@
 
 use std::io;
 use std::path::Path;
+use std::time::Duration;
 
-use rustix::fs::{AtFlags, CWD, FileType, StatxFlags, fstat, statx};
+use rustix::fs::{AtFlags, CWD, FileType, StatxFlags, StatxTimestamp, fstat, statx};
 use rustix::io::Errno;
 use skep_files::{Cursor, Walk, WalkEvent};
 
@@ -13,8 +14,32 @@ use skep_files::{Cursor, Walk, WalkEvent};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FileAge {
     NoFiles,
-    AllNew,
+    AllNew { last_write_ns: u64 },
     SomeOld,
+    Unknown,
+}
+
+/// How long a container that replaces all its data may go without a write.
+const RELOAD_PAUSE: Duration = Duration::from_secs(120);
+
+impl FileAge {
+    /// Whether to stop the container might leave half an import, which its successor would take for a whole one.
+    ///
+    /// One that `had_data` at its start and has replaced all of it may be a replica that copies its primary again. It may also
+    /// renew a few files at each start, so it counts only while it goes on writing.
+    pub(crate) fn may_be_import(self, had_data: bool, now_ns: u64) -> bool {
+        match self {
+            Self::NoFiles | Self::SomeOld => false,
+            Self::AllNew { last_write_ns } => {
+                !had_data || Duration::from_nanos(now_ns.saturating_sub(last_write_ns)) < RELOAD_PAUSE
+            }
+            Self::Unknown => true,
+        }
+    }
+}
+
+fn nanoseconds(time: StatxTimestamp) -> u64 {
+    u64::try_from(i128::from(time.tv_sec) * 1_000_000_000 + i128::from(time.tv_nsec)).unwrap_or_default()
 }
 
 /// Files are new if they were made after this time. Blocks.
@@ -22,7 +47,7 @@ pub(crate) fn file_age(directory: &Path, since_ns: u64) -> io::Result<FileAge> {
     // With the dot, the directory itself may be a link.
     let mut walk = Walk::new(Cursor::open(CWD, directory.join("."))?)?;
     let device = fstat(walk.here())?.st_dev;
-    let mut age = FileAge::NoFiles;
+    let mut last_write = None;
     while let Some(step) = walk.step()? {
         match step {
             WalkEvent::File(name) if !name.as_bytes().starts_with(b".") => {
@@ -39,22 +64,23 @@ pub(crate) fn file_age(directory: &Path, since_ns: u64) -> io::Result<FileAge> {
                 // Not every file system records when a file was made: see statx(2).
                 let has_birth_time = found.stx_mask & StatxFlags::BTIME.bits() != 0;
                 let made = if has_birth_time { found.stx_btime } else { found.stx_ctime };
-                if i128::from(made.tv_sec) * 1_000_000_000 + i128::from(made.tv_nsec) < since_ns.into() {
+                if nanoseconds(made) < since_ns {
                     return Ok(FileAge::SomeOld);
                 }
-                age = FileAge::AllNew;
+                // A copy may keep the modification times of its source.
+                last_write = last_write.max(Some(nanoseconds(found.stx_ctime)));
             }
             WalkEvent::Entered(_) if fstat(walk.here())?.st_dev != device => walk.skip(),
             WalkEvent::File(_) | WalkEvent::Entered(_) | WalkEvent::Left(_) => {}
         }
     }
-    Ok(age)
+    Ok(last_write.map_or(FileAge::NoFiles, |last_write_ns| FileAge::AllNew { last_write_ns }))
 }
 
 #[cfg(test)]
 mod tests {
     use std::fs;
-    use std::time::{Duration, UNIX_EPOCH};
+    use std::time::UNIX_EPOCH;
 
     use super::*;
 
@@ -72,6 +98,22 @@ mod tests {
         write("base/new");
         assert_eq!(file_age(home.path(), since).unwrap(), FileAge::SomeOld);
         fs::remove_file(home.path().join("base/old")).unwrap();
-        assert_eq!(file_age(home.path(), since).unwrap(), FileAge::AllNew);
+        let age = file_age(home.path(), since).unwrap();
+        assert!(matches!(age, FileAge::AllNew { last_write_ns } if last_write_ns > since), "{age:?}");
+    }
+
+    #[test]
+    fn a_first_import_may_pause_for_ever_but_one_that_replaces_data_may_not() {
+        let new = FileAge::AllNew { last_write_ns: 0 };
+        for (age, had_data, seconds, is_import) in [
+            (new, false, 9999, true),
+            (new, true, 119, true),
+            (new, true, 120, false),
+            (FileAge::Unknown, true, 9999, true),
+            (FileAge::SomeOld, true, 0, false),
+            (FileAge::NoFiles, false, 0, false),
+        ] {
+            assert_eq!(age.may_be_import(had_data, seconds * 1_000_000_000), is_import, "{age:?} {seconds}");
+        }
     }
 }

@@ -182,7 +182,7 @@ impl Volumes {
         if !is_data || !directory.is_dir() {
             return FileAge::NoFiles;
         }
-        file_age(&directory, since_ns.saturating_sub(TICK_NS)).unwrap_or(FileAge::AllNew)
+        file_age(&directory, since_ns.saturating_sub(TICK_NS)).unwrap_or(FileAge::Unknown)
     }
 
     /// The watch ends with the first write, or with a look after the last container has ended.
