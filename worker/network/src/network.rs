@@ -250,7 +250,10 @@ impl Network {
     /// # Errors
     /// When the kernel refuses.
     pub async fn collect(&self, live: &BTreeSet<String>) -> Result<()> {
-        let kept = live.clone();
+        let mut kept = live.clone();
+        if self.fallback.is_some() && !live.is_empty() {
+            kept.insert(Fallback::ID.to_owned());
+        }
         let gone = self.host.call(move |host| host.collect(&kept)).await?;
         let served: Vec<_> = self.served().keys().filter(|id| !live.contains(*id)).cloned().collect();
         for container in gone.iter().chain(&served) {

@@ -74,7 +74,9 @@ async fn serve_udp(server: Arc<Server>) {
     let socket = &server.udp;
     server.directory.wait().await;
     while socket.readable().await.is_ok() {
-        while let Some((query, client, failure)) = server.next_foreign(socket) {
+        // Waiting for a socket that is readable does not yield, so a flood would keep the thread from other containers.
+        tokio::task::coop::consume_budget().await;
+        if let Some((query, client, failure)) = server.answer_next(socket) {
             let Ok(permit) = Arc::clone(&server.in_flight).try_acquire_owned() else {
                 let _ = socket.try_send_to(&failure, client);
                 continue;
@@ -91,21 +93,20 @@ async fn serve_udp(server: Arc<Server>) {
 }
 
 impl Server {
-    /// Answers our own names until there is nothing more to read. Returns a query that must be forwarded,
+    /// Answers the next query if the name is ours. Returns a query that must be forwarded,
     /// with its sender and the answer to give on failure. The buffer is on the stack only for this time,
     /// which saves memory in each waiting task.
-    fn next_foreign(&self, socket: &UdpSocket) -> Option<(Vec<u8>, SocketAddr, Vec<u8>)> {
+    fn answer_next(&self, socket: &UdpSocket) -> Option<(Vec<u8>, SocketAddr, Vec<u8>)> {
         let mut buffer = [0; QUERY_BYTES];
-        loop {
-            let (length, client) = socket.try_recv_from(&mut buffer).ok()?;
-            let query = &buffer[..length];
-            match decide(query, false, &self.container.asker, &self.directory) {
-                // If the send buffer is full the answer is lost, as on any network.
-                Decision::Reply(answer) => drop(socket.try_send_to(&answer, client)),
-                Decision::Forward { failure } => return Some((query.to_vec(), client, failure)),
-                Decision::Ignore => {}
-            }
+        let (length, client) = socket.try_recv_from(&mut buffer).ok()?;
+        let query = &buffer[..length];
+        match decide(query, false, &self.container.asker, &self.directory) {
+            // If the send buffer is full the answer is lost, as on any network.
+            Decision::Reply(answer) => drop(socket.try_send_to(&answer, client)),
+            Decision::Forward { failure } => return Some((query.to_vec(), client, failure)),
+            Decision::Ignore => {}
         }
+        None
     }
 
     async fn answer_tcp(&self, query: &[u8]) -> Option<Vec<u8>> {
@@ -150,6 +151,30 @@ async fn serve_tcp(server: Arc<Server>) {
                 tracing::warn!(%error, "cannot accept a DNS connection");
                 tokio::time::sleep(std::time::Duration::from_millis(100)).await;
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_flood_of_queries_leaves_the_thread_to_others() {
+        let udp = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
+        let tcp = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        udp.set_nonblocking(true).and(tcp.set_nonblocking(true)).unwrap();
+        for number in 0..200_u8 {
+            udp.send_to(&[number], udp.local_addr().unwrap()).unwrap();
+        }
+        let upstreams = Arc::new(DnsServers::Fixed(Vec::new()));
+        let container = ContainerDns { asker: DnsClient::default(), places: Vec::new(), upstreams };
+        let sockets = vec![udp.try_clone().unwrap().into(), tcp.into()];
+        let _server = serve(sockets, container, Arc::new(Directory::new(true))).unwrap();
+        let mut next = [0];
+        while next == [0] {
+            tokio::task::yield_now().await;
+            udp.peek(&mut next).expect("this task runs before the queue is empty");
         }
     }
 }

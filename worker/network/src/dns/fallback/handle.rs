@@ -1,11 +1,10 @@
 //! The daemon's side: runs the process while there are containers, and keeps it informed.
 
 use std::collections::BTreeMap;
-use std::os::fd::{AsFd, OwnedFd};
+use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
-use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::{Arc, Weak, mpsc};
 use std::time::{Duration, Instant};
 use std::{fs, io};
@@ -24,9 +23,6 @@ use crate::dns::{Directory, RunningServer, held_name};
 const PERIOD: Duration = Duration::from_secs(1);
 /// How long the process may leave a message unread, and how long its successor then waits.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// The process's lifeline is kept like the sockets of a container with this id. The next daemon finds no such container, and drops
-/// them just before it answers queries itself. An older version does that too, so no process with old names outlives a downgrade.
-const ID: &str = "fallback";
 
 /// By container. They are weak, because the sockets keep its namespace alive.
 type Servers = BTreeMap<String, Weak<Server>>;
@@ -40,6 +36,10 @@ pub(crate) struct Fallback {
 }
 
 impl Fallback {
+    /// The process's lifeline is kept like the sockets of a container with this id. The next daemon replaces it once its own process
+    /// has all names. An older version finds no such container and drops it, so no process with old names outlives a downgrade.
+    pub(crate) const ID: &str = "fallback";
+
     /// `remembered` is the directory with a file for each attached container.
     pub(crate) fn start(
         remembered: PathBuf,
@@ -47,8 +47,9 @@ impl Fallback {
         directory: Arc<Directory>,
         served: Arc<Mutex<BTreeMap<String, RunningServer>>>,
     ) -> io::Result<Self> {
-        let tables = directory.tables();
+        let (tables, mut has_names) = (directory.tables(), directory.tables());
         let feeder = Feeder {
+            has_lifeline: remembered.join(Self::ID).exists(),
             remembered,
             descriptors,
             directory,
@@ -58,7 +59,7 @@ impl Fallback {
             failed_at: None,
         };
         let feeder = Arc::new(Mutex::new(Some(feeder)));
-        let (ticks, received) = mpsc::sync_channel(0);
+        let (ticks, received) = mpsc::sync_channel(1);
         let fed = Arc::clone(&feeder);
         std::thread::Builder::new().name("skep-dns".into()).spawn(move || {
             for servers in received {
@@ -69,11 +70,13 @@ impl Fallback {
         })?;
         // On the same threads as the servers, so that the ticks stop when those hang.
         let ticking = tokio::spawn(async move {
+            // Until then, the process of the previous daemon knows more.
+            drop(has_names.wait_for(|has_names| *has_names).await);
             loop {
-                tokio::time::sleep(PERIOD).await;
                 let servers =
                     served.lock().iter().map(|(id, it)| (id.clone(), Arc::downgrade(&it.server))).collect();
                 let _ = ticks.try_send(servers);
+                tokio::time::sleep(PERIOD).await;
             }
         });
         Ok(Self { feeder, ticking })
@@ -101,28 +104,30 @@ struct Feeder {
     directory: Arc<Directory>,
     tables: watch::Receiver<bool>,
     process: Option<UnixStream>,
+    /// Whether a lifeline is held, perhaps still that of the previous daemon's process.
+    has_lifeline: bool,
     sent: Servers,
     failed_at: Option<Instant>,
 }
 
 impl Feeder {
     fn tick(&mut self, servers: Servers) {
-        let has_names = *self.tables.borrow();
         let has_just_failed = self.failed_at.is_some_and(|at| at.elapsed() < PATIENCE);
-        if servers.is_empty() || !has_names || has_just_failed {
-            self.stop();
-        } else if let Err(error) = self.send_changes(servers) {
+        if servers.is_empty() || has_just_failed {
+            return self.stop();
+        }
+        let fed = match self.process.take() {
+            Some(process) => self.send_changes(process, servers),
+            None => self.launch(servers),
+        };
+        if let Err(error) = fed {
             tracing::warn!(%error, "the fallback DNS server has failed, and is started again");
             self.failed_at = Some(Instant::now());
             self.stop();
         }
     }
 
-    fn send_changes(&mut self, servers: Servers) -> io::Result<()> {
-        let process = match self.process.take() {
-            Some(process) => process,
-            None => self.launch()?,
-        };
+    fn send_changes(&mut self, process: UnixStream, servers: Servers) -> io::Result<()> {
         let process = self.process.insert(process);
         let has_new_names = self.tables.borrow_and_update().has_changed();
         if has_new_names || self.sent.is_empty() {
@@ -143,26 +148,24 @@ impl Feeder {
         channel::send(process, &Message::Heartbeat, &[])
     }
 
-    /// Starts the process from the running program, which may not be the installed one any more.
-    fn launch(&self) -> io::Result<UnixStream> {
+    fn launch(&mut self, servers: Servers) -> io::Result<()> {
         let (lifeline, held_end) = io::pipe()?;
-        fs::write(self.remembered.join(ID), "")?;
-        self.descriptors.hold(&held_name(ID), vec![held_end.into()]);
         let (ours, theirs) = UnixStream::pair()?;
         channel::limit_silence(&ours, PATIENCE)?;
         channel::send(&ours, &(), &[lifeline.as_fd()])?;
-        let mut command = Command::new("/proc/self/exe");
-        // The directory is only for those who list processes. Variables may hold the daemon's secrets.
-        command.arg0("skep").arg(DNS_ARGUMENT).arg(&self.remembered).env_clear().current_dir("/");
-        // The child forks and ends at once.
-        command.stdin(OwnedFd::from(theirs)).stdout(Stdio::null()).stderr(Stdio::null()).status()?;
-        Ok(ours)
+        skep_process::start_helper(DNS_ARGUMENT, &self.remembered, theirs, Stdio::null())?;
+        self.send_changes(ours, servers)?;
+        fs::write(self.remembered.join(Fallback::ID), "")?;
+        // Last, because it ends the previous process.
+        self.descriptors.hold(&held_name(Fallback::ID), vec![held_end.into()]);
+        self.has_lifeline = true;
+        Ok(())
     }
 
     fn stop(&mut self) {
-        if self.process.is_some() {
-            self.descriptors.drop_held(&held_name(ID));
-            let _ = fs::remove_file(self.remembered.join(ID));
+        if std::mem::take(&mut self.has_lifeline) {
+            self.descriptors.drop_held(&held_name(Fallback::ID));
+            let _ = fs::remove_file(self.remembered.join(Fallback::ID));
         }
         (self.process, self.sent) = (None, Servers::new());
     }

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, Write};
-use std::os::fd::{AsFd, OwnedFd};
+use std::io;
+use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::thread::Builder;
 use std::time::Duration;
 
-use skep_process::{NOBODY, channel};
+use skep_process::channel;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
@@ -26,23 +26,7 @@ const SILENCE: Duration = Duration::from_secs(2);
 
 /// The body of the process. All comes through the standard input. It must be called before any thread is started.
 pub fn run_dns() -> ExitCode {
-    let run = || {
-        let daemon = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
-        daemon.local_addr().map_err(|_| io::Error::other("only the daemon can start this command"))?;
-        if !skep_process::detach()? {
-            return Ok(());
-        }
-        rustix::thread::set_name(c"skep")?;
-        skep_process::drop_privileges(NOBODY, NOBODY)?;
-        stand_by(daemon)
-    };
-    match run() {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            let _ = writeln!(io::stderr(), "skep {DNS_ARGUMENT}: {error}");
-            ExitCode::FAILURE
-        }
-    }
+    skep_process::run_helper(DNS_ARGUMENT, stand_by)
 }
 
 fn stand_by(daemon: UnixStream) -> io::Result<()> {

@@ -1,17 +1,16 @@
 //! The process that encrypts and decrypts. It runs as `nobody`, until it is told to stop or its link is deleted.
 
 use std::fs::File;
-use std::io::{self, Write};
+use std::io;
 use std::net::UdpSocket;
-use std::os::fd::{AsFd, OwnedFd};
+use std::os::fd::AsFd;
 use std::os::unix::net::{UnixListener, UnixStream};
-use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{ExitCode, Stdio};
 use std::thread::Builder;
 
 use nix::sys::eventfd::{EfdFlags, EventFd};
-use skep_process::{NOBODY, channel};
+use skep_process::channel;
 
 use super::decrypt::Decryptor;
 use super::encrypt::Encryptor;
@@ -27,15 +26,10 @@ use crate::{SealedPeer, TunnelReport};
 /// The first argument with which the daemon starts its own program, which must then call [`run_wireguard`].
 pub const WIREGUARD_ARGUMENT: &str = "wireguard";
 
-/// Starts the process from the running program, which may not be the installed one any more.
 pub(super) fn start_process(directory: &Path, socket: UnixStream) -> io::Result<()> {
     // A full disk must not keep it from starting.
     let log = File::create(directory.join("wireguard.log")).map_or_else(|_| Stdio::null(), Stdio::from);
-    let mut command = Command::new("/proc/self/exe");
-    // The directory is only for those who list processes. Variables may hold the daemon's secrets.
-    command.arg0("skep").arg(WIREGUARD_ARGUMENT).arg(directory).env_clear().current_dir("/");
-    // The child forks and ends at once.
-    command.stdin(OwnedFd::from(socket)).stdout(Stdio::null()).stderr(log).status().map(drop)
+    skep_process::start_helper(WIREGUARD_ARGUMENT, directory, socket, log)
 }
 
 /// Runs the same code in threads of this process.
@@ -45,23 +39,7 @@ pub(super) fn start_thread(socket: UnixStream) -> io::Result<()> {
 
 /// The body of the process. All comes through the standard input. It must be called before any thread is started.
 pub fn run_wireguard() -> ExitCode {
-    let run = || {
-        let daemon = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
-        daemon.local_addr().map_err(|_| io::Error::other("only the daemon can start this command"))?;
-        if !skep_process::detach()? {
-            return Ok(());
-        }
-        rustix::thread::set_name(c"skep")?;
-        skep_process::drop_privileges(NOBODY, NOBODY)?;
-        serve(daemon)
-    };
-    match run() {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            let _ = writeln!(io::stderr(), "skep {WIREGUARD_ARGUMENT}: {error}");
-            ExitCode::FAILURE
-        }
-    }
+    skep_process::run_helper(WIREGUARD_ARGUMENT, serve)
 }
 
 fn serve(daemon: UnixStream) -> io::Result<()> {
