@@ -16,7 +16,7 @@ use serde_json::Value;
 use skep_rest::{API_VERSION, AuthConfig, DEFAULT_HOST, ErrorCode, ErrorMessage};
 
 use crate::body::Body;
-use crate::connections::{Connections, SendError};
+use crate::connections::{Connections, SendError, cause};
 use crate::endpoint::Endpoint;
 use crate::failure::Failure;
 use crate::logs::LogReader;
@@ -161,7 +161,7 @@ impl Client {
         let request = request.header(header::CONNECTION, "Upgrade").header(header::UPGRADE, "tcp");
         let request = request.header(header::CONTENT_TYPE, "application/json");
         let request = request.body(body).map_err(|error| failed(&error))?;
-        let response = sender.send_request(request).await.map_err(|error| failed(&error))?;
+        let response = sender.send_request(request).await.map_err(|error| failed(&cause(&error)))?;
         if response.status() != StatusCode::SWITCHING_PROTOCOLS {
             return Err(refused(response).await);
         }
@@ -244,7 +244,7 @@ impl Client {
         }
         let request = request.body(body).map_err(|error| Failure::operation(doing(), error))?;
         // Boxed, because every command holds this future.
-        let answer = Box::pin(self.unless_daemon_hangs(self.connections.send(request))).await;
+        let answer = Box::pin(self.connections.send(request)).await;
         if matches!(&answer, Err(SendError::Broken(reason)) if !reason.contains("fatal alert")) {
             self.lost_answer(&method, path);
         }

@@ -78,7 +78,7 @@ impl Connections {
 
     /// Opens a new connection.
     pub(crate) async fn open(&self) -> Result<SendRequest<Body>, SendError> {
-        let stream = self.endpoint.connect().await.map_err(SendError::Unreachable)?;
+        let stream = self.endpoint.connect_monitored().await.map_err(SendError::Unreachable)?;
         let connected = handshake(TokioIo::new(stream)).await;
         let (sender, connection) = connected.map_err(|error| SendError::Broken(cause(&error)))?;
         tokio::spawn(connection.with_upgrades());
@@ -116,7 +116,7 @@ impl Connections {
 }
 
 /// What an error is about in the end. hyper only says that the connection failed, and its cause says why.
-fn cause(error: &dyn Error) -> String {
+pub(crate) fn cause(error: &dyn Error) -> String {
     let mut last = error;
     while let Some(cause) = last.source() {
         last = cause;

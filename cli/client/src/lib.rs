@@ -5,7 +5,7 @@
 //! connections.rs  opens connections, and uses them again
 //! endpoint.rs     the daemon's address: a socket, ssh (ssh.rs) or a port with TLS (tls.rs)
 //! managers.rs     or the managers of a swarm; swarm.rs: what commands do differently with those
-//! liveness.rs     ends the connections to a manager that has stopped answering
+//! liveness.rs     ends the connections to a daemon that has stopped answering; hung_daemon.rs: when a single one has
 //! shell.rs        runs scripts on a host over ssh
 //! contexts/        daemons with names, and which one a command is for
 //! failure.rs      why a call, or a command made of calls, failed

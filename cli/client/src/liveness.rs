@@ -1,4 +1,4 @@
-//! Ends all connections to a manager that has stopped answering. A frozen one keeps them open, and its kernel answers
+//! Ends all connections to a daemon that has stopped answering. A frozen one keeps them open, and its kernel answers
 //! TCP's own probes.
 
 use std::io;
@@ -12,31 +12,35 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
-/// How long a manager may be silent before it is probed.
-const PROBE_PERIOD: Duration = Duration::from_secs(5);
+/// How long a daemon may be silent before it is probed.
+pub(crate) const PROBE_PERIOD: Duration = Duration::from_secs(5);
 
-/// What the connections to one manager share.
+/// What the connections to one daemon share.
 #[derive(Debug)]
 pub(crate) struct Liveness {
     heard_at: Mutex<Instant>,
     gone: CancellationToken,
+    /// What the connections fail with.
+    error: &'static str,
 }
 
 impl Liveness {
-    /// Calls `answers` whenever the manager has been silent, as long as a connection is left. `leave` runs before the
+    /// Calls `answers` whenever the daemon has been silent, as long as a connection is left. `leave` runs before the
     /// connections fail.
     pub(crate) fn start<F: Future<Output = bool> + Send>(
+        error: &'static str,
         answers: impl Fn() -> F + Send + 'static,
         leave: impl FnOnce() + Send + 'static,
     ) -> Arc<Self> {
-        let own = Arc::new(Self { heard_at: Mutex::new(Instant::now()), gone: CancellationToken::new() });
+        let own =
+            Arc::new(Self { heard_at: Mutex::new(Instant::now()), gone: CancellationToken::new(), error });
         let watched = Arc::downgrade(&own);
         tokio::spawn(async move {
             while let Some(heard_at) = watched.upgrade().map(|own| own.heard_at()) {
                 sleep_until(heard_at + PROBE_PERIOD).await;
                 let is_silent = |own: &Arc<Self>| own.heard_at() == heard_at;
                 let Some(own) = watched.upgrade().filter(is_silent) else { continue };
-                // A manager that is too busy for a new connection may still send on the others.
+                // A daemon that is too busy for a new connection may still send on the others.
                 if !answers().await && is_silent(&own) {
                     leave();
                     return own.gone.cancel();
@@ -60,7 +64,7 @@ impl Liveness {
     }
 }
 
-/// A connection that fails, instead of waiting, once its manager is gone.
+/// A connection that fails, instead of waiting, once its daemon is gone.
 pub(crate) struct MonitoredStream<S> {
     stream: S,
     liveness: Arc<Liveness>,
@@ -79,11 +83,11 @@ impl<S: Unpin> MonitoredStream<S> {
         work: impl FnOnce(Pin<&mut S>, &mut Context<'_>) -> Poll<io::Result<T>>,
     ) -> Poll<io::Result<T>> {
         match work(Pin::new(&mut self.stream), context) {
-            Poll::Pending => {
-                self.gone.as_mut().poll(context).map(|()| {
-                    Err(io::Error::new(io::ErrorKind::TimedOut, "the manager has stopped answering"))
-                })
-            }
+            Poll::Pending => self
+                .gone
+                .as_mut()
+                .poll(context)
+                .map(|()| Err(io::Error::new(io::ErrorKind::TimedOut, self.liveness.error))),
             ready => ready,
         }
     }
@@ -142,7 +146,7 @@ mod tests {
                 is_answered
             }
         };
-        (Liveness::start(answers, || {}), probes)
+        (Liveness::start("it is gone", answers, || {}), probes)
     }
 
     #[tokio::test(start_paused = true)]

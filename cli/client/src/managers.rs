@@ -173,7 +173,8 @@ impl Managers {
                 !matches!(own.greet(&address).await, Err(ConnectFailure::Absent(_) | ConnectFailure::Slow))
             }
         };
-        let new = Liveness::start(answers, move || left.0.leave(&left.1));
+        let new =
+            Liveness::start("the manager has stopped answering", answers, move || left.0.leave(&left.1));
         state.liveness.insert(address.to_owned(), Arc::downgrade(&new));
         new
     }

@@ -25,7 +25,14 @@ impl DialStdio {
             // This says why.
             return client.ping().await;
         };
-        match join(&socket) {
+        // Not a thread of the runtime, which would wait for it at the end.
+        let (done, joined) = tokio::sync::oneshot::channel();
+        std::thread::spawn(move || done.send(join(&socket)));
+        let joined = tokio::select! {
+            joined = joined => joined.unwrap_or_else(|error| Err(io::Error::other(error))),
+            failure = client.until_daemon_hangs() => return Err(failure),
+        };
+        match joined {
             // The other side has gone.
             Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(()),
             done => done.map_err(|error| Failure::operation("the connection was interrupted", error)),
