@@ -18,10 +18,6 @@ pub(crate) fn hidden(arguments: impl Iterator<Item = OsString>) -> Option<ExitCo
         skep_network::WIREGUARD_ARGUMENT => Some(skep_network::run_wireguard()),
         skep_network::DNS_ARGUMENT => Some(skep_network::run_dns()),
         "try-kernel" => Some(try_kernel()),
-        "daemon" => {
-            skep_node::limit_thread_caches();
-            None
-        }
         _ => None,
     }
 }

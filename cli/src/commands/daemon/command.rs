@@ -147,6 +147,7 @@ struct ConfigFile {
 impl Daemon {
     /// Runs the daemon until it is stopped. `host` and `debug` are the global flags, given before `daemon`.
     pub(crate) fn run(mut self, host: Option<String>, debug: bool) -> Result<(), Failure> {
+        skep_node::limit_thread_caches();
         if self.background {
             // Fails if this process already leads a session, which is fine.
             let _ = rustix::process::setsid();
