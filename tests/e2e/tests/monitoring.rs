@@ -68,8 +68,23 @@ mod tests {
         };
         let (leader, mut roles) = (cluster.leader(), BTreeMap::<String, Value>::new());
         reports(cluster.host(1 - leader), "\nskep_raft_has_leader 1");
+        let file = cluster.host(0).path("site.yml");
+        fs::write(&file, "services: {web: {image: skep/whoami, x-skep: {http: 'http://test'}}}").unwrap();
+        cluster
+            .host(0)
+            .skep(&["stack", "deploy", "--detach=false", "-c", file.to_str().unwrap(), "site"])
+            .ok();
+        reports(cluster.host(1 - leader), "\nskep_service_problems_known 1");
+        until("it serves", || {
+            (cluster.host(1 - leader).skep(&["why", "site"]).out.contains("site is ok")).then_some(())
+        });
         cluster.host_mut(leader).kill_daemon();
         reports(cluster.host(1 - leader), "\nskep_raft_has_leader 0");
+        reports(cluster.host(1 - leader), "\nskep_service_problems_known 0");
+        for command in [["why", "site"], ["stack", "ls"]] {
+            let said = cluster.host(1 - leader).skep(&command);
+            assert!(said.out.contains("no leader says whether its requests succeed"), "{said:?}");
+        }
 
         let mut overview = UnixStream::connect(cluster.host(1 - leader).socket()).unwrap();
         overview.set_read_timeout(Some(Duration::from_secs(60))).unwrap();

@@ -15,7 +15,6 @@ use tokio_stream::wrappers::TcpListenerStream;
 
 use super::sheet::Sheet;
 use super::{node, routes, swarm};
-use crate::context::majority::is_led;
 use crate::host::parts::Host;
 
 const CONNECTIONS_MAX: usize = 64;
@@ -66,9 +65,9 @@ async fn connection(
         asked.store(true, Ordering::Relaxed);
         match (request.method(), request.uri().path()) {
             (&Method::GET | &Method::HEAD, "/metrics") => {
-                let led = is_led(&*host.swarm, env).await;
+                let answers = swarm::LeaderAnswers::ask(host, env).await;
                 let _turn = turn.lock().await;
-                answer(host, env, led).await
+                answer(host, env, answers).await
             }
             _ => Ok((StatusCode::NOT_FOUND, "This port has only /metrics.\n").into_response()),
         }
@@ -76,11 +75,11 @@ async fn connection(
     http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service).await
 }
 
-async fn answer(host: &Host, env: &Env, led: bool) -> Result<Response, std::fmt::Error> {
+async fn answer(host: &Host, env: &Env, answers: swarm::LeaderAnswers) -> Result<Response, std::fmt::Error> {
     let mut sheet = Sheet::default();
     node::daemon(&mut sheet, host);
     node::usage(&mut sheet, &host.monitoring.reading().await);
     routes::requests(&mut sheet, &host.monitoring.route_traffic());
-    swarm::all(&mut sheet, host, led, env).await;
+    swarm::all(&mut sheet, host, answers, env);
     Ok(([(header::CONTENT_TYPE, OPEN_METRICS)], sheet.text()?).into_response())
 }

@@ -1,5 +1,7 @@
 //! The metrics of the swarm. Every manager reports them from its own copy of the state.
 
+use std::time::Duration;
+
 use skep_manager::health::{Shortfall, problems, task_counts};
 use skep_manager::{Delays, RaftMetrics};
 use skep_model::{NodeState, STACK_LABEL, Service, TaskState};
@@ -7,12 +9,34 @@ use skep_runtime::Env;
 use skep_store::View;
 
 use super::sheet::{Sheet, Values, labels};
+use crate::context::majority::is_led;
 use crate::host::parts::Host;
 use crate::host::swarm::SwarmState;
 use crate::views::routes::{FailingRequests, failing_requests};
 
-/// `led` says whether a leader with a majority answers.
-pub(super) async fn all(sheet: &mut Sheet, host: &Host, led: bool, env: &Env) {
+/// Leaves a scrape time for the rest.
+const REQUESTS_PATIENCE: Duration = Duration::from_secs(3);
+
+/// What a manager has to ask the leader for.
+pub(super) struct LeaderAnswers {
+    /// Whether a leader with a majority answers.
+    led: bool,
+    failing: Option<FailingRequests>,
+}
+
+impl LeaderAnswers {
+    pub(super) async fn ask(host: &Host, env: &Env) -> Self {
+        let failing = async {
+            let SwarmState::Member(member) = host.swarm.swarm() else { return None };
+            failing_requests(&*host.swarm, &member.control.as_ref()?.view()).await
+        };
+        let (led, failing) = tokio::join!(is_led(&*host.swarm, env), env.timeout(REQUESTS_PATIENCE, failing));
+        Self { led, failing: failing.ok().flatten().filter(|_| led) }
+    }
+}
+
+pub(super) fn all(sheet: &mut Sheet, host: &Host, answers: LeaderAnswers, env: &Env) {
+    let LeaderAnswers { led, failing } = answers;
     let now = env.now();
     let member = if let SwarmState::Member(member) = host.swarm.swarm() { Some(member) } else { None };
     let view = member.as_ref().and_then(|member| Some(member.control.as_ref()?.view()));
@@ -23,7 +47,11 @@ pub(super) async fn all(sheet: &mut Sheet, host: &Host, led: bool, env: &Env) {
     sheet.gauge("skep_raft_has_leader", "1 if this manager reaches a leader with a majority.", led.into());
     objects(sheet, &view);
     services(sheet, &view);
-    let failing = if led { failing_requests(&*host.swarm, &view).await } else { None };
+    sheet.gauge(
+        "skep_service_problems_known",
+        "0 if no leader answers, so that skep_service_problem may be incomplete.",
+        failing.is_some().into(),
+    );
     service_problems(sheet, &view, &failing.unwrap_or_default(), now);
     super::releases::all(sheet, &view);
     super::volumes::all(sheet, &view, now);
