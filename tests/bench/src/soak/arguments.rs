@@ -24,6 +24,9 @@ pub struct Arguments {
     /// Do not fill the audit log and the records of tasks first. Daemons then grow until those are full.
     #[arg(long)]
     pub young: bool,
+    /// Leave the log budget and the snapshot interval at their defaults. Kept logs then grow all the time, up to that budget.
+    #[arg(long)]
+    pub default_limits: bool,
     /// Also write all samples to this file, as they are taken: seconds, host, subject, gauge and value.
     #[arg(long, value_name = "FILE")]
     pub samples: Option<PathBuf>,

@@ -24,7 +24,7 @@ const SETTLE: Duration = Duration::from_secs(2);
 /// If the hosts cannot be used.
 pub fn run(arguments: &Arguments) -> Result<bool> {
     let mut file = arguments.samples.as_ref().map(File::create).transpose().context("create --samples")?;
-    let swarm = Swarm::start()?;
+    let swarm = Swarm::start(arguments.default_limits)?;
     if !arguments.young {
         past::fill(&swarm)?;
     }
@@ -61,7 +61,7 @@ pub fn run(arguments: &Arguments) -> Result<bool> {
                 .map(|first| format!("{} requests to {name} failed, first {first}", failures.len())),
         );
     }
-    faults.extend(verdict::faults(&samples));
+    faults.extend(verdict::faults(&samples, arguments.default_limits));
     faults.iter().for_each(|fault| println!("FAULT {fault}"));
     Ok(faults.is_empty())
 }

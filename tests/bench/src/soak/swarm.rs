@@ -80,9 +80,11 @@ pub(super) struct Swarm {
 }
 
 impl Swarm {
-    pub(super) fn start() -> Result<Self> {
+    pub(super) fn start(default_limits: bool) -> Result<Self> {
         let cluster = Cluster::with(MANAGERS, 1, |host| {
-            host.flag(LOG_BUDGET);
+            if !default_limits {
+                host.flag(LOG_BUDGET);
+            }
             host.flag(&format!("--metrics-addr={}:{METRICS_PORT}", host.namespaces().address()));
         });
         let outside = Host::on(cluster.switch(), 9);
@@ -95,7 +97,10 @@ impl Swarm {
         fs::write(own.project().join("source"), "the first version\n")?;
         let server = format!("https://{}:14443/dir", own.outside.namespaces().address());
         own.skep(0, &format!("swarm update --acme-directory={server} --acme-ca={}", path("ca.pem")))?;
-        own.skep(0, &format!("swarm update --encrypt-networks {SNAPSHOT_INTERVAL}"))?;
+        own.skep(0, "swarm update --encrypt-networks")?;
+        if !default_limits {
+            own.skep(0, &format!("swarm update {SNAPSHOT_INTERVAL}"))?;
+        }
         own.skep(0, &format!("backup target add {}", path("backups")))?;
         own.cluster.host(0).import_busybox("bb");
         own.skep(

@@ -14,15 +14,21 @@ const SAMPLES_MIN: usize = 15;
 /// docs/logs.md and docs/performance.md. Raft's log is dropped in segments of 8 MiB, and has reserves.
 const CEILINGS: [(&str, f64); 3] =
     [("events, KiB", 24.0 * 1024.0), ("usage, KiB", 9_700.0), ("raft, KiB", 32.0 * 1024.0)];
+/// The default limits of kept logs, which stay for a week: their size, and the number of files that one service may have.
+const LOG_CEILINGS: [(&str, f64); 2] = [("logs, KiB", 1e9 / 1024.0), ("logs", 10_000.0)];
 
 /// What has not levelled off.
-pub(super) fn faults(samples: &[Sample]) -> Vec<String> {
+pub(super) fn faults(samples: &[Sample], default_limits: bool) -> Vec<String> {
     if samples.len() < SAMPLES_MIN {
         return vec![format!("{} rounds are too few to tell; {SAMPLES_MIN} are needed", samples.len())];
     }
     let fault = |key: &Key| {
         let values: Vec<f64> = samples.iter().map(|sample| sample.get(key)).collect();
-        Some(format!("host{} {} {}: {}", key.host, key.subject, key.gauge, judge(key, &values)?))
+        let fault = match LOG_CEILINGS.iter().find(|(gauge, _)| default_limits && key.gauge == *gauge) {
+            Some((_, most)) => above(&values, *most),
+            None => judge(key, &values),
+        };
+        Some(format!("host{} {} {}: {}", key.host, key.subject, key.gauge, fault?))
     };
     keys(samples).into_iter().filter_map(fault).collect()
 }
@@ -41,15 +47,16 @@ fn judge(key: &Key, values: &[f64]) -> Option<String> {
             .then(|| "it has ended, which hides growth".to_owned());
     }
     if let Some((_, most)) = CEILINGS.iter().find(|(gauge, _)| key.subject == DISK && key.gauge == *gauge) {
-        return values
-            .iter()
-            .find(|value| *value > most)
-            .map(|value| format!("{value:.0} is above {most:.0}"));
+        return above(values, *most);
     }
     let third = values.len() / 3;
     let was = quartile(&values[third..values.len() - third], 3);
     let is = quartile(&values[values.len() - third..], 1);
     (is > was + noise(key)).then(|| format!("grew from {was:.0} to {is:.0}"))
+}
+
+fn above(values: &[f64], most: f64) -> Option<String> {
+    values.iter().find(|value| **value > most).map(|value| format!("{value:.0} is above {most:.0}"))
 }
 
 /// The first, second or third quartile.
