@@ -111,7 +111,7 @@ impl Visibility<'_> {
     fn nodes_and_volumes(&self) -> Vec<Object> {
         let (view, claimed) = (self.view, self.access.iter().flat_map(|it| it.volumes.clone()));
         // Specs do not name anonymous volumes and directories.
-        let unnamed = view.volumes().filter(|it| !(it.target.is_empty() && it.directory.is_empty()));
+        let unnamed = view.data_records().filter(|it| !(it.target.is_empty() && it.directory.is_empty()));
         let found = unnamed
             .filter(|it| {
                 self.specs.iter().any(|spec| spec.name == it.service) || self.had_service(&it.service)
@@ -142,7 +142,7 @@ impl Visibility<'_> {
             ..BackupTarget::new(&it.name, "")
         });
         nodes
-            .chain(view.volumes().filter(|it| sees(&it.name)).cloned().map(Object::Volume))
+            .chain(view.data_records().filter(|it| sees(&it.name)).cloned().map(Object::Volume))
             .chain(groups.cloned().map(Object::VolumeGroup))
             .chain(targets.map(Object::from))
             .collect()

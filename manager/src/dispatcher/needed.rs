@@ -39,27 +39,25 @@ pub(crate) fn images(view: &View) -> Vec<String> {
 
 /// See [`Needed::data_images`].
 pub(super) fn data_images(view: &View) -> Vec<String> {
-    let images: BTreeSet<&String> = view.volumes().map(|record| &record.image).collect();
+    let images: BTreeSet<&String> = view.data_records().map(|record| &record.image).collect();
     images.into_iter().filter(|image| !image.is_empty()).cloned().collect()
 }
 
-/// The volumes that the specs which may run again name, and those that a slot of a service has on this node.
+/// The volumes that the specs which may run again name, and those that a service has on this node.
 pub(super) fn volumes(view: &View, node: NodeId) -> Vec<String> {
     let specs = view.references().filter(Reference::is_needed);
     let named = specs.flat_map(|it| it.spec.slot_volumes(it.service.unwrap_or(ServiceId::new(0)), 1));
     let recorded =
-        view.volumes().filter(|own| own.node == node && view.service_named(&own.service).is_some());
+        view.data_records().filter(|own| own.node == node && view.service_named(&own.service).is_some());
     let names = named.map(|volume| volume.name).chain(recorded.map(|own| own.name.clone()));
-    let mut names: BTreeSet<String> = names.collect();
-    for volume in
-        view.node(node).iter().flat_map(|node| &node.description.data).flat_map(|data| &data.volumes)
-    {
-        let owner = volume.owner.as_ref().and_then(|owner| view.service_named(&owner.service));
-        if owner.is_some_and(|service| service.spec.has_written_globally(volume)) {
-            names.insert(volume.name.clone());
-        }
-    }
-    names.into_iter().collect()
+    // Until all managers are upgraded, the anonymous volumes of global services have no records.
+    let reported =
+        view.node(node).into_iter().flat_map(|node| &node.description.data).flat_map(|data| &data.volumes);
+    let global = reported.filter(|volume| {
+        let owner = volume.owner.as_ref().filter(|owner| owner.slot == 0 && !volume.dispensable);
+        owner.is_some_and(|owner| view.service_named(&owner.service).is_some())
+    });
+    BTreeSet::from_iter(names.chain(global.map(|volume| volume.name.clone()))).into_iter().collect()
 }
 
 /// Asks the leader.

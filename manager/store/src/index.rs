@@ -93,9 +93,10 @@ impl Indexes {
             Some(Object::Volume(own)) => Some(own),
             _ => None,
         });
-        let [old, new] = volumes.map(|it| it.map(|it| (it.name.clone(), it.node, it.id)));
+        let of_slots = volumes.map(|it| it.filter(|it| !it.is_global()));
+        let [old, new] = of_slots.map(|it| it.map(|it| (it.name.clone(), it.node, it.id)));
         rekey(&mut self.volumes, old, new);
-        let [old, new] = volumes.map(|it| it.map(|it| (it.mounted_name().to_owned(), it.slot, it.id)));
+        let [old, new] = of_slots.map(|it| it.map(|it| (it.mounted_name().to_owned(), it.slot, it.id)));
         rekey(&mut self.slot_volumes, old, new);
         let [old, new] = volumes
             .map(|it| it.filter(|it| !it.target.is_empty()).map(|it| (it.service.clone(), it.slot, it.id)));

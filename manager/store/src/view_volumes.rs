@@ -83,12 +83,23 @@ impl View {
         keys.filter_map(|key| tables.volumes.get(&key.2))
     }
 
-    /// All records of volumes, by id.
-    pub fn volumes(&self) -> impl Iterator<Item = &Arc<Volume>> {
+    /// All records of data, by id: those of slots, and those of global services.
+    pub fn data_records(&self) -> impl Iterator<Item = &Arc<Volume>> {
         self.reading(&[Kind::Volume]).volumes.values()
     }
 
-    /// The records of the volumes with this name, on one node or on all.
+    /// The records that bind slots to their data, by id.
+    pub fn volumes(&self) -> impl Iterator<Item = &Arc<Volume>> {
+        self.data_records().filter(|record| !record.is_global())
+    }
+
+    /// The record of a volume that the global service with this name has on a node.
+    pub fn global_volume(&self, service: &str, node: NodeId, name: &str) -> Option<&Arc<Volume>> {
+        let id = Volume::global_id_of(service, node, name);
+        self.reading_one(ObjectKey::Volume(id)).volumes.get(&id)
+    }
+
+    /// The slots' records of the volumes with this name, on one node or on all.
     pub fn volumes_named(
         &self,
         name: &str,

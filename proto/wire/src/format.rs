@@ -165,6 +165,7 @@ fn for_format_10(object: &Object) -> Option<&'static str> {
         {
             Some("a writable copy of a project's file")
         }
+        Object::Volume(own) if own.is_global() => Some("the data of a global service"),
         Object::Volume(own) if !own.image.is_empty() => Some("the image that has used a volume"),
         Object::Volume(own) if !own.stack.is_empty() || !own.path_in_file.is_empty() => {
             Some("the name of a directory in its project")

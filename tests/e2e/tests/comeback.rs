@@ -262,6 +262,19 @@ configs: {settings: {content: fast}}
             until("it is data", || skep(&host, "volume ls --swarm").ok().contains("shop_db").then_some(()));
         }
         until("it has both", || (skep(&host, "exec -T db cat /rows/starts").out == "ab").then_some(()));
+        let change = |keys: &str| {
+            let text = format!("services: {{db: {{{keys}}}}}\nvolumes: {{rows: }}");
+            fs::write(host.path("shop/compose.override.yml"), text).unwrap();
+        };
+        change("environment: [A=1], deploy: {update_config: {order: start-first}}");
+        let plan = skep(&host, "up --dry-run").ok();
+        assert!(plan.contains("It has data at /rows, so an old task stops"), "{plan}");
+        change("volumes: ['rows:/rows']");
+        let said = skep(&host, "up");
+        assert!(said.err.contains("No task will see the data that shop_db has in /rows"), "{said:?}");
+        skep(&host, "container prune -f").ok();
+        skep(&host, "volume prune -f").ok();
+        assert_eq!(skep(&host, "volume ls -q").ok().lines().count(), 2);
         skep(&host, "down --volumes --yes").ok();
         assert_eq!(skep(&host, "volume ls -q").ok().trim(), "");
     }
@@ -298,7 +311,20 @@ configs: {settings: {content: fast}}
         until_answered(3);
         host.kill_daemon();
         until_answered(3);
+        // Neither a daemon that dies at once, nor one that is locked, leaves a gap.
         host.start();
+        host.kill_daemon();
+        until_answered(3);
+        host.start();
+        until("it leads", || (skep(&host, "swarm update --autolock=true").code == 0).then_some(()));
+        let key = skep(&host, "swarm unlock-key -q").ok();
+        until("it is locked", || {
+            host.kill_daemon();
+            host.start();
+            skep(&host, "info").out.contains("locked").then_some(())
+        });
+        until_answered(3);
+        host.skep_with_input(&["swarm", "unlock"], &key).ok();
         until("the next daemon has its own", || {
             matches!(&fallbacks()[..], [only] if *only != first).then_some(())
         });

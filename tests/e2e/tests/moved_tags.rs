@@ -122,6 +122,25 @@ mod tests {
     }
 
     #[test]
+    fn a_global_database_keeps_its_image_through_down_and_up_too() {
+        let shop =
+            Shop::new(&[("db", "volumes: [rows:/rows]"), ("web", "depends_on: [db], profiles: [web]")]);
+        fs::write(shop.host.path("shop/compose.override.yml"), "services: {db: {deploy: {mode: global}}}")
+            .unwrap();
+        shop.publish(1);
+        shop.skep("up").ok();
+        skep_harness::until("it is data", || {
+            shop.skep("volume ls --swarm").ok().contains("shop_db").then_some(())
+        });
+        shop.skep("down").ok();
+        shop.publish(2);
+        shop.skep(&format!("pull {IMAGE}")).ok();
+        let said = shop.skep("up");
+        assert!(said.err.contains("To take that: skep up --pull always db"), "{said:?}");
+        assert_eq!(shop.versions(&["db"]), "1");
+    }
+
+    #[test]
     fn a_service_that_never_pulls_runs_what_the_node_has() {
         let shop = Shop::new(&[("web", "pull_policy: never")]);
         shop.publish(1);

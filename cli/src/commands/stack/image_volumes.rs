@@ -33,9 +33,13 @@ pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Resul
         };
         for left in kept.iter().filter(|it| is_known && !is_mounted(it)) {
             let SwarmVolume { name: volume, hostname, slot, target, .. } = left;
+            let (user, effect) = match slot {
+                0 => (name.clone(), ""),
+                _ => (format!("{name}.{slot}"), ", and holds the task there"),
+            };
             output::warning(&format!(
-                "WARNING: {name}.{slot} no longer has a volume at {target}. Its data stays on {hostname}, and holds the task \
-                 there: give it a name with \"skep volume rename {volume} NAME\", or remove it."
+                "WARNING: {user} no longer has a volume at {target}. Its data stays on {hostname}{effect}: give it a name with \
+                 \"skep volume rename {volume} NAME\", or remove it."
             ));
         }
         for path in paths.iter().filter(|_| !spec.keeps_anonymous_volumes()) {

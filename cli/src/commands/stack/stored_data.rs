@@ -29,11 +29,12 @@ impl StoredData {
 
     pub(super) fn belongs_to(&self, spec: &ServiceSpec) -> bool {
         // The swarm records anonymous volumes and all other paths as soon as they are written.
+        let is_unnamed = |volume: &SwarmVolume| {
+            let is_global_path = volume.slot == 0 && volume.in_use && !volume.path_in_file.is_empty();
+            !volume.target.is_empty() || volume.host_path || is_global_path
+        };
         written_places(spec).next().is_some()
-            || self
-                .volumes
-                .iter()
-                .any(|volume| volume.service == spec.name && (!volume.target.is_empty() || volume.host_path))
+            || self.volumes.iter().any(|volume| volume.service == spec.name && is_unnamed(volume))
     }
 
     /// The image with this tag that has last worked with the service's data.

@@ -96,6 +96,7 @@ impl Ls {
                     format!("{}.{}:{}", volume.service, volume.slot, volume.target)
                 }
                 (false, true) => format!("{}.{}", volume.service, volume.slot),
+                (false, false) if volume.slot == 0 => format!("{} (removed)", volume.service),
                 (false, false) => format!("{}.{} (removed)", volume.service, volume.slot),
             };
             let mut row = vec![

@@ -40,9 +40,7 @@ pub fn data_prevents_overlap(view: &View, service: &Service) -> bool {
         return false;
     }
     if spec.mode.is_global() {
-        let mut reported =
-            view.nodes().flat_map(|node| &node.description.data).flat_map(|data| &data.volumes);
-        return reported.any(|volume| spec.has_written_globally(volume));
+        return view.nodes().any(|node| crate::volumes::has_written_anonymous(service, node));
     }
     view.anonymous_volumes_of_service(&spec.name).any(|record| user_of(view, record).is_some())
 }

@@ -8,12 +8,14 @@
 //! slot.rs          the volumes of a slot, and the records that bind it to them
 //! home.rs          the node to which these lead, or why the slot must wait
 //! host_paths.rs    the paths outside a project, which hold a slot only for a while
+//! global.rs        the data of global services, whose records bind nothing
 //! locator.rs       finds data by its id in what nodes report
 //! records.rs       the planner that keeps the records up to date
 //! writers.rs       the task that must end before another one may use a volume
 //! groups/          backups, copies, moves, failover and restores
 //! ```
 
+mod global;
 pub mod groups;
 mod home;
 mod host_paths;
@@ -23,6 +25,7 @@ mod records;
 mod slot;
 mod writers;
 
+pub(crate) use global::has_written_anonymous;
 pub(crate) use home::{binds, home_of};
 pub(crate) use host_paths::HoldingPath;
 pub use host_paths::is_host_path;

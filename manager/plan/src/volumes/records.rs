@@ -1,6 +1,7 @@
 //! The planner that keeps the records of volumes up to date with what nodes report.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_model::{
@@ -9,6 +10,7 @@ use skep_model::{
 };
 use skep_store::View;
 
+use super::global;
 use super::home::{binds, is_kept};
 use super::host_paths::{follow_tasks, is_host_path};
 use super::locator::{LastSeen, VolumeLocator, is_aside};
@@ -39,7 +41,7 @@ impl Reconciler for VolumeRecords {
         if !view.cluster().is_some_and(|cluster| cluster.records_volumes()) {
             return plan;
         }
-        for record in view.volumes() {
+        for record in view.data_records() {
             let removal = Change::Remove { key: ObjectKey::Volume(record.id), version: record.meta.version };
             match revised(view, record, now, &mut plan)
                 .map(|next| with_path_in_file(view, with_image(view, next)))
@@ -71,6 +73,16 @@ impl Reconciler for VolumeRecords {
             Some(ids) => ids.into_iter().filter_map(|id| view.node(id)).collect(),
             None => view.nodes().collect(),
         };
+        if stores_releases(view) {
+            let of_nodes = nodes.iter().flat_map(|node| global::unrecorded_anonymous(view, node, now));
+            let of_services =
+                services.iter().flat_map(|service| global::unrecorded_places(view, service, now));
+            // A node may have two tasks of a service.
+            let missing = BTreeMap::from_iter(of_services.chain(of_nodes).map(|record| (record.id, record)));
+            for record in missing.into_values() {
+                plan.group([Change::Create(with_path_in_file(view, with_image(view, record)).into())]);
+            }
+        }
         for node in nodes.into_iter().filter(|node| binds(view, node)) {
             let volumes = node.description.data.iter().flat_map(|data| &data.volumes);
             volumes.for_each(|volume| plan.group(anonymous(view, node, volume, now).unwrap_or_default()));
@@ -149,6 +161,9 @@ fn anonymous(view: &View, node: &Node, volume: &NodeVolume, now: Timestamp) -> O
 
 /// The record as it should be; none if it is of no use any more.
 fn revised(view: &View, record: &Volume, now: Timestamp, plan: &mut Plan) -> Option<Volume> {
+    if record.is_global() {
+        return global::revised(view, record);
+    }
     if view.service_named(&record.service).is_none() && is_needless(view, record) {
         return None;
     }

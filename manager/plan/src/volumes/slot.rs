@@ -21,7 +21,7 @@ pub(crate) struct Slot<'v> {
     service: ServiceId,
     /// The service's present spec, or the task's if the service was removed.
     pub(crate) current: &'v ServiceSpec,
-    /// 0 for a global service, whose tasks never change nodes and need no records.
+    /// 0 for a global service, whose tasks never change nodes. See [`super::global`].
     pub(crate) number: u32,
     pub(crate) mounts: Vec<DataMount>,
     /// The names under which nodes report its writable paths outside the project. See [`super::host_paths`].
@@ -299,6 +299,9 @@ pub fn fits_elsewhere(view: &View, spec: &ServiceSpec, node: &Node) -> bool {
 /// The record's service, if that still has the slot and mounts the volume. A stopped service keeps its slots.
 pub fn user_of<'v>(view: &'v View, record: &Volume) -> Option<&'v Arc<Service>> {
     let service = view.service_named(&record.service)?;
+    if record.is_global() {
+        return super::global::uses(service, record).then_some(service);
+    }
     let replicas = match service.spec.mode.replicas() {
         Some(0) => service.spec.labels.get(STOPPED_LABEL).and_then(|count| count.parse().ok()),
         replicas => replicas,

@@ -152,21 +152,58 @@ fn the_record_remembers_what_the_file_calls_its_directory() {
     assert_eq!((record.stack.as_str(), record.path_in_file.as_str()), ("shop", "../pg"));
 }
 
-#[test]
-fn a_global_service_keeps_its_data_without_records() {
+/// A global service on two nodes. On each, it has written to its path and to an anonymous volume.
+fn global_with_data() -> World {
     let spec = ServiceSpec { mode: skep_model::ServiceMode::Global, ..with_path(UpdateOrder::StartFirst) };
-    let mut world = World::new(1);
-    world.change_node(1, |node| node.description.data = Some(NodeData::default()));
+    let mut world = World::new(2);
+    (1..=2).for_each(|id| world.change_node(id, |it| it.description.data = Some(NodeData::default())));
     world.deploy(spec);
     world.finish();
-    let owner = Some(SlotPath { service: "web".into(), slot: 0, target: "/rows".into() });
-    world.change_node(1, |node| {
-        node.description.put_volume(NodeVolume { owner, ..written("rows".into()) });
-        node.description.put_volume(NodeVolume { directory: PATH.into(), ..written(directory_volume(PATH)) });
-    });
+    for id in 1..=2 {
+        let owner = Some(SlotPath { service: "web".into(), slot: 0, target: "/rows".into() });
+        let path = NodeVolume { directory: PATH.into(), ..written(directory_volume(PATH)) };
+        world.change_node(id, |node| {
+            node.description.put_volume(NodeVolume { owner, ..written("rows".into()) });
+            node.description.put_volume(NodeVolume { id: DataId { history: 2, branch: 0 }, ..path });
+        });
+    }
+    world
+}
+
+#[test]
+fn the_records_of_a_global_service_bind_nothing_but_remember_its_image() {
+    let mut world = global_with_data();
     let view = world.view();
     let data = task_data(&view, view.tasks().next().unwrap());
     assert_eq!((data.directories, data.keeps_anonymous), (vec![PATH.to_owned()], true));
-    assert_eq!(view.volumes().count(), 0);
-    assert!(!world.overlaps_in_release());
+    assert_eq!(
+        (data.volumes.len(), view.volumes().count(), view.volumes_named("rows", None).count()),
+        (0, 0, 0)
+    );
+    assert!(view.data_records().all(|record| crate::user_of(&view, record).is_some()));
+    assert!(crate::data_prevents_overlap(&view, &world.service()));
+    world.overlaps_in_release();
+    world.finish();
+    world.remove_service();
+    assert_eq!(Vec::from_iter(world.view().data_records().map(|it| it.image.as_str())), ["web:2"; 4]);
+
+    let mode = skep_model::ServiceMode::Global;
+    world.deploy(ServiceSpec { name: "renamed".into(), mode, ..with_path(UpdateOrder::StopFirst) });
+    world.finish();
+    world.change_node(1, |node| node.spec.availability = Availability::Pause);
+    let view = world.view();
+    let of_path = view.data_records().filter(|record| record.directory == PATH);
+    assert_eq!(Vec::from_iter(of_path.map(|it| it.service.as_str())), ["renamed"; 2]);
+}
+
+#[test]
+fn the_record_of_a_global_service_outlasts_a_missing_disk_but_not_a_removal() {
+    let mut world = global_with_data();
+    for (removed, records) in [(vec![], 4), (vec![DataId { history: 1, branch: 0 }], 3)] {
+        world.change_node(1, |node| {
+            node.description.volumes.clear();
+            node.description.data = Some(NodeData { removed, ..NodeData::default() });
+        });
+        assert_eq!(world.view().data_records().count(), records);
+    }
 }

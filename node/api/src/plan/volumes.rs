@@ -183,8 +183,8 @@ pub(crate) fn abandoned(before: &View, after: &View, counts: fn(&Volume) -> bool
                 || (after.service_named(&record.service).is_some_and(|it| it.pruned.is_none())
                     && !is_mounted()))
     };
-    let said = before.volumes().filter(is_left).map(|it| {
-        let Volume { service, slot, name, hostname, directory, target, .. } = &**it;
+    let said = before.data_records().filter(is_left).map(|it| {
+        let Volume { service, name, hostname, directory, target, .. } = &**it;
         let (place, advice) = match (target.is_empty(), directory.is_empty()) {
             (false, _) => (
                 target.clone(),
@@ -196,7 +196,8 @@ pub(crate) fn abandoned(before: &View, after: &View, counts: fn(&Volume) -> bool
             (true, true) => (format!("volume {name}"), String::new()),
         };
         let text = format!(
-            "No task will see the data that {service}.{slot} has in {place}. It stays on {hostname}{advice}."
+            "No task will see the data that {} has in {place}. It stays on {hostname}{advice}.",
+            it.user_name()
         );
         (service.clone(), text)
     });

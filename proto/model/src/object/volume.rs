@@ -14,7 +14,7 @@ pub struct Volume {
     pub name: String,
     /// The service's name. A service that is removed and deployed again has another id.
     pub service: String,
-    /// The slot, from 1.
+    /// The slot, from 1; 0 for a global service.
     pub slot: u32,
     /// The node with the data. It may have been removed.
     pub node: NodeId,
@@ -59,6 +59,21 @@ impl Volume {
         // Names have no NUL byte.
         let bytes = slot.to_be_bytes().into_iter().chain(service.bytes()).chain([0]).chain(name.bytes());
         VolumeId::new(crate::ids::hashed(bytes))
+    }
+
+    /// The same for a global service, which has a record on each node.
+    pub fn global_id_of(service: &str, node: NodeId, name: &str) -> VolumeId {
+        Self::id_of(service, 0, &format!("{node}/{name}"))
+    }
+
+    /// Whether it is the record of a global service. It describes data like any other, but binds no slot.
+    pub fn is_global(&self) -> bool {
+        self.slot == 0
+    }
+
+    /// Its service and slot, like `shop_db.1`.
+    pub fn user_name(&self) -> String {
+        if self.is_global() { self.service.clone() } else { format!("{}.{}", self.service, self.slot) }
     }
 
     /// The name that the service mounts. The volume has another if it was set aside.

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    DOCKER_SOCKETS, HOME_LABEL, Mount, MountKind, NodeId, NodeVolume, ServiceId, ServiceSpec, VolumeMount,
-    clean_path, directory_volume,
+    DOCKER_SOCKETS, HOME_LABEL, Mount, MountKind, NodeId, ServiceId, ServiceSpec, VolumeMount, clean_path,
+    directory_volume,
 };
 
 /// With the value `true`, a service's anonymous volumes and paths of the host count as data. `skep up` sets it.
@@ -70,7 +70,7 @@ impl ServiceSpec {
         self.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value == "true")
     }
 
-    /// Whether that data decides where its tasks run. Those of a global service never change nodes, so it needs no records.
+    /// Whether that data decides where its tasks run. Those of a global service never change nodes.
     pub fn follows_data(&self) -> bool {
         self.keeps_data() && !self.mode.is_global()
     }
@@ -88,17 +88,6 @@ impl ServiceSpec {
                 // A writable copy of it is such a volume.
                 && !self.task.container.has_copy_of(mount)
         })
-    }
-
-    /// Whether this is a global service, and a node's volume is an anonymous one that its task there has written and keeps.
-    pub fn has_written_globally(&self, volume: &NodeVolume) -> bool {
-        let Some(owner) = &volume.owner else { return false };
-        self.mode.is_global()
-            && self.keeps_anonymous_volumes()
-            && owner.service == self.name
-            && owner.slot == 0
-            && !volume.dispensable
-            && !self.hides_anonymous_volume(&owner.target)
     }
 
     pub fn project_node(&self) -> Option<NodeId> {

@@ -18,11 +18,17 @@ const DATABASE: &str = "app_db";
 const RENAMED: &str = "app_store";
 /// The first two are shared. Two services whose constraints exclude each other have one of the last name each.
 pub(super) const VOLUMES: [&str; 3] = ["rows", "files", "split"];
-/// The services that keep data without a named volume, each with its path on the host. The first has an anonymous volume.
-pub(super) const PLACES: [(&str, Option<&str>); 3] =
-    [("app_notes", None), ("app_site", Some("/project/data")), (LOGGER, Some("/var/log/app"))];
+/// The services that keep data without a named volume, each with its path on the host. Without one, it has an anonymous volume.
+pub(super) const PLACES: [(&str, Option<&str>); 4] = [
+    ("app_notes", None),
+    ("app_site", Some("/project/data")),
+    (LOGGER, Some("/var/log/app")),
+    (GLOBAL, None),
+];
 /// The one whose path is outside the project.
 pub(super) const LOGGER: &str = "app_logger";
+/// The one that runs on every node.
+pub(super) const GLOBAL: &str = "app_agent";
 const MOUNTS: [&[usize]; 4] = [&[0], &[0, 1], &[1], &[]];
 const POLICIES: [&str; 5] = ["none", "copies", "backup", "copies backup", "copies auto"];
 
@@ -142,6 +148,9 @@ impl File {
         let kind = path.map_or_else(|| MountKind::Volume(VolumeMount::default()), MountKind::bind);
         spec.task.container.mounts.push(Mount { target: "/data".into(), kind, read_only: false });
         spec.labels.insert(KEEP_DATA_LABEL.into(), "true".into());
+        if name == GLOBAL {
+            spec.mode = ServiceMode::Global;
+        }
         if path.is_some() && name != LOGGER {
             spec.labels.insert(PROJECT_PATHS_LABEL.into(), "/data".into());
         } else if let Some(update) = &mut spec.update {

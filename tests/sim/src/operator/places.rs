@@ -12,15 +12,15 @@ use skep_executor::fake_volumes::FakeData;
 use skep_model::{Availability, NodeId, NodeState, OperationKind, TaskAssignment, TaskId};
 use skep_store::View;
 
-use super::file::{LOGGER, PLACES};
+use super::file::{GLOBAL, LOGGER, PLACES};
 use super::ledger::{includes, is_given_up};
 use crate::programs::Programs;
 use crate::world::World;
 
 #[derive(Debug, Default)]
 pub(super) struct PlacesLedger {
-    /// By the name of the service. Each has one slot.
-    places: BTreeMap<String, Place>,
+    /// By the name of the service. Each has one slot, or one on each node.
+    places: BTreeMap<(String, Option<NodeId>), Place>,
 }
 
 #[derive(Debug)]
@@ -45,7 +45,7 @@ impl PlacesLedger {
     }
 
     pub(super) fn check(&mut self, world: &World, programs: &Programs, view: &View) -> Result<(), String> {
-        self.places.iter_mut().for_each(|(service, place)| place.read(service, view));
+        self.places.iter_mut().for_each(|((service, _), place)| place.read(service, view));
         let machines = world.agents.machines();
         let on_disk = |node: NodeId, task: TaskId| {
             let machine = &machines.iter().find(|(id, _)| *id == node)?.1;
@@ -70,7 +70,8 @@ impl PlacesLedger {
 
     fn started(&mut self, task: &TaskAssignment, volume: String, found: FakeData) -> Result<(), String> {
         let service = &task.spec.name;
-        if let Some(before) = self.places.get(service)
+        let slot = (service.clone(), (service == GLOBAL).then_some(task.node));
+        if let Some(before) = self.places.get(&slot)
             && !before.may_be_left
             && !includes(&found, &before.data)
         {
@@ -81,7 +82,7 @@ impl PlacesLedger {
         }
         let (task, node) = (task.id, task.node);
         let place = Place { task, node, volume, data: found, shown: None, may_be_left: false };
-        self.places.insert(service.clone(), place);
+        self.places.insert(slot, place);
         Ok(())
     }
 }
@@ -89,7 +90,11 @@ impl PlacesLedger {
 impl Place {
     /// Notes what the swarm announces.
     fn read(&mut self, service: &str, view: &View) {
-        let record = view.slot_volume(service, 1, &self.volume).filter(|record| record.data.is_known());
+        let record = match service {
+            GLOBAL => view.global_volume(service, self.node, &self.volume),
+            _ => view.slot_volume(service, 1, &self.volume),
+        };
+        let record = record.filter(|record| record.data.is_known());
         // Until the record has followed a task that has left, it shows the earlier node.
         let record = record.filter(|record| self.shown.is_some() || record.node == self.node);
         self.shown = record.map(|record| record.node).or(self.shown);

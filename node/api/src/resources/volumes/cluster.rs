@@ -1,10 +1,10 @@
 //! Lists the volumes of all nodes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use axum::Json;
 use skep_manager::{is_host_path, user_of};
-use skep_model::{DataId, MountRole, Node, TaskState, Volume, directory_volume};
+use skep_model::{DataId, Node, TaskState, Volume};
 use skep_rest::SwarmVolume;
 use skep_store::View;
 
@@ -21,8 +21,15 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<SwarmVolum
     let (view, now) = (managing.view(), api.env.now());
     let reported =
         view.nodes().flat_map(|node| node.description.volumes.iter().map(move |name| (node, name)));
-    let unrecorded = reported.filter(|(node, name)| view.volumes_named(name, Some(node.id)).next().is_none());
-    let global = global_users(&view);
+    let (of_global_services, global) = (global_records(&view), global_users(&view));
+    // The record of a former user must not hide a present one that has none.
+    let current = of_global_services
+        .iter()
+        .filter(|(_, record)| user_of(&view, record).is_some() || !global.contains_key(&record.name));
+    let listed = BTreeSet::from_iter(current.map(|(node, record)| (node.id, &record.name)));
+    let unrecorded = reported.filter(|(node, name)| {
+        view.volumes_named(name, Some(node.id)).next().is_none() && !listed.contains(&(node.id, *name))
+    });
     let protected = |node, name: &str, volume| SwarmVolume {
         protection: protection::shown(&view, now, node, name),
         ..volume
@@ -32,6 +39,11 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<SwarmVolum
     all.extend(
         unrecorded.map(|(node, name)| protected(node.id, name, on(node, name, global.get(name).copied()))),
     );
+    for (node, record) in &of_global_services {
+        // It has no particular task, and no drain takes a task away from its path.
+        let volume = SwarmVolume { task_id: String::new(), host_path: false, ..recorded(&view, record) };
+        all.push(protected(node.id, &record.name, volume));
+    }
     // Those that are being restored, and those of which only copies are left.
     for (group, volume) in
         view.volume_groups().flat_map(|group| group.volumes.iter().map(move |it| (group, &it.name)))
@@ -54,32 +66,31 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<SwarmVolum
     Ok(Json(all))
 }
 
-/// The global service that uses each volume, path or anonymous volume.
+/// The records of global services whose nodes have the data at present.
+fn global_records(view: &View) -> Vec<(&Node, &Volume)> {
+    let records = view.data_records().filter(|record| record.is_global());
+    let with_nodes = records.filter_map(|record| Some((&**view.node(record.node)?, &**record)));
+    with_nodes.filter(|(node, record)| node.has_volume(&record.name)).collect()
+}
+
+/// The global service that mounts each named volume. Those of `stack deploy` have no records.
 fn global_users(view: &View) -> BTreeMap<String, &str> {
     let mut users = BTreeMap::new();
     for service in view.services().filter(|service| service.spec.mode.is_global()) {
-        let spec = &service.spec;
-        let mut names = Vec::from_iter(spec.binding_volumes(service.id, 0));
-        let paths = spec.writable_paths(service.id, 0, spec, MountRole::HostPath);
-        names.extend(paths.iter().map(|path| directory_volume(path)));
-        let reported = view.nodes().flat_map(|node| &node.description.data).flat_map(|data| &data.volumes);
-        names.extend(reported.filter(|it| spec.has_written_globally(it)).map(|it| it.name.clone()));
-        users.extend(names.into_iter().map(|name| (name, spec.name.as_str())));
+        let names = service.spec.binding_volumes(service.id, 0);
+        users.extend(names.into_iter().map(|name| (name, service.spec.name.as_str())));
     }
     users
 }
 
-/// A volume without a record. Global services need none, because their tasks never change nodes.
+/// A volume without a record.
 fn on(node: &Node, name: &str, global: Option<&str>) -> SwarmVolume {
-    // An anonymous volume remembers its global service, which finds it again after a removal.
-    let owner = node.volume(name).and_then(|it| it.owner.as_ref()).filter(|owner| owner.slot == 0);
     SwarmVolume {
-        target: owner.map(|owner| owner.target.clone()).unwrap_or_default(),
         name: name.to_owned(),
         node_id: node.id.to_string(),
         hostname: node.description.hostname.clone(),
         node_state: node.status.state.to_string(),
-        service: global.or(owner.map(|owner| owner.service.as_str())).unwrap_or_default().to_owned(),
+        service: global.unwrap_or_default().to_owned(),
         in_use: global.is_some(),
         data_id: node.volume(name).map(|it| shown(it.id)).unwrap_or_default(),
         directory: node.volume(name).map(|it| it.directory.clone()).unwrap_or_default(),
