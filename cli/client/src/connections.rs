@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 
 use crate::body::Body;
 use crate::endpoint::Endpoint;
+use crate::hung_daemon::LastHang;
 
 /// How often other work may run before a connection counts as busy. Its own task must notice that the last answer
 /// has been read.
@@ -43,13 +44,14 @@ struct PooledConnection {
 #[derive(Clone, Debug)]
 pub(crate) struct Connections {
     pub(crate) endpoint: Endpoint,
+    pub(crate) last_hang: LastHang,
     /// Connections that have been used, except to a socket of this host.
     used: Arc<Mutex<Vec<PooledConnection>>>,
 }
 
 impl Connections {
     pub(crate) fn new(endpoint: Endpoint) -> Self {
-        Self { endpoint, used: Arc::default() }
+        Self { endpoint, last_hang: LastHang::default(), used: Arc::default() }
     }
 
     /// Sends a request and returns the beginning of the answer.
@@ -78,7 +80,8 @@ impl Connections {
 
     /// Opens a new connection.
     pub(crate) async fn open(&self) -> Result<SendRequest<Body>, SendError> {
-        let stream = self.endpoint.connect_monitored().await.map_err(SendError::Unreachable)?;
+        let stream =
+            self.endpoint.connect_monitored(self.last_hang.clone()).await.map_err(SendError::Unreachable)?;
         let connected = handshake(TokioIo::new(stream)).await;
         let (sender, connection) = connected.map_err(|error| SendError::Broken(cause(&error)))?;
         tokio::spawn(connection.with_upgrades());

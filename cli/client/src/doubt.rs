@@ -7,6 +7,7 @@ use http::Method;
 
 use crate::Client;
 use crate::failure::Failure;
+use crate::hung_daemon::HANGS;
 
 impl Client {
     /// Notes that the command can no longer say that nothing has changed.
@@ -15,7 +16,13 @@ impl Client {
     }
 
     /// The failure with which the command ends.
-    pub fn verdict(&self, failure: Failure) -> Failure {
+    pub fn verdict(&self, mut failure: Failure) -> Failure {
+        // Of a stream, hyper says only that it could not be read.
+        if let Failure::Operation { reason, .. } = &mut failure
+            && self.connections.last_hang.is_recent()
+        {
+            *reason = HANGS.to_owned();
+        }
         let is_of_call = matches!(
             failure,
             Failure::NotRunning { .. }

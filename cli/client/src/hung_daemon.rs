@@ -1,10 +1,12 @@
 //! Tells when a daemon hangs. A call or a stream may rightly be silent for any time, but a ping may not.
 
 use std::io::{self, ErrorKind};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::endpoint::{Duplex, Endpoint};
 use crate::liveness::{Liveness, MonitoredStream, PROBE_PERIOD};
@@ -12,18 +14,33 @@ use crate::{Client, Failure};
 
 /// As long as systemd's watchdog waits. A daemon that starts answers sooner.
 const PING_PATIENCE: Duration = Duration::from_secs(60);
-const HANGS: &str = "the daemon has not answered for a minute. Restart it; its containers keep running";
+pub(crate) const HANGS: &str =
+    "the daemon has not answered for a minute. Restart it; its containers keep running";
+
+/// When a client last gave up on its daemon. The further calls of that command need not wait again.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LastHang(Arc<Mutex<Option<Instant>>>);
+
+impl LastHang {
+    pub(crate) fn is_recent(&self) -> bool {
+        self.0.lock().is_some_and(|at| at.elapsed() < PROBE_PERIOD)
+    }
+}
 
 impl Endpoint {
     /// Opens a connection that fails when the daemon hangs.
-    pub(crate) async fn connect_monitored(&self) -> io::Result<Box<dyn Duplex>> {
+    pub(crate) async fn connect_monitored(&self, last_hang: LastHang) -> io::Result<Box<dyn Duplex>> {
+        if last_hang.is_recent() {
+            return Err(io::Error::new(ErrorKind::TimedOut, HANGS));
+        }
         let stream = self.connect().await?;
         // Managers are monitored more closely. Over ssh a ping would cost a session, so `dial-stdio` sends it on the other host.
         if matches!(self, Self::Swarm(_) | Self::Ssh(_)) {
             return Ok(stream);
         }
         let endpoint = self.clone();
-        let liveness = Liveness::start(HANGS, move || endpoint.clone().reacts(), || {});
+        let note_hang = move || *last_hang.0.lock() = Some(Instant::now());
+        let liveness = Liveness::start(HANGS, move || endpoint.clone().reacts(), note_hang);
         Ok(Box::new(MonitoredStream::new(stream, liveness)))
     }
 
@@ -96,6 +113,9 @@ mod tests {
         let (exec, _open) = tokio::join!(client.take_over("/exec/1/start"), daemon);
         tokio::time::pause();
         assert_eq!(exec.unwrap().read_u8().await.unwrap_err().to_string(), HANGS);
+        let gave_up_at = Instant::now();
+        assert!(client.ping().await.is_err() && gave_up_at.elapsed().is_zero());
+        assert!(client.verdict(Failure::operation("cannot read", "no body")).to_string().contains(HANGS));
         assert!(client.until_daemon_hangs().await.to_string().contains(HANGS));
     }
 }
