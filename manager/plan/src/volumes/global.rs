@@ -8,7 +8,7 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::slot::new_record;
+use super::slot::{new_record, service_of};
 
 /// The named volumes and paths in which the service may have data. Empty unless it is global and keeps its data.
 fn named_places(service: &Service) -> Vec<String> {
@@ -111,14 +111,14 @@ pub(super) fn revised(view: &View, record: &Volume) -> Option<Volume> {
 /// image in this record would then get out of date.
 fn is_taken_over(view: &View, record: &Volume) -> bool {
     // The node says whose an anonymous volume is, so that record would come back.
-    if view.service_named(&record.service).is_some() || !record.target.is_empty() {
+    if service_of(view, record).is_some() || !record.target.is_empty() {
         return false;
     }
     let services = view.specs_on_node(record.node).filter_map(|(id, ..)| view.service(id));
     let global =
         services.filter_map(|service| view.global_volume(&service.spec.name, record.node, &record.name));
     global.chain(view.volumes_named(&record.name, Some(record.node))).any(|other| {
-        view.service_named(&other.service).is_some()
+        service_of(view, other).is_some()
             && other.stack == record.stack
             && ImageName::split(&other.image).repository == ImageName::split(&record.image).repository
     })

@@ -14,7 +14,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::home::binds;
-use super::slot::{Slot, may_run_beside, new_record};
+use super::slot::{Slot, may_run_beside, new_record, service_of};
 use crate::project_home::has_started;
 
 /// The record of a path that keeps its slot on a node.
@@ -50,7 +50,7 @@ impl<'v> HoldingPath<'v> {
 
 /// Whether the record stands for a path outside the project that its service still mounts.
 pub fn is_host_path(view: &View, record: &Volume) -> bool {
-    let Some(service) = view.service_named(&record.service) else { return false };
+    let Some(service) = service_of(view, record) else { return false };
     let paths = service.spec.writable_paths(service.id, record.slot, &service.spec, MountRole::HostPath);
     paths.iter().any(|path| directory_volume(path) == record.name)
 }

@@ -296,9 +296,14 @@ pub fn fits_elsewhere(view: &View, spec: &ServiceSpec, node: &Node) -> bool {
     view.nodes().any(|other| other.id != node.id && matcher.node(other))
 }
 
+/// The service with the record's name, unless it has been created anew in another mode: a global one has no slots.
+pub(super) fn service_of<'v>(view: &'v View, record: &Volume) -> Option<&'v Arc<Service>> {
+    view.service_named(&record.service).filter(|service| service.spec.mode.is_global() == record.is_global())
+}
+
 /// The record's service, if that still has the slot and mounts the volume. A stopped service keeps its slots.
 pub fn user_of<'v>(view: &'v View, record: &Volume) -> Option<&'v Arc<Service>> {
-    let service = view.service_named(&record.service)?;
+    let service = service_of(view, record)?;
     if record.is_global() {
         return super::global::uses(service, record).then_some(service);
     }

@@ -207,3 +207,17 @@ fn the_record_of_a_global_service_outlasts_a_missing_disk_but_not_a_removal() {
         assert_eq!(world.view().data_records().count(), records);
     }
 }
+
+#[test]
+fn a_drain_moves_no_volume_of_a_service_that_has_become_global() {
+    let replicated = super::volumes_test::db("rows", 1);
+    let mut world = World::has_written(replicated.clone(), Some(written("rows".into())));
+    world.remove_service();
+    world.finish();
+    world.deploy_as(78, ServiceSpec { mode: skep_model::ServiceMode::Global, ..replicated });
+    world.finish();
+    world.change_node(1, |node| node.spec.availability = Availability::Drain);
+    let view = world.view();
+    assert!(crate::user_of(&view, view.volumes().next().unwrap()).is_none());
+    assert_eq!(view.volume_groups().count(), 0);
+}
