@@ -275,6 +275,19 @@ configs: {settings: {content: fast}}
         skep(&host, "container prune -f").ok();
         skep(&host, "volume prune -f").ok();
         assert_eq!(skep(&host, "volume ls -q").ok().lines().count(), 2);
+        skep(&host, "down").ok();
+        for (keys, is_left) in
+            [("", false), ("deploy: {mode: replicated}", true), ("volumes: ['rows:/rows']", true)]
+        {
+            change(keys);
+            let plan = skep(&host, "up --dry-run").ok();
+            assert_eq!(
+                plan.contains("No task will see the data that shop_db has in /rows"),
+                is_left,
+                "{plan}"
+            );
+        }
+        assert!(skep(&host, "up").err.contains("No task will see"));
         skep(&host, "down --volumes --yes").ok();
         assert_eq!(skep(&host, "volume ls -q").ok().trim(), "");
     }

@@ -175,8 +175,16 @@ pub(crate) fn abandoned(before: &View, after: &View, counts: fn(&Volume) -> bool
             let mounts = |it: &Arc<Service>| it.spec.data_mounts(it.id, record.slot, &it.spec);
             after.services().flat_map(mounts).any(|mount| mount.name == record.name)
         };
+        // After `skep down`, an anonymous volume waits for its service, which may come back with another mount or mode.
+        let is_awaited = || {
+            !record.target.is_empty()
+                && record.data.is_known()
+                && before.service_named(&record.service).is_none()
+                && after.service_named(&record.service).is_some()
+                && !is_mounted()
+        };
         counts(record)
-            && (user_of(before, record).is_some() || is_host_path(before, record))
+            && (user_of(before, record).is_some() || is_host_path(before, record) || is_awaited())
             && !is_host_path(after, record)
             && user_of(after, record).is_none_or(|it| it.pruned.is_some())
             && (!record.target.is_empty()

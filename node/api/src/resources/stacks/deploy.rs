@@ -90,7 +90,10 @@ pub(crate) async fn deploy(
     warnings.extend(unsaved.collect::<std::collections::BTreeSet<_>>());
     let left = crate::plan::abandoned(&before, &after, |_| true).into_iter();
     warnings.extend(
-        left.filter(|it| done.updated.contains(&it.0) || done.removed.contains(&it.0)).map(|it| it.1),
+        left.filter(|it| {
+            [&done.created, &done.updated, &done.removed].iter().any(|names| names.contains(&it.0))
+        })
+        .map(|it| it.1),
     );
     warnings.extend(crate::plan::deployment_warnings(&before, &after, &name, &done));
     Ok(Json(deployed(done, warnings)))
