@@ -15,6 +15,8 @@ use crate::state::node::Node;
 const LOOK: Duration = Duration::from_secs(15);
 /// How often it asks the leader otherwise.
 const PERIOD: Duration = Duration::from_secs(600);
+/// How often it looks for a pause between builds.
+const BUILD_LOOK: Duration = Duration::from_millis(200);
 /// An image that no revision has needed yet may belong to a deployment that is still on its way.
 const AGE_MIN: Duration = Duration::from_secs(3600);
 /// How long an image outlasts its last revision, so that a `down` and the next `up` need no new one.
@@ -45,6 +47,11 @@ pub(crate) async fn remove_images(node: Weak<Node>, env: skep_runtime::Env) {
     let (mut deployed, mut known, mut asked_at) = (DeployedImages::default(), Vec::new(), Duration::ZERO);
     loop {
         env.sleep(LOOK).await;
+        // Nothing is removed during a build. On a node that builds most of the time, one look after another would meet one.
+        while node.upgrade().and_then(|node| node.engine.running()).is_some_and(|engine| engine.is_building())
+        {
+            env.sleep(BUILD_LOOK).await;
+        }
         let Some(node) = node.upgrade() else { return };
         let present = node.images.select(|image| image.for_release.then(|| image.id.clone()));
         let is_due = !present.is_empty() && (present != known || env.uptime() >= asked_at + PERIOD);
