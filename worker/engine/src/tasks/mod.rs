@@ -4,6 +4,7 @@
 //! executor.rs    the node as the agent sees it
 //! controller.rs  one task; task_spec.rs fills in its templates; startup.rs waits until it serves
 //! readiness.rs   whether clients can reach it; listening.rs watches its ports
+//! imports.rs     whether an unhealthy task may be importing data
 //! calls.rs       logs and commands for users on other nodes
 //! ```
 
@@ -13,6 +14,7 @@ mod connections;
 mod controller;
 mod errors;
 mod executor;
+mod imports;
 mod listening;
 mod one_off;
 mod project_files;

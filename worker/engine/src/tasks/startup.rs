@@ -8,6 +8,7 @@ use skep_model::{Redactable, TaskError, TaskMessage};
 
 use super::controller::ContainerController;
 use super::errors::temporary;
+use super::imports::{Import, ImportWatch};
 use super::listening::PortWatch;
 use super::readiness::Readiness;
 use crate::containers::model::container::Container;
@@ -103,15 +104,24 @@ impl ContainerController {
 
     /// Reports this message, and again whenever an import begins or ends: it may download for long before it writes. Never returns.
     async fn report_imports(&self, container: &Container, message: TaskMessage) {
+        let directory = self.containers.directories.of(&self.id);
+        let mut watches: Vec<_> = (0..container.info.mounts.len())
+            .map(|mount| ImportWatch::new(directory.is_marked(&had_data(mount))))
+            .collect();
         let mut reported = None;
         loop {
-            let is_importing = self.is_importing(container).await;
+            let import = self.check_for_import(container, &mut watches).await;
+            let is_importing = import != Import::No;
             if reported != Some(is_importing) {
                 reported = Some(is_importing);
                 self.fills_new_data.store(is_importing, Ordering::Relaxed);
                 self.progress.set(message.clone());
             }
-            self.engine.env.sleep(if is_importing { IMPORT_END_CHECK } else { IMPORT_CHECK }).await;
+            match import {
+                Import::No => self.engine.env.sleep(IMPORT_CHECK).await,
+                Import::Possible => self.engine.env.sleep(IMPORT_END_CHECK).await,
+                Import::First => std::future::pending().await,
+            }
         }
     }
 
@@ -128,11 +138,12 @@ impl ContainerController {
         }
     }
 
-    async fn is_importing(&self, container: &Container) -> bool {
-        let (directory, now_ns) =
-            (self.containers.directories.of(&self.id), self.engine.env.now().as_nanos());
-        let mut ages = self.engine.volume_data().mount_ages(&container.info).await.into_iter().enumerate();
-        ages.any(|(mount, age)| age.may_be_import(directory.is_marked(&had_data(mount)), now_ns))
+    /// There is one watch for each mount. The mount that needs the most protection decides.
+    async fn check_for_import(&self, container: &Container, watches: &mut [ImportWatch]) -> Import {
+        let now_ns = self.engine.env.now().as_nanos();
+        let ages = self.engine.volume_data().mount_ages(&container.info).await;
+        let imports = watches.iter_mut().zip(ages).map(|(watch, age)| watch.observe(age, now_ns));
+        imports.max().unwrap_or(Import::No)
     }
 
     /// Whether it is left running although it has never been healthy. Managers did not know yet what it would write: it may be

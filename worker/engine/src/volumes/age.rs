@@ -4,7 +4,6 @@
 
 use std::io;
 use std::path::Path;
-use std::time::Duration;
 
 use rustix::fs::{AtFlags, CWD, FileType, StatxFlags, StatxTimestamp, fstat, statx};
 use rustix::io::Errno;
@@ -17,25 +16,6 @@ pub(crate) enum FileAge {
     AllNew { last_write_ns: u64 },
     SomeOld,
     Unknown,
-}
-
-/// How long a container that replaces all its data may go without a write.
-const RELOAD_PAUSE: Duration = Duration::from_secs(120);
-
-impl FileAge {
-    /// Whether to stop the container might leave half an import, which its successor would take for a whole one.
-    ///
-    /// One that `had_data` at its start and has replaced all of it may be a replica that copies its primary again. It may also
-    /// renew a few files at each start, so it counts only while it goes on writing.
-    pub(crate) fn may_be_import(self, had_data: bool, now_ns: u64) -> bool {
-        match self {
-            Self::NoFiles | Self::SomeOld => false,
-            Self::AllNew { last_write_ns } => {
-                !had_data || Duration::from_nanos(now_ns.saturating_sub(last_write_ns)) < RELOAD_PAUSE
-            }
-            Self::Unknown => true,
-        }
-    }
 }
 
 fn nanoseconds(time: StatxTimestamp) -> u64 {
@@ -80,7 +60,7 @@ pub(crate) fn file_age(directory: &Path, since_ns: u64) -> io::Result<FileAge> {
 #[cfg(test)]
 mod tests {
     use std::fs;
-    use std::time::UNIX_EPOCH;
+    use std::time::{Duration, UNIX_EPOCH};
 
     use super::*;
 
@@ -100,20 +80,5 @@ mod tests {
         fs::remove_file(home.path().join("base/old")).unwrap();
         let age = file_age(home.path(), since).unwrap();
         assert!(matches!(age, FileAge::AllNew { last_write_ns } if last_write_ns > since), "{age:?}");
-    }
-
-    #[test]
-    fn a_first_import_may_pause_for_ever_but_one_that_replaces_data_may_not() {
-        let new = FileAge::AllNew { last_write_ns: 0 };
-        for (age, had_data, seconds, is_import) in [
-            (new, false, 9999, true),
-            (new, true, 119, true),
-            (new, true, 120, false),
-            (FileAge::Unknown, true, 9999, true),
-            (FileAge::SomeOld, true, 0, false),
-            (FileAge::NoFiles, false, 0, false),
-        ] {
-            assert_eq!(age.may_be_import(had_data, seconds * 1_000_000_000), is_import, "{age:?} {seconds}");
-        }
     }
 }
