@@ -65,6 +65,8 @@ impl StandaloneContainers {
             )));
         }
         if number == Signal::SIGKILL as i32 || Some(number) == signal_number(&container.info.stop_signal) {
+            // A rename or an update in progress would write the old record back.
+            let _turn = container.turn.lock().await;
             self.store.record_stopped(&container).await;
         }
         self.processes.signal(id, number, false).await?;

@@ -82,11 +82,7 @@ impl StandaloneContainers {
         let container = self.store.find_standalone(reference, "rename")?;
         let _turn = container.turn.lock().await;
         let container = self.table.find(&container.info.id)?;
-        if let Ok(other) = self.table.find(name)
-            && other.info.name == name
-        {
-            return Err(EngineError::NameTaken { name: name.to_owned(), container: other.info.id.clone() });
-        }
+        let _reserved = self.table.reserve_name(name, &container.info.id)?;
         let renamed = ContainerInfo { name: name.to_owned(), ..container.info.clone() };
         self.connections.change_network(&container, renamed).await?;
         self.store.announce("rename", &*self.table.find(&container.info.id)?);

@@ -15,6 +15,21 @@ use crate::volumes::VolumeUsers;
 #[derive(Debug, Default)]
 pub(crate) struct ContainerTable {
     containers: Mutex<BTreeMap<String, Arc<Container>>>,
+    /// Names that containers are about to get, each with the container's id. Locked before `containers`.
+    reserved_names: Mutex<BTreeMap<String, String>>,
+}
+
+/// Keeps a name for one container until it is dropped. By then the container has the name, or does not need it.
+#[derive(Debug)]
+pub(crate) struct ReservedName<'a> {
+    table: &'a ContainerTable,
+    name: String,
+}
+
+impl Drop for ReservedName<'_> {
+    fn drop(&mut self) {
+        self.table.reserved_names.lock().remove(&self.name);
+    }
 }
 
 impl ContainerTable {
@@ -31,13 +46,20 @@ impl ContainerTable {
 
     /// Inserts a container that is being created, unless another one has its name.
     pub(crate) fn insert_named(&self, info: ContainerInfo) -> Result<Arc<Container>, EngineError> {
-        let mut containers = self.containers.lock();
-        if let Some(other) = containers.values().find(|other| other.info.name == info.name) {
-            return Err(EngineError::NameTaken { name: info.name, container: other.info.id.clone() });
+        let _reserved = self.reserve_name(&info.name, &info.id)?;
+        Ok(self.insert(info, ContainerState::default()))
+    }
+
+    /// Reserves a name for the container with this id, unless a container has it or is about to get it.
+    pub(crate) fn reserve_name(&self, name: &str, id: &str) -> Result<ReservedName<'_>, EngineError> {
+        let mut reserved = self.reserved_names.lock();
+        let containers = self.containers.lock();
+        let owner = containers.values().find(|other| other.info.name == name).map(|other| &other.info.id);
+        if let Some(owner) = owner.or(reserved.get(name)) {
+            return Err(EngineError::NameTaken { name: name.to_owned(), container: owner.clone() });
         }
-        let container = Arc::new(Container::new(info, ContainerState::default()));
-        containers.insert(container.info.id.clone(), Arc::clone(&container));
-        Ok(container)
+        reserved.insert(name.to_owned(), id.to_owned());
+        Ok(ReservedName { table: self, name: name.to_owned() })
     }
 
     /// Whether a container has this name.
@@ -161,5 +183,19 @@ mod tests {
         table.remove("a1");
         table.replace(info("a1"));
         assert!(!table.has_name("db"));
+    }
+
+    #[test]
+    fn a_name_is_taken_while_a_container_is_being_renamed_to_it() {
+        let table = ContainerTable::default();
+        let other = ContainerInfo { id: "b2".into(), name: "db".into(), ..ContainerInfo::default() };
+        let is_conflict =
+            |error| matches!(error, EngineError::NameTaken { container, .. } if container == "a1");
+        let reserved = table.reserve_name("db", "a1").unwrap();
+        assert!(is_conflict(table.reserve_name("db", "b2").unwrap_err()));
+        assert!(is_conflict(table.insert_named(other.clone()).unwrap_err()));
+        // The rename has failed.
+        drop(reserved);
+        table.insert_named(other).unwrap();
     }
 }
