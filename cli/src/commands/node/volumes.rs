@@ -18,7 +18,7 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
         warn_of_host_path(service, *slot, directory, hostname);
     }
     for SwarmVolume { name, hostname, node_state, service, slot, protection, in_use, directory, .. } in
-        volumes.iter().filter(|it| !it.host_path)
+        volumes.iter().filter(|it| !it.host_path && !has_another_user(it, volumes))
     {
         let protection = protection.clone().unwrap_or_default();
         let has_copy = protection.copies.iter().any(|copy| !copy.time.is_empty());
@@ -53,8 +53,30 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
     }
 }
 
+/// Whether this is the record of a former user of a volume that is in use. The present user decides what happens to the data.
+fn has_another_user(record: &SwarmVolume, on_node: &[SwarmVolume]) -> bool {
+    !record.in_use && on_node.iter().any(|other| other.in_use && other.name == record.name)
+}
+
 pub(super) fn warn_of_host_path(service: &str, slot: u32, path: &str, host: &str) {
     output::warning(&format!(
         "WARNING: what {service}.{slot} has written to {path} stays on {host}: on another node, it has that node's {path}"
     ));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_volume_that_a_global_service_has_taken_over_is_not_called_unused() {
+        let record = |name: &str, slot, in_use| SwarmVolume {
+            name: name.into(),
+            slot,
+            in_use,
+            ..SwarmVolume::default()
+        };
+        let on_node = [record("data", 1, false), record("data", 0, true), record("old", 1, false)];
+        assert_eq!(on_node.each_ref().map(|record| has_another_user(record, &on_node)), [true, false, false]);
+    }
 }
