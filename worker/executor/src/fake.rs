@@ -424,7 +424,11 @@ impl Controller for FakeController {
     }
 
     async fn status(&self) -> Option<ContainerStatus> {
-        self.container().map(|_| ContainerStatus::default())
+        let exit_code = match self.container()?.get() {
+            FakeContainer::Ended(exit_code) => Some(exit_code),
+            FakeContainer::Prepared | FakeContainer::Running | FakeContainer::Sick(_) => None,
+        };
+        Some(ContainerStatus { exit_code, ..ContainerStatus::default() })
     }
 
     fn is_running(&self) -> bool {

@@ -64,12 +64,6 @@ fn was_stopped(before: &View, after: &View, task: &Task) -> bool {
         && !is_lost(after, task)
 }
 
-/// Whether managers have seen it run only after this state. It may have been killed before the next one that the ledger sees.
-fn has_run_since(before: &View, task: &Task) -> bool {
-    let has_run = |it: &Task| it.timeline.iter().any(|(state, _)| *state == TaskState::Running);
-    has_run(task) && !before.task(task.id).is_some_and(|earlier| has_run(earlier))
-}
-
 impl ReleaseLedger {
     pub(in crate::operator) fn check(
         &mut self,
@@ -207,8 +201,7 @@ impl ReleaseLedger {
             id != web.id
                 || (has_room(after)
                     && after.wanted_in_slot(id, slot).next().is_some()
-                    && !is_served(after, slot, None)
-                    && !after.wanted_in_slot(id, slot).any(|task| has_run_since(before, task)))
+                    && !is_served(after, slot, None))
         });
         let allowed = if file.update.order == UpdateOrder::StartFirst { 0 } else { file.update.parallelism };
         for task in
