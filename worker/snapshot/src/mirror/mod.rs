@@ -3,6 +3,7 @@
 //! ```text
 //! trees/<name>  the copies
 //! listing       what they hold; missing while they are being changed
+//! hashes/       the block hashes of large copies, which count only if the listing names them
 //! pool/         see tree/pool.rs
 //! ```
 //!
@@ -10,6 +11,7 @@
 //! copies themselves are listed, and every file is compared with its source.
 
 mod copy;
+mod hashes;
 mod passes;
 
 pub use passes::Mirror;

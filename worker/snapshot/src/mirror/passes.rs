@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use rustix::fs::{Mode, OFlags, openat};
 
 use super::copy::{self, Comparison};
+use super::hashes::{self, BlockHashes, HASHED_FILE_BYTES_MIN, HashedNodes, HashesId};
 use crate::error::ActionContext;
 use crate::room::SpaceNeeded;
 use crate::tree::{Listing, Navigator, Pool, SourceFiles, UpdatePlan, Writers, arrange, mount_epoch, scan};
@@ -16,6 +18,8 @@ use crate::{Error, Result, Roots, Stop, record};
 const LIVE_PASSES_MAX: usize = 5;
 /// After a live pass as short as this, another one gains nothing.
 const SHORT_PASS: Duration = Duration::from_millis(100);
+/// How many files are compared together. Each takes up to three descriptors.
+const BATCH_FILES: usize = 64;
 
 /// A local copy of a group. Only one may be open for a directory.
 #[derive(Debug)]
@@ -25,6 +29,8 @@ pub struct Mirror {
     reflinks: bool,
     /// None if it is not known what the trees hold.
     listing: Option<Listing>,
+    /// Belongs to the listing, and is empty without one.
+    hashed: HashedNodes,
 }
 
 /// A pass that has begun to change the mirror.
@@ -35,6 +41,10 @@ struct Pass {
     pool: Pool,
     /// The stale nodes whose stamp can be trusted now.
     settled: BTreeSet<usize>,
+    /// The new nodes whose hashes are up to date.
+    hashed: HashedNodes,
+    /// The hashes of the stale ones. They count again only after a complete comparison: nothing else that changes a copy updates them.
+    stale_hashes: HashedNodes,
 }
 
 impl Mirror {
@@ -46,10 +56,13 @@ impl Mirror {
         record::create_directory(&directory.join("trees"))?;
         let what = || format!("use {}", directory.display());
         let epoch = File::open(directory).and_then(mount_epoch).doing(what)?;
-        let stored: Option<(u64, Listing)> = record::read(&directory.join("listing"))?;
-        let listing = stored.filter(|(written_in, _)| *written_in == epoch).map(|(_, listing)| listing);
+        let stored: Option<(u64, Listing, HashedNodes)> = record::read(&directory.join("listing"))?;
+        let (listing, hashed) = match stored {
+            Some((written_in, listing, hashed)) if written_in == epoch => (Some(listing), hashed),
+            _ => (None, HashedNodes::new()),
+        };
         let reflinks = has_reflinks(directory);
-        Ok(Self { directory: directory.to_owned(), epoch, reflinks, listing })
+        Ok(Self { directory: directory.to_owned(), epoch, reflinks, listing, hashed })
     }
 
     /// Whether its files share their blocks with the source's. Then a pass does not have to read them.
@@ -103,8 +116,10 @@ impl Mirror {
         let mut cleaned = record::remove(&self.directory.join("pool"));
         if matches!(done, Err(Error::NoRoom(_))) {
             self.listing = None;
-            cleaned =
-                ["listing", "trees"].iter().try_for_each(|part| record::remove(&self.directory.join(part)));
+            self.hashed.clear();
+            cleaned = ["listing", "trees", "hashes"]
+                .iter()
+                .try_for_each(|part| record::remove(&self.directory.join(part)));
         }
         done.and(cleaned)
     }
@@ -121,9 +136,13 @@ impl Mirror {
         let need = plan.need(old, &new);
         SpaceNeeded { bytes: if self.reflinks { 0 } else { need.bytes }, ..need }.check(&self.directory)?;
         record::remove(&self.directory.join("listing"))?;
-        let (old, pool) =
-            (self.listing.take().unwrap_or_default(), Pool::open(&self.directory.join("pool"))?);
-        Ok(Pass { old, new, plan, pool, settled: BTreeSet::new() })
+        let (old, old_hashes) = (self.listing.take().unwrap_or_default(), std::mem::take(&mut self.hashed));
+        let pool = Pool::open(&self.directory.join("pool"))?;
+        record::create_directory(&self.directory.join("hashes"))?;
+        let bases = plan.bases.iter().enumerate();
+        let inherited = bases.filter_map(|(node, base)| Some((node, *old_hashes.get(base.as_ref()?)?)));
+        let (stale_hashes, hashed) = inherited.partition(|(node, _)| plan.stale.binary_search(node).is_ok());
+        Ok(Pass { old, new, plan, pool, settled: BTreeSet::new(), hashed, stale_hashes })
     }
 
     /// Lists the mirror itself, as one of which no content is known.
@@ -140,50 +159,76 @@ impl Mirror {
 
     /// Copies the content of the stale files: in place if they have a base, otherwise into the pool.
     fn copy(&self, pass: &mut Pass, sources: &Roots, writers: Writers, stop: &Stop) -> Result<()> {
-        let Pass { old, new, plan, pool, settled } = pass;
+        let Pass { old, new, plan, pool, settled, hashed, stale_hashes } = pass;
         let mut files = SourceFiles::new(sources, new, writers, &plan.stale)?;
         let (mut copies, places) =
             (Navigator::new(old.roots_in(&self.directory.join("trees"))), old.places());
-        for index in plan.stale.iter().copied() {
-            stop.check()?;
-            let Some(source) = files.open(index)? else { continue };
-            let shown = || files.show(index);
-            let what = || format!("copy {}", shown());
-            let target = match plan.bases[index].map(|base| places[base]) {
-                Some(place) => copies.go(&old.directories, place.directory).and_then(|directory| {
-                    let flags = OFlags::RDWR | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-                    Ok(openat(directory, place.name, flags, Mode::empty())?.into())
-                }),
-                None => pool.create(index),
-            };
-            let target = target.doing(what)?;
-            // It counts as changed until the opposite is known. A clone always changes the copy's ctime, so a file that
-            // looks the same is compared if there is time.
-            let looks_same = plan.changes.nodes.insert(index);
-            let clones = self.reflinks && !(looks_same && writers == Writers::Live);
-            let cloned = clones && copy::reflink(&source, &target).doing(what)?;
-            let size = new.nodes[index].size().unwrap_or_default();
-            let comparison = Comparison { source: &source, target: &target, size, shown: &shown };
-            if !cloned && !comparison.run(writers, stop)? && looks_same {
-                plan.changes.nodes.remove(&index);
+        for batch in plan.stale.chunks(BATCH_FILES) {
+            let (mut comparisons, mut may_be_same) = (Vec::new(), BTreeSet::new());
+            for &index in batch {
+                stop.check()?;
+                let Some(source) = files.open(index)? else { continue };
+                let what = || format!("copy {}", files.show(index));
+                let target = match plan.bases[index].map(|base| places[base]) {
+                    Some(place) => copies.go(&old.directories, place.directory).and_then(|directory| {
+                        let flags = OFlags::RDWR | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+                        Ok(openat(directory, place.name, flags, Mode::empty())?.into())
+                    }),
+                    None => pool.create(index),
+                };
+                let target = target.doing(what)?;
+                // It counts as changed until the opposite is known. A clone always changes the copy's ctime, so a file that
+                // looks the same is compared if there is time.
+                let looks_same = plan.changes.nodes.insert(index);
+                let clones = self.reflinks && !(looks_same && writers == Writers::Live);
+                if clones && copy::reflink(&source, &target).doing(what)? {
+                    files.confirm(index, &source)?;
+                    settled.insert(index);
+                    continue;
+                }
+                if looks_same {
+                    may_be_same.insert(index);
+                }
+                let size = new.nodes[index].size().unwrap_or_default();
+                let hashes = self.open_hashes(size, stale_hashes.remove(&index)).doing(what)?;
+                comparisons.push(Comparison::new(index, source, size, target, hashes).doing(what)?);
             }
-            files.confirm(index, &source)?;
-            // A frozen source is not synced, so a mapped page may be written again unnoticed.
-            if cloned || writers == Writers::Live {
-                settled.insert(index);
+            copy::compare_all(&comparisons, &files, writers, stop)?;
+            for comparison in comparisons {
+                let index = comparison.node;
+                files.confirm(index, &comparison.source)?;
+                if may_be_same.contains(&index) && !comparison.has_changed_target() {
+                    plan.changes.nodes.remove(&index);
+                }
+                // A frozen source is not synced, so a mapped page may be written again unnoticed.
+                if writers == Writers::Live {
+                    settled.insert(index);
+                }
+                if let Some(hashes) = comparison.hashes {
+                    hashed.insert(index, hashes.id);
+                }
             }
         }
         Ok(())
     }
 
+    /// The hashes for a copy that gets this size: the known ones, new ones, or none if it is small.
+    fn open_hashes(&self, size: u64, known: Option<HashesId>) -> io::Result<Option<BlockHashes>> {
+        if size < HASHED_FILE_BYTES_MIN {
+            return Ok(None);
+        }
+        BlockHashes::open(&self.directory.join("hashes"), known.unwrap_or_else(HashesId::random)).map(Some)
+    }
+
     fn finish(&mut self, pass: Pass) -> Result<()> {
-        let Pass { old, mut new, plan, pool, settled } = pass;
+        let Pass { old, mut new, plan, pool, settled, hashed, .. } = pass;
         plan.stale.iter().for_each(|node| new.nodes[*node].settled &= settled.contains(node));
         let trees = self.directory.join("trees");
         pool.fill(&trees, &old, &new, &plan)?;
         arrange(&trees, &new, &plan.changes, &pool)?;
-        record::write(&self.directory.join("listing"), &(self.epoch, &new))?;
-        self.listing = Some(new);
+        hashes::keep_only(&self.directory.join("hashes"), &hashed)?;
+        record::write(&self.directory.join("listing"), &(self.epoch, &new, &hashed))?;
+        (self.listing, self.hashed) = (Some(new), hashed);
         Ok(())
     }
 }

@@ -15,7 +15,6 @@ use crate::Result;
 pub(crate) const CHUNK_BYTES: u64 = 256 << 10;
 /// A thread pays from this many chunks on.
 const THREAD_CHUNKS_MIN: usize = 16;
-const THREADS_MAX: usize = 4;
 
 /// The parts of a file below `size` that are not holes, widened to multiples of `unit`.
 pub(crate) fn extents(file: &File, size: u64, unit: u64) -> io::Result<Vec<Range<u64>>> {
@@ -45,13 +44,15 @@ pub(crate) fn next_data(file: &File, at: u64) -> io::Result<Option<u64>> {
     }
 }
 
-/// Cuts extents into chunks.
+/// Cuts extents at the multiples of [`CHUNK_BYTES`], so that no cut goes through a block.
 pub(crate) fn chunks(extents: &[Range<u64>]) -> Vec<Range<u64>> {
-    let cut = |extent: &Range<u64>| {
-        let end = extent.end;
-        extent.clone().step_by(CHUNK_BYTES as usize).map(move |start| start..end.min(start + CHUNK_BYTES))
-    };
-    extents.iter().flat_map(cut).collect()
+    extents.iter().flat_map(|extent| cut(extent, CHUNK_BYTES)).collect()
+}
+
+/// Cuts a range at the multiples of `unit`.
+pub(crate) fn cut(range: &Range<u64>, unit: u64) -> impl Iterator<Item = Range<u64>> {
+    let numbers = range.start / unit..range.end.div_ceil(unit);
+    numbers.map(move |number| range.start.max(number * unit)..range.end.min((number + 1) * unit))
 }
 
 /// Reads a range into a buffer. What lies beyond the end, because the file has shrunk, reads as zeros.
@@ -76,14 +77,13 @@ pub(crate) fn punch_hole(file: &File, range: Range<u64>) -> io::Result<()> {
     Ok(fallocate(file, flags, range.start, range.end - range.start)?)
 }
 
-/// Works on consecutive shares of the chunks, and returns the results in order. While the writers wait, it uses several
-/// threads.
-pub(crate) fn in_shares<T: Send>(
-    chunks: &[Range<u64>],
+/// Works on consecutive shares of the chunks, and returns the results in order. While the writers wait, it uses all cores.
+pub(crate) fn in_shares<Chunk: Sync, T: Send>(
+    chunks: &[Chunk],
     writers: Writers,
-    work: impl Fn(&[Range<u64>]) -> Result<T> + Sync,
+    work: impl Fn(&[Chunk]) -> Result<T> + Sync,
 ) -> Result<Vec<T>> {
-    let useful = (chunks.len() / THREAD_CHUNKS_MIN).min(THREADS_MAX);
+    let useful = chunks.len() / THREAD_CHUNKS_MIN;
     if writers == Writers::Live || useful < 2 {
         return Ok(vec![work(chunks)?]);
     }

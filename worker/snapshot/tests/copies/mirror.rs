@@ -134,3 +134,77 @@ fn a_mirror_without_room_frees_what_it_had() {
     fs::remove_file(world.path("db/second")).unwrap();
     assert_same(&describe(&world.point()), &describe(&world.sources), "with room again");
 }
+
+/// What this thread has read so far; see proc_pid_io(5).
+fn bytes_read() -> usize {
+    let counters = fs::read_to_string("/proc/thread-self/io").unwrap();
+    counters.lines().find_map(|line| line.strip_prefix("rchar: ")).unwrap().parse().unwrap()
+}
+
+#[test]
+fn the_last_pass_reads_a_changed_file_once_and_not_its_copy() {
+    // Too little for a second thread.
+    const SIZE: usize = 2 << 20;
+    let disk = Disk::new("ext4", 100);
+    let world = World::within(&disk.path());
+    fs::write(world.path("db/table"), noise(1, SIZE)).unwrap();
+    world.point();
+    File::options().write(true).open(world.path("db/table")).unwrap().write_all_at(b"row", 70_000).unwrap();
+    let (mut mirror, before, mut read) = (world.mirror(), bytes_read(), 0);
+    mirror.capture(&world.sources, &Stop::default(), || read = bytes_read() - before).unwrap();
+    assert!((SIZE..SIZE + SIZE / 100).contains(&read), "{read}");
+    assert_same(&describe(&roots(|tree| mirror.path(tree))), &describe(&world.sources), "after one read");
+    fs::remove_file(world.path("db/table")).unwrap();
+    world.point();
+    assert_eq!(fs::read_dir(world.path("mirror/hashes")).unwrap().count(), 0);
+}
+
+/// Random content never returns, so only this shows a hash that has outlived its block.
+#[test]
+fn content_that_returns_is_copied_again() {
+    use rustix::fs::{FallocateFlags, fallocate};
+
+    const HOLE: FallocateFlags = FallocateFlags::PUNCH_HOLE.union(FallocateFlags::KEEP_SIZE);
+    let changes: [fn(&File); 6] = [
+        |file| file.set_len(200_000).unwrap(),
+        |file| file.set_len(10).unwrap(),
+        |file| fallocate(file, HOLE, 20_480, 4096).unwrap(),
+        |file| fallocate(file, HOLE, 20_480, 300_000).unwrap(),
+        |file| file.write_all_at(b"other", 70_000).unwrap(),
+        |file| {
+            let modified = file.metadata().unwrap().modified().unwrap();
+            file.write_all_at(b"other", 70_000).and_then(|()| file.set_modified(modified)).unwrap();
+        },
+    ];
+    for kind in ["ext4", "xfs"] {
+        let disk = Disk::new(kind, 400);
+        let world = World::within(&disk.path());
+        let (file, content) = (File::create(world.path("db/table")).unwrap(), noise(1, 600_000));
+        file.write_all_at(&content, 0).unwrap();
+        world.point();
+        for (number, change) in changes.iter().enumerate() {
+            change(&file);
+            assert_same(&describe(&world.point()), &describe(&world.sources), (kind, number, "changed"));
+            file.write_all_at(&content, 0).unwrap();
+            assert_same(&describe(&world.point()), &describe(&world.sources), (kind, number, "returned"));
+        }
+    }
+}
+
+#[test]
+fn files_that_threads_share_are_exact_also_after_a_missed_deadline() {
+    let world = World::new();
+    let names: Vec<_> = (0..70).map(|number| world.path(&format!("db/{number}"))).collect();
+    let versions = [noise(1, 300_000), noise(2, 140_000)];
+    let write = |version: usize| names.iter().for_each(|name| fs::write(name, &versions[version]).unwrap());
+    let mut mirror = world.mirror();
+    for milliseconds in [60_000, 2, 10, 50] {
+        write(1);
+        let deadline = Instant::now() + std::time::Duration::from_millis(milliseconds);
+        let hurried = mirror.capture(&world.sources, &Stop::default().at(deadline), || ());
+        assert!(matches!(hurried, Ok(()) | Err(Error::Deadline)), "{hurried:?}");
+        write(0);
+        mirror.capture(&world.sources, &Stop::default(), || ()).unwrap();
+        assert_same(&describe(&roots(|tree| mirror.path(tree))), &describe(&world.sources), milliseconds);
+    }
+}
