@@ -25,7 +25,7 @@ mod tags;
 mod targets;
 mod walk_path;
 
-pub use backup::{Saved, SnapshotMetadata};
+pub use backup::{Saved, SnapshotMetadata, Upload};
 pub use error::{Error, Result};
 pub use keys::{RepositoryKey, TargetKey};
 pub use progress::{CancelGuard, Progress};

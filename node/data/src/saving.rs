@@ -3,26 +3,85 @@
 use std::path::PathBuf;
 use std::sync::atomic::Ordering::Relaxed;
 
-use skep_backup::{CancelGuard, Error, Progress, Pruned, Repository, Retention, Snapshot, SnapshotMetadata};
+use skep_backup::{
+    CancelGuard, Error, Progress, Pruned, Repository, Retention, Snapshot, SnapshotMetadata, Upload,
+};
 use skep_executor::ShowProgress;
-use skep_model::{BackupPlace, DataId, Timestamp, VolumeOrder};
+use skep_model::{BackupPlace, DataId, OrderReport, Timestamp, VolumeOrder};
+use tokio::runtime::Handle;
 
 use crate::repository::RepositoryAccess;
 use crate::worker::{DataWorker, watched};
 
+/// The data of a volume in its repository, or why it is not there.
+type Uploaded = Result<PendingBackup, String>;
+
+/// An upload between two blocking calls. To drop it removes its lock from the target, which must not block the runtime.
+struct PendingBackup {
+    repository: Repository,
+    /// None once it is being committed.
+    upload: Option<Upload>,
+}
+
+impl Drop for PendingBackup {
+    fn drop(&mut self) {
+        // Outside the runtime, it may block.
+        if let Ok(runtime) = Handle::try_current()
+            && let Some(upload) = self.upload.take()
+        {
+            drop(runtime.spawn_blocking(move || drop(upload)));
+        }
+    }
+}
+
 impl DataWorker {
-    /// Saves a directory as the volume. After a success, returns why old backups could not be removed, if so.
-    pub(crate) async fn save(
+    /// Saves the volumes of an order as they were at one point in time.
+    pub(crate) async fn back_up(
+        &self,
+        order: &VolumeOrder,
+        show: ShowProgress<'_>,
+        report: &mut OrderReport,
+    ) -> Result<(), String> {
+        if let Some(uploads) = self.upload_in_place(order, show).await {
+            for (place, uploaded) in order.backups.iter().zip(uploads) {
+                self.finish(place, uploaded, show, report).await;
+            }
+            return Ok(());
+        }
+        let point = self.snapshot(order).await?;
+        for place in &order.backups {
+            let uploaded = self.upload(order, place, point.path(&place.volume), show).await;
+            self.finish(place, uploaded, show, report).await;
+        }
+        Ok(())
+    }
+
+    /// One upload for each backup of the order. None if a container runs on the volumes, or any of them has changed meanwhile.
+    async fn upload_in_place(&self, order: &VolumeOrder, show: ShowProgress<'_>) -> Option<Vec<Uploaded>> {
+        let stopped = self.data.stopped(&order.volumes).await?;
+        let mut uploads = Vec::new();
+        for place in &order.backups {
+            uploads.push(self.upload(order, place, stopped.path(&place.volume)?, show).await);
+        }
+        if self.data.are_unchanged(stopped).await {
+            return Some(uploads);
+        }
+        tracing::info!(
+            volumes = order.volumes.join(","),
+            "volumes changed during their backup; taking a snapshot"
+        );
+        None
+    }
+
+    /// Uploads a directory as the volume.
+    async fn upload(
         &self,
         order: &VolumeOrder,
         place: &BackupPlace,
         source: PathBuf,
         show: ShowProgress<'_>,
-    ) -> Result<Option<String>, String> {
-        let (access, keep) = (
-            RepositoryAccess::new(&self.links, order, place),
-            place.keep.filter(|keep| *keep != skep_model::Retention::ALL),
-        );
+    ) -> Uploaded {
+        let access = RepositoryAccess::new(&self.links, order, place);
         // The leader's time, so that the volumes of one snapshot have the same, whatever the node's clock says.
         let about = SnapshotMetadata {
             time: instant(order.since),
@@ -33,7 +92,39 @@ impl DataWorker {
         self.blocking(show, move |progress| {
             let (storage, key) = access.open()?;
             let repository = Repository::open_or_create(storage, &key)?;
-            let saved = progress.once_unlocked(|| repository.backup(&source, &about, progress))?.snapshot;
+            let upload = progress.once_unlocked(|| repository.upload(&source, &about, progress))?;
+            Ok(PendingBackup { repository, upload: Some(upload) })
+        })
+        .await
+    }
+
+    /// Commits an upload, and adds any failure to the report.
+    async fn finish(
+        &self,
+        place: &BackupPlace,
+        uploaded: Uploaded,
+        show: ShowProgress<'_>,
+        report: &mut OrderReport,
+    ) {
+        report.failures.extend(match self.commit(place, uploaded, show).await {
+            Ok(unpruned) => unpruned.map(|error| (place.repository.clone(), error)),
+            Err(error) => Some((place.volume.clone(), error)),
+        });
+    }
+
+    /// Makes an upload a backup. After a success, returns why old backups could not be removed, if so.
+    async fn commit(
+        &self,
+        place: &BackupPlace,
+        uploaded: Uploaded,
+        show: ShowProgress<'_>,
+    ) -> Result<Option<String>, String> {
+        let mut pending = uploaded?;
+        let keep = place.keep.filter(|keep| *keep != skep_model::Retention::ALL);
+        self.blocking(show, move |progress| {
+            let upload = pending.upload.take().ok_or(Error::Cancelled)?;
+            let repository = &pending.repository;
+            let saved = repository.commit(upload, progress)?.snapshot;
             let failure = keep.and_then(|keep| {
                 unless_locked(repository.apply_retention(&retention(keep), saved.history(), progress)).err()
             });

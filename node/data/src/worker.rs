@@ -114,7 +114,7 @@ impl DataWorker {
         Routes::new(VolumeTransferServer::new(Receiver(Arc::clone(self))))
     }
 
-    async fn snapshot(&self, order: &VolumeOrder) -> Result<Point, String> {
+    pub(crate) async fn snapshot(&self, order: &VolumeOrder) -> Result<Point, String> {
         let options = PointOptions {
             before: commands(order),
             before_timeout: limits::BEFORE_BACKUP_MAX,
@@ -133,22 +133,6 @@ impl DataWorker {
         let sent = futures::future::join_all(order.to.iter().map(send)).await;
         report.failures =
             order.to.iter().zip(sent).filter_map(|(to, sent)| Some((to.to_string(), sent.err()?))).collect();
-        Ok(())
-    }
-
-    async fn back_up(
-        &self,
-        order: &VolumeOrder,
-        show: ShowProgress<'_>,
-        report: &mut OrderReport,
-    ) -> Result<(), String> {
-        let point = self.snapshot(order).await?;
-        for place in &order.backups {
-            report.failures.extend(match self.save(order, place, point.path(&place.volume), show).await {
-                Ok(unpruned) => unpruned.map(|error| (place.repository.clone(), error)),
-                Err(error) => Some((place.volume.clone(), error)),
-            });
-        }
         Ok(())
     }
 

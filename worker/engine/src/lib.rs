@@ -82,6 +82,8 @@ pub use skep_network::{
     host_ranges, is_container_link,
 };
 pub use tasks::EngineExecutor;
-pub use volume_data::{Point, PointOptions, Progress, SendRequest, Sent, Source, Staging, VolumeData};
+pub use volume_data::{
+    Point, PointOptions, Progress, SendRequest, Sent, Source, Staging, StoppedVolumes, VolumeData,
+};
 pub use volumes::stored_mount::StoredMount;
 pub use volumes::{KEPT_FROM, Volume, Volumes};

@@ -1,9 +1,10 @@
 //! Copies a group of directory trees at one point in time, and keeps replicas of it on other nodes.
 //!
 //! A [`Mirror`] is a local copy that is refreshed while containers write and completed while they are frozen. [`send`]
-//! brings a [`Replica`] up to date over any byte stream, with only the blocks that differ.
+//! brings a [`Replica`] up to date over any byte stream, with only the blocks that differ. Trees that nobody writes to can be
+//! read in place, between two checks of their [`Fingerprint`].
 //!
-//! Both work in the same steps: list the source, match the list with that of the copy, read the files that may have
+//! Mirrors and replicas work in the same steps: list the source, match the list with that of the copy, read the files that may have
 //! changed, and arrange the copy's directories. Copies keep owners, modes, modification times, extended attributes,
 //! hard links, holes and special files. No link is followed, and there is no limit on depth.
 //!
@@ -17,6 +18,7 @@
 //! All calls block. They need root, and `/proc`.
 
 mod error;
+mod fingerprint;
 mod hash;
 mod mirror;
 mod record;
@@ -27,6 +29,7 @@ mod sync;
 mod tree;
 
 pub use error::{Error, Result};
+pub use fingerprint::Fingerprint;
 pub use mirror::Mirror;
 pub use replica::{CompleteCopy, Replica};
 pub use room::check_reserve;

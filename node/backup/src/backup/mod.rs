@@ -8,4 +8,4 @@ mod run;
 mod saver;
 mod walk;
 
-pub use run::{Saved, SnapshotMetadata};
+pub use run::{Saved, SnapshotMetadata, Upload};

@@ -46,6 +46,19 @@ pub struct Saved {
     pub added_bytes: u64,
 }
 
+/// The data of a backup that is not listed yet. If this is dropped, the next backup can use the data, and a prune removes it.
+pub struct Upload {
+    lock: Lock,
+    record: SnapshotRecord,
+    added_bytes: u64,
+}
+
+impl std::fmt::Debug for Upload {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("Upload").field("added_bytes", &self.added_bytes).finish_non_exhaustive()
+    }
+}
+
 impl Repository {
     /// Saves a directory that does not change meanwhile. A file whose inode, size, mtime and ctime are those in the
     /// newest snapshot of its history is not read. Sockets are left out.
@@ -53,6 +66,14 @@ impl Repository {
     /// # Errors
     /// If anything cannot be read, stored or read back. Earlier backups stay as they were.
     pub fn backup(&self, source: &Path, about: &SnapshotMetadata, progress: &Progress) -> Result<Saved> {
+        self.commit(self.upload(source, about, progress)?, progress)
+    }
+
+    /// The first step of [`Self::backup`], for callers that can tell only afterwards whether the directory has changed.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn upload(&self, source: &Path, about: &SnapshotMetadata, progress: &Progress) -> Result<Upload> {
         let name = about.checked_name()?;
         let open =
             || Cursor::open(CWD, source).map_err(|error| Error::local("open", source.display(), error));
@@ -75,8 +96,6 @@ impl Repository {
         )?;
         let added_bytes = packer.finish()?;
         index.note_damage(files)?;
-        // Without the lock, a prune may have removed blobs that this backup counts on.
-        lock.confirm(files)?;
 
         let record = SnapshotRecord {
             time: Time(about.time),
@@ -94,6 +113,18 @@ impl Repository {
                 total_bytes_processed: walked.bytes,
             }),
         };
+        Ok(Upload { lock, record, added_bytes })
+    }
+
+    /// Makes an upload to this repository a backup.
+    ///
+    /// # Errors
+    /// If its lock was lost, or the snapshot cannot be stored.
+    pub fn commit(&self, upload: Upload, progress: &Progress) -> Result<Saved> {
+        let Upload { lock, record, added_bytes } = upload;
+        let files = self.files(progress);
+        // Without the lock, a prune may have removed blobs that this backup counts on.
+        lock.confirm(files)?;
         let id = files.write_json(Folder::Snapshots, &record)?;
         Ok(Saved { snapshot: StoredSnapshot { id, record }.describe(), added_bytes })
     }

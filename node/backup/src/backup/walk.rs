@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::ffi::{CStr, CString};
 use std::fs::File;
 use std::io;
+use std::os::fd::AsRawFd;
 
-use rustix::fs::{AtFlags, Dir, Mode, OFlags, fstat, openat, readlinkat, statat};
+use rustix::fs::{AtFlags, Dir, FileType, Mode, OFlags, fstat, open, openat, readlinkat, statat};
 use skep_files::Cursor;
 
 use super::chunker::{Chunk, Chunker};
@@ -17,12 +18,6 @@ use crate::repository::{Files, Index, Trees};
 use crate::walk_path::WalkPath;
 use crate::{Error, Progress, Result};
 
-/// Without `NONBLOCK`, a fifo in the place of a file would stop the backup.
-const READ: OFlags = OFlags::RDONLY
-    .union(OFlags::NOFOLLOW)
-    .union(OFlags::NONBLOCK)
-    .union(OFlags::NOCTTY)
-    .union(OFlags::CLOEXEC);
 /// A shorter file is read again for each of its hard links, which costs no memory.
 const REMEMBERED_MIN: u64 = 1 << 20;
 
@@ -165,9 +160,7 @@ impl<'a> Walker<'a> {
     fn read_file(&mut self, node: &mut Node) -> Result<()> {
         let trail = &self.trail;
         let failure = |error| Error::local("back up", trail.to(&node.name), error);
-        let file = File::from(
-            openat(&self.cursor, &node.name, READ, Mode::empty()).map_err(|error| failure(error.into()))?,
-        );
+        let file = open_regular(&self.cursor, &node.name).map_err(failure)?;
         node.extended_attributes = describe::attributes_of_open(&file).map_err(failure)?;
         let link = (node.links > 1 && node.size >= REMEMBERED_MIN).then_some((node.device_id, node.inode));
         if let Some(content) = link.and_then(|link| self.linked.get(&link)) {
@@ -193,7 +186,7 @@ impl<'a> Walker<'a> {
         if (after.kind, after.inode, after.size, after.mtime)
             != (node.kind, node.inode, node.size, node.mtime)
         {
-            return Err(failure(io::Error::other("it changed while it was read")));
+            return Err(failure(changed()));
         }
         self.linked.extend(link.map(|link| (link, content.clone())));
         node.content = Some(content);
@@ -211,5 +204,37 @@ impl<'a> Walker<'a> {
 
     fn failure(&self, name: &CStr, error: impl Into<io::Error>) -> Error {
         Error::local("back up", self.trail.to(name), error)
+    }
+}
+
+/// A container may have put a device or a fifo in the file's place, and to open one has effects. `O_PATH` does not open it.
+fn open_regular(directory: &Cursor, name: &CStr) -> io::Result<File> {
+    let found = openat(directory, name, OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
+    if FileType::from_raw_mode(fstat(&found)?.st_mode) != FileType::RegularFile {
+        return Err(changed());
+    }
+    let flags = OFlags::RDONLY | OFlags::NOATIME | OFlags::CLOEXEC;
+    Ok(open(format!("/proc/self/fd/{}", found.as_raw_fd()), flags, Mode::empty())?.into())
+}
+
+fn changed() -> io::Error {
+    io::Error::other("it changed while it was read")
+}
+
+#[cfg(test)]
+mod tests {
+    use rustix::fs::{CWD, mknodat, symlinkat};
+
+    use super::*;
+
+    #[test]
+    fn nothing_but_a_regular_file_is_opened() {
+        let home = tempfile::tempdir().unwrap();
+        let directory = Cursor::open(CWD, home.path()).unwrap();
+        mknodat(&directory, c"file", FileType::RegularFile, Mode::RUSR, 0).unwrap();
+        mknodat(&directory, c"fifo", FileType::Fifo, Mode::RUSR, 0).unwrap();
+        symlinkat(c"file", &directory, c"link").unwrap();
+        let opened = [c"file", c"fifo", c"link"].map(|name| open_regular(&directory, name).is_ok());
+        assert_eq!(opened, [true, false, false]);
     }
 }

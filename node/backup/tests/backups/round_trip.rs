@@ -190,3 +190,14 @@ fn a_user_other_than_root_owns_what_is_restored() {
     let file = into.path().join("state");
     assert_eq!((fs::metadata(&file).unwrap().uid(), fs::read(&file).unwrap()), (NOBODY, b"of root".to_vec()));
 }
+
+#[test]
+fn an_upload_that_is_dropped_is_no_backup_but_spares_the_next_one_its_work() {
+    let (volume, repository) = in_memory();
+    volume.write("table", "rows");
+    drop(repository.upload(&volume.source, &volume.about(), &Progress::default()).unwrap());
+    assert_eq!(repository.snapshots().unwrap(), []);
+    let saved = volume.backup(&repository).unwrap();
+    assert_eq!(saved.added_bytes, 0);
+    assert_eq!(volume.restored(&repository, &saved.snapshot.id), listing(&volume.source));
+}

@@ -170,6 +170,23 @@ async fn a_point_in_time_freezes_all_users_and_always_thaws() {
 }
 
 #[tokio::test]
+async fn volumes_are_read_in_place_only_if_none_of_them_is_in_use_or_changes() {
+    let (node, volumes) = (Node::new().await, group());
+    for name in &volumes {
+        node.data.volumes.create(name, Labels::new(), Labels::new()).await.unwrap();
+    }
+    node.container("task", true, Phase::Running);
+    assert!(node.data.stopped(&volumes).await.is_none());
+    node.container("task", true, Phase::Exited);
+    let stopped = node.data.stopped(&volumes).await.unwrap();
+    assert_eq!(stopped.path("db"), Some(node.path("db/_data")));
+    assert!(node.data.are_unchanged(stopped).await);
+    let stopped = node.data.stopped(&volumes).await.unwrap();
+    node.write("wal", "log").await;
+    assert!(!node.data.are_unchanged(stopped).await);
+}
+
+#[tokio::test]
 async fn a_group_moves_and_the_old_data_is_kept() {
     let (from, to, volumes) = (with_group().await, Node::new().await, ["db", "wal"].map(any));
     to.write("db", "old").await;

@@ -6,6 +6,7 @@
 //! ```text
 //! data.rs       `VolumeData`: its directories, locks and threads
 //! point.rs      a point in time of running containers; writers.rs is what it needs of them
+//! stopped.rs    volumes that need none, because no container runs
 //! transfer.rs   sends a group, and receives it
 //! promotion.rs  turns a replica into volumes
 //! slots.rs      the data that a task starts on
@@ -17,6 +18,7 @@ mod point;
 mod promotion;
 mod slots;
 mod staging;
+mod stopped;
 mod transfer;
 mod writers;
 
@@ -30,4 +32,5 @@ pub use point::{Point, PointOptions};
 pub use skep_snapshot::{Progress, Sent};
 pub(crate) use slots::{CopySources, ReusedVolumes};
 pub use staging::Staging;
+pub use stopped::StoppedVolumes;
 pub use transfer::{SendRequest, Source};

@@ -3,6 +3,8 @@
 #[cfg(test)]
 mod disk;
 #[cfg(test)]
+mod fingerprint;
+#[cfg(test)]
 mod mirror;
 #[cfg(test)]
 mod mutations;
