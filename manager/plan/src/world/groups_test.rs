@@ -26,7 +26,7 @@ pub(super) fn hourly() -> VolumePolicy {
 
 impl World {
     /// Three nodes. The service runs on the last one with its volume `data`, which has this policy.
-    fn protected(policy: Option<VolumePolicy>) -> Self {
+    pub(super) fn protected(policy: Option<VolumePolicy>) -> Self {
         let mut world = Self::with_data();
         let cluster =
             Cluster { format: Cluster::FORMAT_DATA, ..Cluster::clone(world.view().cluster().unwrap()) };
@@ -88,7 +88,7 @@ impl World {
         self.settle();
     }
 
-    fn problems(&self) -> String {
+    pub(super) fn volume_problems(&self) -> String {
         let group = self.group();
         format!("{:?}", protection(&self.view(), self.now, &group, &group.volumes[0]).problems)
     }
@@ -186,7 +186,9 @@ fn a_drain_keeps_the_task_running_until_a_node_has_taken_its_volume() {
     let first = world.group().active().unwrap().to;
     world.order_ends("the disk is full");
     assert!(
-        world.count(is_to_run) == 0 && world.homes() == [3] && world.problems().contains("the disk is full")
+        world.count(is_to_run) == 0
+            && world.homes() == [3]
+            && world.volume_problems().contains("the disk is full")
     );
     world.wait(MINUTE);
     let second = world.group().active().unwrap().to;
@@ -210,7 +212,7 @@ fn nothing_is_asked_of_a_node_with_an_older_version() {
     assert!(world.request(Request::Move(Some(NodeId::new(2)))).unwrap_err().contains("upgrade it"));
     world.change_node(3, |node| node.description.engine_version = "0.3.0".into());
     world.deploy(ServiceSpec { volume_policies: vec![copies(1, false)], ..db("data", 1) });
-    assert!(world.step().is_none() && world.problems().contains("runs Skep 0.3.0"));
+    assert!(world.step().is_none() && world.volume_problems().contains("runs Skep 0.3.0"));
     world.change_node(3, |node| node.spec.availability = Availability::Drain);
     assert!(world.waits_for("volume data is on host3, which is drained"));
 }
@@ -221,7 +223,7 @@ fn a_copy_in_a_bad_place_stays_until_there_is_another() {
     world.order_ends("");
     let [first] = world.holders()[..] else { panic!("one copy") };
     world.wait(MINUTE / 2);
-    assert_eq!((world.step(), world.problems().as_str()), (None, "[]"));
+    assert_eq!((world.step(), world.volume_problems().as_str()), (None, "[]"));
     world.change_node(first, |node| node.spec.availability = Availability::Drain);
     world.wait(MINUTE);
     world.order_ends("no room");
@@ -268,9 +270,9 @@ fn a_copy_beyond_max_loss_is_used_only_by_force() {
     world.set_state(3, NodeState::Down);
     world.change_node(3, |node| node.status.lease_expired = true);
     assert!(
-        world.step().is_none() && world.problems().contains("lacks up to 6m of writes"),
+        world.step().is_none() && world.volume_problems().contains("lacks up to 6m of writes"),
         "{}",
-        world.problems()
+        world.volume_problems()
     );
     assert!(world.request(Request::Failover { to: None, force: false }).unwrap_err().contains("--force"));
     world.request(Request::Failover { to: None, force: true }).unwrap();
@@ -320,11 +322,14 @@ fn a_backup_that_fails_is_reported_and_tried_again() {
     world.settle();
     assert_eq!(world.group().order.as_ref().unwrap().backups[0].repository, "volumes/data/1");
     world.order_ends("the target is full");
-    assert!(world.step().is_none() && world.problems().contains("the target is full"));
+    assert!(world.step().is_none() && world.volume_problems().contains("the target is full"));
     world.wait(MINUTE);
     let began = world.now;
     world.order_ends("");
-    assert_eq!((world.group().volumes[0].backup.succeeded_at, world.problems().as_str()), (began, "[]"));
+    assert_eq!(
+        (world.group().volumes[0].backup.succeeded_at, world.volume_problems().as_str()),
+        (began, "[]")
+    );
     world.wait(58 * MINUTE);
     assert_eq!(world.step(), None);
     world.wait(MINUTE);
@@ -338,10 +343,10 @@ fn a_backup_that_a_user_asked_for_is_tried_again_too() {
         world.request(Request::Backup(String::new())).unwrap();
         world.order_ends(error);
     }
-    assert!(world.step().is_none() && world.problems().contains("the target is full"));
+    assert!(world.step().is_none() && world.volume_problems().contains("the target is full"));
     world.wait(MINUTE);
     world.order_ends("");
-    assert_eq!(world.problems(), "[]");
+    assert_eq!(world.volume_problems(), "[]");
 }
 
 #[test]
@@ -355,9 +360,9 @@ fn the_task_of_a_node_that_is_given_up_starts_from_a_copy_or_else_a_backup_but_n
         assert_eq!(world.step().map(|own| own.0), Some(step));
         world.order_ends("the target cannot be reached");
         assert!(
-            world.homes() == [0] && world.problems().contains("cannot be reached"),
+            world.homes() == [0] && world.volume_problems().contains("cannot be reached"),
             "{}",
-            world.problems()
+            world.volume_problems()
         );
         world.wait(MINUTE);
         world.go_to(None);
@@ -376,7 +381,7 @@ fn a_missing_copy_is_made_as_soon_as_a_node_can_take_it() {
     assert_eq!(world.step(), None);
     world.change_node(3 - first, |node| node.spec.availability = Availability::Active);
     world.order_ends("the disk is full");
-    assert!(world.problems().contains("the snapshot on host3 failed"), "{}", world.problems());
+    assert!(world.volume_problems().contains("the snapshot on host3 failed"), "{}", world.volume_problems());
     world.wait(MINUTE);
     world.order_ends("");
     assert_eq!(world.holders(), [3 - first]);

@@ -2,6 +2,7 @@
 //! or a clock.
 
 mod address_test;
+mod backups_test;
 mod canary_test;
 mod comeback_test;
 mod compose_test;

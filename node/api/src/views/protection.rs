@@ -10,7 +10,8 @@ pub(crate) fn shown(view: &View, now: Timestamp, node: NodeId, name: &str) -> Op
     let group = view.group_of(node, name)?;
     let volume = group.volume(name)?;
     let judged = protection(view, now, group, volume);
-    let mut backup = BackupStatus::from(&volume.backup);
+    let mut backup =
+        BackupStatus { last_success: known_time(judged.backed_up_at), ..BackupStatus::from(&volume.backup) };
     let saving = group.order.as_ref().filter(|order| order.step == VolumeStep::Backup);
     if let Some(order) = saving.filter(|order| order.backups.iter().any(|place| place.volume == name)) {
         (backup.in_progress, backup.done_bytes, backup.total_bytes) =

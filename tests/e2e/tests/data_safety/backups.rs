@@ -79,6 +79,7 @@ mod tests {
         assert_eq!(journal.tasks(), 1, "another policy restarts nothing");
 
         let wrong = journal.skep(&format!("backup target add --name other {other}")).ok();
+        journal.skep("backup target rm other").ok();
         assert!(
             journal.skep("backup target rm default").failed().contains("shop_data is backed up to default")
         );
@@ -103,5 +104,38 @@ mod tests {
         assert!(journal.skep("backup verify").failed().contains("is missing"));
         journal.assert_nothing_lost();
         assert_eq!(journal.tasks(), 1);
+    }
+
+    #[test]
+    fn a_new_target_gets_a_backup_at_once_whatever_its_name() {
+        let journal = Journal::start(Cluster::new(1, 0), 0, "backup: yearly");
+        let targets = tempfile::tempdir().unwrap();
+        let add = |name: &str, place: &str| {
+            journal
+                .skep(&format!("backup target add --name {name} {}/{place}", targets.path().display()))
+                .ok()
+        };
+        let is_shown = || journal.skep("volume ls --swarm --format {{.LastBackup}}").ok().contains("ago");
+        add("old", "first");
+        journal.skep("backup now shop_data").ok();
+        for (removed, place) in [("old", "second"), ("new", "third")] {
+            journal.skep(&format!("backup target rm --force {removed}")).ok();
+            assert!(!is_shown());
+            add("new", place);
+            until("a backup is shown", || is_shown().then_some(()));
+            assert_eq!(journal.skep("backup ls -q shop_data").ok().lines().count(), 1, "{place}");
+        }
+    }
+
+    #[test]
+    fn a_stopped_volume_is_saved_without_a_mirror() {
+        let journal = Journal::start(Cluster::new(1, 0), 0, "backup: yearly");
+        let target = tempfile::tempdir().unwrap();
+        journal.skep("stop shop_db").ok();
+        journal.skep(&format!("backup target add {}", target.path().display())).ok();
+        journal.skep("backup now shop_data").ok();
+        assert!(!journal.cluster.host(0).path("data/volumes/.mirrors").exists());
+        journal.skep("volume restore --as restored shop_data").ok();
+        assert_eq!(journal.rows(0, "restored"), journal.rows(0, "shop_data"));
     }
 }

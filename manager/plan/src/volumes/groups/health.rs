@@ -10,6 +10,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::group_plan::GroupPlan;
+use super::planner::is_saved;
 
 /// How late a backup may be before it is reported.
 const BACKUP_GRACE: Duration = Duration::from_secs(3600);
@@ -21,6 +22,8 @@ const COPY_GRACE: Duration = Duration::from_secs(60);
 pub struct Protection {
     /// The schedule of its backups; empty if it has none.
     pub schedule: String,
+    /// The time of its last backup; never if it has none, or the swarm no longer has that target.
+    pub backed_up_at: Timestamp,
     /// When its next backup is or was due.
     pub backup_due_at: Timestamp,
     pub copies_wanted: u32,
@@ -46,6 +49,7 @@ pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &Gro
     let problems = problems.into_iter().flatten().chain(leftovers);
     Protection {
         schedule: backup.map(|backup| backup.schedule().to_string()).unwrap_or_default(),
+        backed_up_at: if is_saved(view, volume) { volume.backup.succeeded_at } else { Timestamp::NEVER },
         backup_due_at,
         copies_wanted: policy.copies,
         copy_period: policy.copy_period(),
@@ -166,6 +170,9 @@ impl GroupPlan<'_> {
         let (name, state, policy) = (&volume.name, &volume.backup, self.members.backup(&volume.name)?);
         let last = match state.succeeded_at {
             Timestamp::NEVER => "it has never been backed up".to_owned(),
+            _ if !is_saved(self.view, volume) => {
+                format!("the last one is in the removed target {}", state.target)
+            }
             at => format!("the last good one is {} old", rounded(self.now.since(at))),
         };
         let again = format!("fix the cause, then wait for the retry or run \"skep backup now {name}\"");

@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use skep_model::{
-    BackupPlace, BackupPolicy, BackupTarget, GroupVolume, NodeId, NodeState, OrderReport, TaskState, Ticks,
-    Timestamp, VolumeCopy, VolumeOrder, VolumePolicy, VolumeStep, limits,
+    BackupPlace, BackupPolicy, BackupTarget, GroupVolume, NodeId, NodeState, OrderReport, Retention,
+    TaskState, Ticks, Timestamp, VolumeCopy, VolumeOrder, VolumePolicy, VolumeStep, limits,
 };
 
 use super::group_plan::GroupPlan;
 use super::members::tasks_using;
+use super::planner::is_saved;
 
 /// The least time between two rounds of copies, when there is a new node for one.
 const COPY_SOON: Duration = Duration::from_secs(1);
@@ -16,6 +17,8 @@ const COPY_SOON: Duration = Duration::from_secs(1);
 const FIRST_BACKUP: Duration = Duration::from_secs(15);
 /// For how long after its deployment a volume is taken to hold nothing of value.
 const FRESH: Duration = Duration::from_secs(300);
+/// How long after a backup to another target a volume is saved to its own. The command that has asked for that one reads its result first.
+const OWN_TARGET_PAUSE: Duration = Duration::from_secs(60);
 
 impl GroupPlan<'_> {
     /// Looks after a group without an operation.
@@ -120,6 +123,31 @@ impl GroupPlan<'_> {
         first.chain(tick_after(self.group.meta.created_at)).min()
     }
 
+    /// A volume whose last backup is not in its current target does not wait for the schedule.
+    fn due_in_new_target(&self, volume: &GroupVolume, policy: &BackupPolicy) -> Option<Timestamp> {
+        let (state, current) = (&volume.backup, self.view.backup_target(&policy.target)?);
+        if state.succeeded_at == Timestamp::NEVER || state.target == current.name {
+            return None;
+        }
+        let pause = if is_saved(self.view, volume) { OWN_TARGET_PAUSE } else { Duration::ZERO };
+        self.due(state.tried_at, |at| Some(at.plus(pause)))
+    }
+
+    /// Nobody expects the backups for a new target, which include the rest of the group. They must not push out one that a user is
+    /// about to restore.
+    fn retention(&self, volume: &GroupVolume, policy: &BackupPolicy) -> Retention {
+        let has_new_target = |member: &GroupVolume| {
+            let policy = self.members.backup(&member.name);
+            policy.is_some_and(|policy| self.due_in_new_target(member, policy).is_some())
+        };
+        let is_on_schedule = self.scheduled(volume, policy).is_some_and(|due_at| due_at <= self.now);
+        if !is_on_schedule && self.group.volumes.iter().any(has_new_target) {
+            Retention::ALL
+        } else {
+            policy.keep
+        }
+    }
+
     /// The time after `last`. A leader whose clock was ahead must not put things off for long.
     fn due(&self, last: Timestamp, next: impl Fn(Timestamp) -> Option<Timestamp>) -> Option<Timestamp> {
         if last.since(self.now) > limits::CLOCK_SKEW_SHOWN { Some(self.now) } else { next(last) }
@@ -129,7 +157,8 @@ impl GroupPlan<'_> {
     fn next_backup(&self, volume: &GroupVolume) -> Option<(Timestamp, BackupPlace)> {
         let (state, policy) = (&volume.backup, self.members.backup(&volume.name));
         let (at, target) = if state.requested.is_empty() {
-            let scheduled = self.scheduled(volume, policy?)?;
+            let times = [self.scheduled(volume, policy?), self.due_in_new_target(volume, policy?)];
+            let scheduled = times.into_iter().flatten().min()?;
             // A failure is a fault until a backup succeeds, so it is retried even if a user had asked for that backup. The next
             // tick does not wait for the retry.
             let after_failure = state.retry_at().and_then(|retry| {
@@ -146,7 +175,7 @@ impl GroupPlan<'_> {
             volume: volume.name.clone(),
             target: self.view.backup_target(target).filter(|target| !target.paused)?.name.clone(),
             repository: BackupTarget::repository(&volume.name, volume.slot),
-            keep: policy.filter(|_| state.requested.is_empty()).map(|policy| policy.keep),
+            keep: policy.filter(|_| state.requested.is_empty()).map(|policy| self.retention(volume, policy)),
             is_first: state.succeeded_at == Timestamp::NEVER
                 && state.requested.is_empty()
                 && records.all(|record| self.now.since(record.meta.created_at) < FRESH),
@@ -182,9 +211,12 @@ impl GroupPlan<'_> {
             volume.backup.requested.clear();
         }
         let mut order = self.order(VolumeStep::Backup, self.group.node);
-        order
-            .data
-            .retain(|it| it.directory.is_empty() || backups.iter().any(|place| place.volume == it.name));
+        // Copies share the snapshot with backups. Whatever this one left out, they would have to mirror again.
+        let has_copies = self.members.policy().copies > 0;
+        order.data.retain(|volume| {
+            let is_copied = has_copies && volume.directory.is_empty();
+            is_copied || backups.iter().any(|place| place.volume == volume.name)
+        });
         order.volumes = order.data.iter().map(|it| it.name.clone()).collect();
         self.group.order = Some(VolumeOrder { backups, before, ..order });
     }

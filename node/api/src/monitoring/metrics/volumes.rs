@@ -30,7 +30,7 @@ pub(super) fn all(sheet: &mut Sheet, view: &View, now: Timestamp) {
     add(
         "skep_volume_backup_timestamp_seconds",
         "The time of the last good backup; 0 if none.",
-        &|_, volume, judged| is_saved(judged).then(|| seconds(volume.backup.succeeded_at)),
+        &|_, _, judged| is_saved(judged).then(|| seconds(judged.backed_up_at)),
     );
     add(
         "skep_volume_backup_due_timestamp_seconds",

@@ -8,7 +8,7 @@ use skep_manager::{check_backup_target, find_backup_target};
 use skep_model::{BackupTarget, Content};
 use skep_rest::{BackupKey, BackupTargetCreate};
 
-use super::backups::{in_target, refused};
+use super::backups::{forget_absent_backups, in_target, refused};
 use crate::context::api::Api;
 use crate::http::body::JsonBody;
 use crate::http::params::Params;
@@ -77,12 +77,19 @@ pub(crate) async fn add(
     let (name, key) = (target.name.clone(), key.to_string());
     target.paused = foreign || !damage.is_empty();
     target.key = Content(key.clone().into_bytes());
-    managing.control.put_backup_target(target).await.map_err(|error| match is_new_key {
+    let stored = async {
+        // A target that has only moved may not be complete yet. A lost volume must wait for it, and not start empty.
+        if !is_known {
+            forget_absent_backups(&api, &target).await?;
+        }
+        Ok::<_, Refusal>(managing.control.put_backup_target(target).await?)
+    };
+    stored.await.map_err(|error| match is_new_key {
         true => Refusal::new(
             StatusCode::SERVICE_UNAVAILABLE,
-            format!("{error}; to add it again, you need its key: {key}"),
+            format!("{}; to add it again, you need its key: {key}", error.message),
         ),
-        false => error.into(),
+        false => error,
     })?;
     Ok(Json(BackupKey { name, key: if is_new_key { key } else { String::new() }, foreign, damage }))
 }

@@ -98,6 +98,26 @@ pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> 
     Ok(Json(serde_json::json!({ "Warning": warning })).into_response())
 }
 
+/// Stops counting on the backups that a target does not have. It may be about to take the name of a removed one.
+pub(crate) async fn forget_absent_backups(api: &Api, target: &BackupTarget) -> Result<(), Refusal> {
+    let managing = api.managing()?;
+    let view = managing.view();
+    let volumes = view.volume_groups().flat_map(|group| &group.volumes);
+    let expected: Vec<_> = volumes.filter(|volume| volume.backup.target == target.name).cloned().collect();
+    for volume in expected {
+        let path = volume.repository();
+        // A damaged repository must not keep anybody from restoring the others.
+        let Ok(found) = read_backups(api, target, &path).await else { continue };
+        let found = origins(&found);
+        if volume.backup.missing_from(&found).is_some() {
+            let absent = [(volume.backup.history, volume.backup.succeeded_at)];
+            let correct = |state: &mut BackupState| state.removed(&absent, &found);
+            managing.control.correct_backups(&target.name, &path, correct).await?;
+        }
+    }
+    Ok(())
+}
+
 /// Changes a repository. Waits a while for others that use it.
 async fn change(
     api: &Api,
