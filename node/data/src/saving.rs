@@ -11,7 +11,7 @@ use skep_model::{BackupPlace, DataId, OrderReport, Timestamp, VolumeOrder};
 use tokio::runtime::Handle;
 
 use crate::repository::RepositoryAccess;
-use crate::worker::{DataWorker, watched};
+use crate::worker::{DataWorker, all_bound, watched};
 
 /// The data of a volume in its repository, or why it is not there.
 type Uploaded = Result<PendingBackup, String>;
@@ -48,6 +48,8 @@ impl DataWorker {
             }
             return Ok(());
         }
+        // A volume may have been replaced during that upload. Other data must not join this history and push out its backups.
+        self.data.check_data(all_bound(order)).await.map_err(|error| error.to_string())?;
         let point = self.snapshot(order).await?;
         for place in &order.backups {
             let uploaded = self.upload(order, place, point.path(&place.volume), show).await;

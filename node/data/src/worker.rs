@@ -242,7 +242,7 @@ fn bound(order: &VolumeOrder, name: &str) -> BoundVolume {
     known.unwrap_or_else(|| BoundVolume { name: name.to_owned(), ..BoundVolume::default() })
 }
 
-fn all_bound(order: &VolumeOrder) -> Vec<BoundVolume> {
+pub(crate) fn all_bound(order: &VolumeOrder) -> Vec<BoundVolume> {
     order.volumes.iter().map(|name| bound(order, name)).collect()
 }
 
