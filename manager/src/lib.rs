@@ -57,7 +57,7 @@ pub use grpc::api_clients::{ApiClient, ApiClients, Throttle};
 pub use grpc::wire;
 pub use manager::{Manager, ManagerError, ManagerOptions, raft_directory};
 pub use recovery::lost_quorum::{RecoverError, Survivor, recover};
-pub use recovery::state_backup::{BackupError, RestoredSwarm, RestoringNode, restore};
+pub use recovery::state_backup::{BackupError, RestoredSwarm, RestoringNode, begin_restored, restore};
 pub use skep_access::{Binding, Proof};
 pub use skep_log::{Key as LogKey, Keys as LogKeys};
 pub use skep_plan::{

@@ -64,7 +64,7 @@ async fn each_piece(
     while let Some(frame) = body.frame().await {
         let frame = frame.map_err(|error| {
             Failure::operation(
-                "the daemon did not finish the archive, so nothing was saved; see the daemon's log",
+                "the daemon did not finish the archive, so it cannot be used; see the daemon's log",
                 error,
             )
         })?;

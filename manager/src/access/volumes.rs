@@ -107,7 +107,11 @@ pub(super) fn needed(access: &StackAccess, with_options: &[String], spec: &Servi
         access.volumes.binary_search(name).is_ok()
             && (has_options || !with_options.iter().any(|other| overlap(name, other)))
     };
-    let policies = spec.volume_policies.iter().map(|policy| pattern(spec, &policy.volume));
+    let policies = spec
+        .volume_policies
+        .iter()
+        .filter(|policy| !policy.is_for_all_data())
+        .map(|policy| pattern(spec, &policy.volume));
     let foreign = patterns(spec).chain(policies).filter(|name| !is_owned(name));
     // A grant has its `*` at the end.
     foreign

@@ -47,14 +47,19 @@ impl ControlApi {
             .change(|view| {
                 let target = find_backup_target(view, name)?;
                 let is_it = |name: &str| view.backup_target(name).is_some_and(|own| own.id == target.id);
-                let mut policies = view.services().flat_map(|service| &service.spec.volume_policies);
+                let mut policies = view.services().flat_map(|service| {
+                    service.spec.volume_policies.iter().map(move |policy| (&service.spec.name, policy))
+                });
                 let user =
-                    policies.find(|policy| policy.backup.as_ref().is_some_and(|own| is_it(&own.target)));
-                if let Some(policy) = user.filter(|_| !force) {
-                    let text = format!(
-                        "volume {} is backed up to {name}: change that first, or use --force",
-                        policy.volume
-                    );
+                    policies.find(|(_, policy)| policy.backup.as_ref().is_some_and(|own| is_it(&own.target)));
+                if let Some((service, policy)) = user.filter(|_| !force) {
+                    let (kind, user) = if policy.is_for_all_data() {
+                        ("service", service)
+                    } else {
+                        ("volume", &policy.volume)
+                    };
+                    let text =
+                        format!("{kind} {user} is backed up to {name}: change that first, or use --force");
                     return Err(ControlError::Precondition(text));
                 }
                 let change =

@@ -52,6 +52,8 @@ pub(super) struct AffectedNodes {
     pub(super) everybody: Pending,
     /// The changes for single nodes.
     pub(super) nodes: BTreeMap<NodeId, Pending>,
+    /// Whether a node has come or gone, or has other data.
+    pub(super) data_changed: bool,
 }
 
 impl AffectedNodes {
@@ -84,6 +86,13 @@ impl AffectedNodes {
         {
             self.tell_everybody();
         }
+        let [was, is] = both.map(|object| match object {
+            Some(Object::Node(node)) => {
+                Some((node.status.state, node.status.given_up, &node.description.data))
+            }
+            _ => None,
+        });
+        self.data_changed |= was != is;
         for object in both.into_iter().flatten() {
             match object {
                 Object::Attachment(own) => self.tell(own.node),
@@ -94,6 +103,13 @@ impl AffectedNodes {
                 Object::Cluster(_) => self.tell_everybody(),
                 _ => {}
             }
+        }
+    }
+
+    /// Whether a copy may go depends on what the other nodes have.
+    pub(super) fn note_holders(&mut self, view: &skep_store::View) {
+        if std::mem::take(&mut self.data_changed) {
+            view.nodes().filter(|node| !node.held_copies().is_empty()).for_each(|node| self.tell(node.id));
         }
     }
 

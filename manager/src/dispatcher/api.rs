@@ -303,6 +303,7 @@ impl Dispatcher {
                     Vec::new()
                 };
                 changes.extend(super::identities::paused_targets(view, known, arrival.description.host_id));
+                changes.extend(skep_plan::groups::reported_copies(view, &next));
                 changes.extend((next != **known).then(|| Change::Update(next.into())));
                 Ok((Transaction { changes }, ()))
             })

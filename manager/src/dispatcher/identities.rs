@@ -4,12 +4,11 @@
 //! heard after its first attempt: then there are two.
 
 use std::collections::BTreeMap;
-use std::mem::take;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use skep_model::{BackupTarget, Change, ClonedHost, Node, NodeData, NodeId, NodeState, Transaction};
+use skep_model::{BackupTarget, Change, ClonedHost, Cluster, Node, NodeData, NodeId, NodeState, Transaction};
 use skep_store::{StoreWriter, View, WriteError};
 
 use super::host_notes::WRITTEN_AT_ONCE;
@@ -50,6 +49,14 @@ pub(super) fn paused_targets(view: &View, known: &Node, host_id: u64) -> Vec<Cha
 
 fn are_storable(view: &View) -> bool {
     view.cluster().is_some_and(|cluster| cluster.has_identities())
+}
+
+fn stores_generations(view: &View) -> bool {
+    view.has_format(Cluster::FORMAT_RELEASE_STATES)
+}
+
+fn storable_data(view: &View, data: Option<NodeData>) -> Option<NodeData> {
+    data.map(|data| if stores_generations(view) { data } else { data.for_format_9() })
 }
 
 impl Dispatcher {
@@ -112,13 +119,15 @@ impl Identities {
         let own = &mut node.description;
         node.status.clones.retain(|clone| clone.host_id != own.host_id);
         node.status.clones.iter_mut().for_each(|clone| clone.confirmed = true);
-        match are_storable(view) {
-            true => self.0.lock().remove(&node.id),
-            false => self.0.lock().insert(
-                node.id,
-                (take(&mut own.host_id), own.data.take(), take(&mut own.vxlan_in_wireguard)),
-            ),
-        };
+        if stores_generations(view) {
+            self.0.lock().remove(&node.id);
+            return;
+        }
+        self.0.lock().insert(node.id, (own.host_id, own.data.clone(), own.vxlan_in_wireguard));
+        own.data = storable_data(view, own.data.take());
+        if !are_storable(view) {
+            (own.host_id, own.data, own.vxlan_in_wireguard) = Default::default();
+        }
     }
 
     /// Stores the ids that have waited, and confirms the clones of nodes that were heard.
@@ -132,6 +141,7 @@ impl Identities {
             if let Some(waiting) = self.0.lock().get(id).cloned() {
                 let own = &mut next.description;
                 (own.host_id, own.data, own.vxlan_in_wireguard) = waiting;
+                own.data = storable_data(view, own.data.take());
             }
             next.status
                 .clones
@@ -149,14 +159,20 @@ impl Identities {
             return Vec::new();
         }
         let mut waiting = self.0.lock();
+        let is_behind = |node: &Node, (host_id, data, vxlan): &(u64, Option<NodeData>, bool)| {
+            let stored = &node.description;
+            let knows_generations =
+                stores_generations(view) && data.as_ref().is_some_and(|it| it.knows_generations);
+            (stored.host_id, stored.data.is_some(), stored.vxlan_in_wireguard, node.knows_generations())
+                != (*host_id, data.is_some(), *vxlan, knows_generations)
+        };
         waiting.retain(|id, new| {
-            let stored = view.node(*id).map(|node| &node.description);
-            stored
-                .is_some_and(|own| (own.host_id, &own.data, own.vxlan_in_wireguard) != (new.0, &new.1, new.2))
+            view.node(*id).is_some_and(|node| !stores_generations(view) || is_behind(node, new))
         });
         let due = view.nodes().filter(|node| {
             let has_doubt = node.status.clones.iter().any(|own| !own.confirmed);
-            waiting.contains_key(&node.id) || (has_doubt && sessions.has_answered_challenge(node.id))
+            waiting.get(&node.id).is_some_and(|new| is_behind(node, new))
+                || (has_doubt && sessions.has_answered_challenge(node.id))
         });
         due.map(|node| node.id).take(WRITTEN_AT_ONCE).collect()
     }

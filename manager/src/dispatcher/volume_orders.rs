@@ -1,7 +1,7 @@
 //! Stores what nodes report on their orders about volumes.
 
 use skep_model::{
-    BoundVolume, Change, Node, NodeData, NodeId, NodeVolume, OrderReport, Transaction, VolumeGroup,
+    BoundVolume, Change, Cluster, Node, NodeData, NodeId, NodeVolume, OrderReport, Transaction, VolumeGroup,
     VolumeGroupId, VolumeOrder, VolumeStep,
 };
 use skep_store::View;
@@ -30,12 +30,16 @@ impl Dispatcher {
             .change(|view| {
                 let Some(known) = view.volume_group(group) else { return Ok(Default::default()) };
                 let mut next = VolumeGroup::clone(known);
-                let mut orders = next.order.iter_mut().chain(&mut next.leftovers);
+                let mut orders = next.order.iter_mut().chain(&mut next.extra_copy).chain(&mut next.leftovers);
                 let Some(open) = orders.find(|own| own.id == order && own.node == node && !own.report.done)
                 else {
                     return Ok(Default::default());
                 };
-                open.report.clone_from(&report);
+                let is_storable = view.has_format(Cluster::FORMAT_RELEASE_STATES);
+                open.report = if is_storable { report.clone() } else { report.clone().for_format_9() };
+                open.report.generations.truncate(open.volumes.len());
+                open.report.empty =
+                    open.volumes.iter().filter(|name| open.report.empty.contains(name)).cloned().collect();
                 let mut changes: Vec<Change> = with_new_volumes(view, open).into_iter().collect();
                 changes.extend((next != **known).then(|| Change::Update(next.into())));
                 Ok((Transaction { changes }, ()))

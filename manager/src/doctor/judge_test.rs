@@ -208,7 +208,7 @@ fn a_host_that_is_off_with_a_volume_that_has_a_copy_suggests_a_failover() {
     answers.values_mut().for_each(|answer| answer.report.paths.retain(|path| path.peer.value() != 3));
     let mut group = VolumeGroup::new(VolumeGroupId::new(1), NodeId::new(3), "host3".into());
     group.volumes.push(GroupVolume { name: "shop_db".into(), ..GroupVolume::default() });
-    let copy = VolumeCopy { node: NodeId::new(1), taken_at: NOW, error: String::new(), lacks: Vec::new() };
+    let copy = VolumeCopy { taken_at: NOW, ..VolumeCopy::new(NodeId::new(1)) };
     for copies in [Vec::new(), vec![copy]] {
         let (store, has_copy) = (Store::default(), !copies.is_empty());
         let group = Change::Create(VolumeGroup { copies, ..group.clone() }.into());

@@ -1,14 +1,32 @@
 //! Finds backups and copies that fail or are late.
 
-use skep_model::{BackupTarget, Check, Finding, Timestamp};
-use skep_plan::groups::protection;
+use skep_model::{BackupTarget, Check, Finding, HeldCopy, Node, Timestamp};
+use skep_plan::groups::{protection, unsaved_data};
 use skep_store::View;
 
 pub(super) fn findings(view: &View, now: Timestamp) -> Vec<Finding> {
     let volumes = view.volume_groups().flat_map(|group| {
         group.volumes.iter().flat_map(move |volume| protection(view, now, group, volume).problems)
     });
+    let volumes =
+        volumes.chain(unsaved_data(view)).chain(view.nodes().flat_map(|node| copies_set_aside(node)));
     volumes.chain(view.backup_targets().filter_map(|own| target(own))).chain(leases(view)).collect()
+}
+
+fn copies_set_aside(node: &Node) -> impl Iterator<Item = Finding> {
+    let host = &node.description.hostname;
+    node.description.volumes.iter().filter_map(move |name| {
+        let (original, _) = name.rsplit_once(HeldCopy::SET_ASIDE)?;
+        let finding = Finding::warning(
+            Check::Services,
+            format!("{host} has set aside its copy of {original}, as volume {name}"),
+        )
+        .cause("no volume descends from that copy, so it may have writes that exist nowhere else")
+        .fix(format!(
+            "take what you need from it, then rename it or run \"skep volume rm --node {host} {name}\""
+        ));
+        Some(finding.at(name).about(format!("set-aside-{host}")).on([node.id]))
+    })
 }
 
 fn target(target: &BackupTarget) -> Option<Finding> {

@@ -133,10 +133,10 @@ pub fn restore(backup: &[u8], node: RestoringNode<'_>) -> Result<RestoredSwarm, 
         epoch: cluster.epoch,
     };
     let restored = RestoredSwarm { cluster: cluster.id, node: id, certified, key_pem };
-    let objects = changed(&view, cluster.clone(), own);
-    let next = Store::default();
-    next.restore(view.version(), objects, view.resting());
-    begin(&next, &cluster, raft_id, &node)?;
+    let disk = RealDisk::open(raft_directory(node.raft, raft_id)).map_err(BackupError::Directory)?;
+    let mut options = Options::new(raft_id, Arc::new(disk), node.keys, cluster.id.value());
+    options.epoch = cluster.epoch;
+    begin_restored(&view, own, &options)?;
     Ok(restored)
 }
 
@@ -144,6 +144,7 @@ pub fn restore(backup: &[u8], node: RestoringNode<'_>) -> Result<RestoredSwarm, 
 fn changed(view: &View, cluster: Cluster, own: Node) -> Vec<Object> {
     let objects = view.objects().filter_map(|object| match object {
         Object::Cluster(_) => None,
+        Object::Node(node) if node.id == own.id => None,
         Object::Node(node) if node.manager.is_some() => Some(lost(Node::clone(&node).into_worker())),
         Object::Node(node) => Some(lost(Node::clone(&node))),
         // The original swarm may still be running, and this one would replace and prune its backups.
@@ -152,7 +153,7 @@ fn changed(view: &View, cluster: Cluster, own: Node) -> Vec<Object> {
         }
         other => Some(other),
     });
-    objects.chain([cluster.into(), own.into()]).collect()
+    objects.chain([cluster.into(), own.clone().into()]).collect()
 }
 
 /// Marks a node as unknown, because it has not connected yet.
@@ -165,21 +166,21 @@ fn lost(mut node: Node) -> Object {
     node.into()
 }
 
-fn begin(
-    store: &Store,
-    cluster: &Cluster,
-    raft_id: u64,
-    node: &RestoringNode<'_>,
-) -> Result<(), BackupError> {
-    let disk = RealDisk::open(raft_directory(node.raft, raft_id)).map_err(BackupError::Directory)?;
-    let mut options = Options::new(raft_id, Arc::new(disk), node.keys.clone(), cluster.id.value());
-    options.epoch = cluster.epoch;
+/// Writes the first Raft log of a restored swarm, in the epoch of the options. `own` is its only manager.
+///
+/// # Errors
+/// If the state has no swarm, or the log cannot be written.
+pub fn begin_restored(saved: &View, own: Node, options: &Options) -> Result<(), BackupError> {
+    let cluster =
+        Cluster { epoch: options.epoch, ..Cluster::clone(saved.cluster().ok_or(BackupError::Empty)?) };
+    let address = own.manager.as_ref().map(|manager| manager.address.clone()).unwrap_or_default();
+    let store = Store::default();
+    store.restore(saved.version(), changed(saved, cluster, own), saved.resting());
     // Versions of objects are positions in the log, so the new log must start after the state's version.
-    let index = store.view().version() + 1;
-    let view = store.view();
+    let (index, view) = (saved.version() + 1, store.view());
     Ok(begin_with(
-        &options,
-        &node.address,
+        options,
+        &address,
         index,
         Box::new(move |writer: &mut dyn Write| write_state(&view, writer)),
     )?)

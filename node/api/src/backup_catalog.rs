@@ -58,6 +58,7 @@ fn read(place: &Target, key: &TargetKey, path: String, verifying: Option<&Progre
 pub fn backups(place: &Target, key: &TargetKey, path: &str) -> Result<Vec<Backup>, Error> {
     let shown = place.open(key, path)?.snapshots()?.into_iter().map(|snapshot| Backup {
         manual: snapshot.is_manual(),
+        dump: snapshot.is_dump(),
         first: snapshot.tags.iter().any(|tag| tag == Snapshot::FIRST),
         data_id: snapshot.tag(Snapshot::DATA).unwrap_or_default().to_owned(),
         swarm_id: snapshot.swarm().unwrap_or_default().to_owned(),
@@ -101,10 +102,20 @@ impl Histories {
         chosen.reduce(Result::or).unwrap_or_else(|| Err("no backup".into()))
     }
 
-    /// Warns if the chosen backup has other data than the volume, although that has a backup of its own.
+    /// Warns if the chosen backup has other data than the volume, although that has a backup of its own. Also if it
+    /// is smaller than that of an earlier volume with this name: the present one may be the blank that took its place.
     pub(crate) fn warning(&self, backups: &[Backup], chosen: &Backup) -> Option<String> {
         let is_own = |backup: &&Backup| self.own.contains(&backup.origin().0);
-        let own = backups.iter().rfind(is_own).filter(|_| !is_own(&chosen) && !chosen.data_id.is_empty())?;
+        if is_own(&chosen) {
+            let is_earlier =
+                |it: &&Backup| !is_own(it) && !it.data_id.is_empty() && !self.others.contains(&it.origin().0);
+            let earlier = backups.iter().rfind(is_earlier).filter(|earlier| earlier.size > chosen.size)?;
+            return Some(format!(
+                "an earlier volume with this name has a larger backup. To restore that one, use --at {:.SHORT_ID$}",
+                earlier.id
+            ));
+        }
+        let own = backups.iter().rfind(is_own).filter(|_| !chosen.data_id.is_empty())?;
         Some(format!(
             "backup {:.SHORT_ID$} is of another volume that had this name. For this volume's own backup, use --at {:.SHORT_ID$}",
             chosen.id, own.id
@@ -178,5 +189,7 @@ mod tests {
         assert!(chosen(4, "").is_err());
         assert!(histories.warning(&all, &all[2]).unwrap().ends_with("--at 1.11.11."));
         assert_eq!([0, 1].map(|index| histories.warning(&all, &all[index])), [None, None]);
+        let larger = Backup { size: 1, ..all[2].clone() };
+        assert!(histories.warning(&[larger], &all[0]).unwrap().ends_with("--at 2.02.02."));
     }
 }

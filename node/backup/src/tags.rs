@@ -11,6 +11,14 @@ impl Snapshot {
     pub const FIRST: &str = "first";
     /// The start of the tag with the id of a volume's data, `HISTORY.BRANCH`. Version 0.4.0 did not record it.
     pub const DATA: &str = "data=";
+    /// The start of the tag with the generation of that data.
+    pub const GENERATION: &str = "generation=";
+    /// The tag of a backup that is the output of a command, and the name of its only file.
+    pub const DUMP: &str = "dump";
+
+    pub fn is_dump(&self) -> bool {
+        self.tags.iter().any(|tag| tag == Self::DUMP)
+    }
 
     pub fn history(&self) -> Option<&str> {
         history_in(&self.tags)

@@ -7,11 +7,12 @@
 //! worker.rs      one function for each step of an order
 //! sender.rs      sends volumes to another node; receiver.rs: the other side; pipe.rs: the stream between them
 //! repository.rs  a repository as a worker sees it, through the leader
-//! saving.rs      writes a backup, and reads one
+//! saving.rs      writes a backup, and reads one; dump.rs: from the output of a command
 //! vault.rs       what a manager does with the keys
 //! swarm.rs       the backup of the swarm's state and images
 //! ```
 
+mod dump;
 mod pipe;
 mod receiver;
 mod repository;

@@ -72,11 +72,13 @@ impl VolumeTransfer for Receiver {
         let receiving = async move {
             let key = permission.group.to_string();
             let is_it = |own: &InboundVolumes| own.group == permission.group && own.from == from;
+            let expendable = worker.expendable.lock().clone();
+            let receiving = worker.data.receive(&key, &permission.volumes, expendable, stream);
             tokio::select! {
                 biased;
                 // A failover must find the copy as it is, and not wait for a node that is gone.
                 () = worker.inbound.until(|all| !all.iter().any(is_it)) => {}
-                (received, ()) = futures::future::join(worker.data.receive(&key, &permission.volumes, stream), pumping) => {
+                (received, ()) = futures::future::join(receiving, pumping) => {
                     if let Err(error) = received {
                         tracing::warn!(volumes = permission.volumes.join(","), %from, %error, "a copy was not renewed");
                     }

@@ -1,26 +1,36 @@
 //! Writes the backup of a volume, and reads one.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::atomic::Ordering::Relaxed;
 
 use skep_backup::{
     CancelGuard, Error, Progress, Pruned, Repository, Retention, Snapshot, SnapshotMetadata, Upload,
 };
+use skep_engine::Lineages;
 use skep_executor::ShowProgress;
-use skep_model::{BackupPlace, DataId, OrderReport, Timestamp, VolumeOrder};
+use skep_model::{BackupPlace, DataId, Generation, Lineage, OrderReport, Timestamp, VolumeOrder};
 use tokio::runtime::Handle;
 
 use crate::repository::RepositoryAccess;
 use crate::worker::{DataWorker, all_bound, watched};
 
 /// The data of a volume in its repository, or why it is not there.
-type Uploaded = Result<PendingBackup, String>;
+pub(crate) type Uploaded = Result<PendingBackup, String>;
 
 /// An upload between two blocking calls. To drop it removes its lock from the target, which must not block the runtime.
-struct PendingBackup {
+pub(crate) struct PendingBackup {
     repository: Repository,
     /// None once it is being committed.
     upload: Option<Upload>,
+    lineage: Lineage,
+}
+
+impl PendingBackup {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.upload.as_ref().is_none_or(|upload| upload.size_bytes() == 0)
+    }
 }
 
 impl Drop for PendingBackup {
@@ -35,8 +45,26 @@ impl Drop for PendingBackup {
 }
 
 impl DataWorker {
+    /// Makes the backups of an order. Dumps do not depend on the snapshot, nor on each other.
+    pub(crate) async fn back_up(&self, order: &VolumeOrder, show: ShowProgress<'_>) -> OrderReport {
+        let mut report = OrderReport::ended("");
+        let (dumps, backups): (Vec<_>, Vec<_>) =
+            order.backups.iter().cloned().partition(BackupPlace::is_dump);
+        let of_files = VolumeOrder { backups, ..order.clone() };
+        if !of_files.backups.is_empty()
+            && let Err(error) = self.back_up_files(&of_files, show, &mut report).await
+        {
+            report.failures.extend(of_files.backups.into_iter().map(|place| (place.volume, error.clone())));
+        }
+        for place in &dumps {
+            let uploaded = self.upload_dump(order, place, show).await;
+            self.finish(place, uploaded, show, &mut report).await;
+        }
+        report
+    }
+
     /// Saves the volumes of an order as they were at one point in time.
-    pub(crate) async fn back_up(
+    async fn back_up_files(
         &self,
         order: &VolumeOrder,
         show: ShowProgress<'_>,
@@ -50,9 +78,10 @@ impl DataWorker {
         }
         // A volume may have been replaced during that upload. Other data must not join this history and push out its backups.
         self.data.check_data(all_bound(order)).await.map_err(|error| error.to_string())?;
-        let point = self.snapshot(order).await?;
+        let point = self.snapshot(order, report).await?;
         for place in &order.backups {
-            let uploaded = self.upload(order, place, point.path(&place.volume), show).await;
+            let uploaded =
+                self.upload(order, place, &point.lineages, show, directory(point.path(&place.volume))).await;
             self.finish(place, uploaded, show, report).await;
         }
         Ok(())
@@ -61,9 +90,12 @@ impl DataWorker {
     /// One upload for each backup of the order. None if a container runs on the volumes, or any of them has changed meanwhile.
     async fn upload_in_place(&self, order: &VolumeOrder, show: ShowProgress<'_>) -> Option<Vec<Uploaded>> {
         let stopped = self.data.stopped(&order.volumes).await?;
+        let lineages = self.data.next_generations(order.volumes.clone()).await.ok()?;
         let mut uploads = Vec::new();
         for place in &order.backups {
-            uploads.push(self.upload(order, place, stopped.path(&place.volume)?, show).await);
+            uploads.push(
+                self.upload(order, place, &lineages, show, directory(stopped.path(&place.volume)?)).await,
+            );
         }
         if self.data.are_unchanged(stopped).await {
             return Some(uploads);
@@ -75,27 +107,29 @@ impl DataWorker {
         None
     }
 
-    /// Uploads a directory as the volume.
-    async fn upload(
+    /// Opens the volume's repository, and lets `send` upload to it.
+    pub(crate) async fn upload(
         &self,
         order: &VolumeOrder,
         place: &BackupPlace,
-        source: PathBuf,
+        lineages: &Lineages,
         show: ShowProgress<'_>,
+        send: impl Fn(&Repository, &SnapshotMetadata, &Progress) -> Result<Upload, Error> + Send + 'static,
     ) -> Uploaded {
+        let (id, lineage) = lineages.get(&place.volume).cloned().unwrap_or_default();
         let access = RepositoryAccess::new(&self.links, order, place);
         // The leader's time, so that the volumes of one snapshot have the same, whatever the node's clock says.
         let about = SnapshotMetadata {
             time: instant(order.since),
             hostname: self.hostname.clone(),
             name: place.volume.clone(),
-            tags: tags(order, place),
+            tags: tags(order, place, lineage.newest(id)),
         };
         self.blocking(show, move |progress| {
             let (storage, key) = access.open()?;
             let repository = Repository::open_or_create(storage, &key)?;
-            let upload = progress.once_unlocked(|| repository.upload(&source, &about, progress))?;
-            Ok(PendingBackup { repository, upload: Some(upload) })
+            let upload = progress.once_unlocked(|| send(&repository, &about, progress))?;
+            Ok(PendingBackup { repository, upload: Some(upload), lineage })
         })
         .await
     }
@@ -108,32 +142,30 @@ impl DataWorker {
         show: ShowProgress<'_>,
         report: &mut OrderReport,
     ) {
-        report.failures.extend(match self.commit(place, uploaded, show).await {
-            Ok(unpruned) => unpruned.map(|error| (place.repository.clone(), error)),
-            Err(error) => Some((place.volume.clone(), error)),
-        });
+        match self.commit(place, uploaded, show).await {
+            Ok((saved, unpruned)) => {
+                report.failures.extend(unpruned.map(|error| (place.repository.clone(), error)));
+                report.empty.extend((saved.files == Some(0)).then(|| place.volume.clone()));
+            }
+            Err(error) => drop(report.failures.insert(place.volume.clone(), error)),
+        }
     }
 
-    /// Makes an upload a backup. After a success, returns why old backups could not be removed, if so.
+    /// Makes an upload a backup. Returns that, and why old backups were not removed, if so.
     async fn commit(
         &self,
         place: &BackupPlace,
         uploaded: Uploaded,
         show: ShowProgress<'_>,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<(Snapshot, Option<String>), String> {
         let mut pending = uploaded?;
         let keep = place.keep.filter(|keep| *keep != skep_model::Retention::ALL);
         self.blocking(show, move |progress| {
             let upload = pending.upload.take().ok_or(Error::Cancelled)?;
             let repository = &pending.repository;
             let saved = repository.commit(upload, progress)?.snapshot;
-            let failure = keep.and_then(|keep| {
-                unless_locked(repository.apply_retention(&retention(keep), saved.history(), progress)).err()
-            });
-            Ok(failure.map(|error| match error {
-                Error::Refused(_) => format!("{error}. For an append-only target, set \"keep: all\""),
-                _ => error.to_string(),
-            }))
+            let unpruned = keep.and_then(|keep| expire(&pending, &saved, &retention(keep), progress).err());
+            Ok((saved, unpruned))
         })
         .await
     }
@@ -148,7 +180,7 @@ impl DataWorker {
             let listed = self.blocking(&|_, _| {}, move |_| {
                 let (storage, key) = access.open()?;
                 let mut snapshots = Repository::open(storage, &key)?.snapshots()?;
-                snapshots.retain(|snapshot| snapshot.time <= limit);
+                snapshots.retain(|snapshot| snapshot.time <= limit && !snapshot.is_dump());
                 Some(ranked(&wanted, snapshots))
                     .filter(|found| !found.is_empty())
                     .ok_or_else(|| Error::NoSnapshot("that old".into()))
@@ -188,12 +220,48 @@ impl DataWorker {
     }
 }
 
-fn tags(order: &VolumeOrder, place: &BackupPlace) -> Vec<String> {
+fn directory(source: PathBuf) -> impl Fn(&Repository, &SnapshotMetadata, &Progress) -> Result<Upload, Error> {
+    move |repository, about, progress| repository.upload(&source, about, progress)
+}
+
+/// Applies the retention to the history of a new backup. The error says why some old ones stay.
+fn expire(
+    pending: &PendingBackup,
+    saved: &Snapshot,
+    keep: &Retention,
+    progress: &Progress,
+) -> Result<(), String> {
+    let spared = RefCell::new(BTreeSet::new());
+    let counts = |old: &Snapshot| {
+        let generation = old.tag(Snapshot::GENERATION).and_then(Generation::from_text);
+        if generation.is_some_and(|generation| pending.lineage.has_lost(generation)) {
+            spared.borrow_mut().insert(format!("{:.8}", old.id));
+            return false;
+        }
+        old.history() == saved.history()
+    };
+    unless_locked(pending.repository.apply_retention(keep, &counts, progress)).map_err(
+        |error| match error {
+            Error::Refused(_) => format!("{error}. For an append-only target, set \"keep: all\""),
+            _ => error.to_string(),
+        },
+    )?;
+    let spared = Vec::from_iter(spared.take()).join(" ");
+    if spared.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "some have writes that the volume lacks: was its disk rolled back? Restore what you need, then run \"skep backup rm {spared}\""
+    ))
+}
+
+fn tags(order: &VolumeOrder, place: &BackupPlace, generation: Generation) -> Vec<String> {
     let data = order.data.iter().find(|own| own.name == place.volume && own.id.is_known());
     let all = [
         place.keep.is_none().then(|| Snapshot::MANUAL.to_owned()),
         place.is_first.then(|| Snapshot::FIRST.to_owned()),
         data.map(|own| format!("{}{}", Snapshot::DATA, own.id)),
+        generation.is_known().then(|| format!("{}{}", Snapshot::GENERATION, generation.to_text())),
     ];
     all.into_iter().flatten().collect()
 }
@@ -276,7 +344,7 @@ mod tests {
             let data = vec![BoundVolume { id: DataId { history, branch: 0 }, ..BoundVolume::default() }];
             let order = VolumeOrder::new(1, VolumeGroupId::new(1), VolumeStep::Backup, NodeId::new(1));
             let (id, hostname, size_bytes, files) = Default::default();
-            let tags = tags(&VolumeOrder { data, ..order }, &place);
+            let tags = tags(&VolumeOrder { data, ..order }, &place, Generation::default());
             Snapshot { id, time: instant(Timestamp::from_nanos(nanos)), hostname, tags, size_bytes, files }
         };
         let all = [(0, 1), (8, 2), (7, 3), (8, 3), (7, 4)].map(saved);

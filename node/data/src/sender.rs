@@ -47,7 +47,13 @@ impl DataWorker {
                 () = left_behind(&self.links.env, any_done) => return Err("the other node does not answer".into()),
             };
             let (stream, pumping) = pipe(incoming, outgoing);
-            let what = SendRequest { key: &key, volumes: &order.volumes, source, label: &label };
+            let what = SendRequest {
+                key: &key,
+                volumes: &order.volumes,
+                source,
+                label: &label,
+                taken_at: order.since,
+            };
             let sending = self.data.send(what, stream, Arc::clone(&progress));
             match futures::future::join(sending, pumping).await.0 {
                 Ok(sent) => {

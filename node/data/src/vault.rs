@@ -103,7 +103,11 @@ impl SwarmVault {
                 missed = Some(format!("the state was saved without the image {name}: {error}"));
             }
             let image = self.images.find(&name).ok().filter(|image| image.is_local());
-            found.extend(image.map(|image| (name, image.id.to_string())));
+            if let Some(image) = image {
+                // Services name it by its id, and new ones will ask for a tag.
+                let names = image.local_names().cloned().chain([name]);
+                found.extend(names.map(|name| (name, image.id.to_string())));
+            }
         }
         (found, missed)
     }

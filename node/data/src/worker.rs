@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use parking_lot::{Mutex, MutexGuard};
-use skep_engine::{Images, Point, PointOptions, Progress, Sent, Source, Staging, VolumeData};
+use skep_engine::{EngineError, Images, Point, PointOptions, Progress, Sent, Source, Staging, VolumeData};
 use skep_executor::{ShowProgress, VolumeWorker};
 use skep_identity::LiveIdentity;
 use skep_manager::Contacts;
 use skep_model::{
-    BackupPlace, BoundVolume, ClusterId, InboundVolumes, NodeId, OrderReport, Timestamp, VolumeDuties,
-    VolumeGroupId, VolumeOrder, VolumeStep, limits,
+    BackupPlace, BoundVolume, ClusterId, Generation, InboundVolumes, NodeId, OrderReport, SnapshotCost,
+    Timestamp, VolumeDuties, VolumeGroupId, VolumeOrder, VolumeStep, limits,
 };
 use skep_runtime::{Env, Latest};
 use skep_wire::v1::volume_transfer_server::VolumeTransferServer;
@@ -48,6 +48,8 @@ pub struct DataWorker {
     pub(crate) images: Arc<Images>,
     pub(crate) hostname: String,
     pub(crate) inbound: Latest<Vec<InboundVolumes>>,
+    /// See [`VolumeDuties::expendable`].
+    pub(crate) expendable: Mutex<Vec<Generation>>,
     /// What was downloaded for each operation and volume, with the time of the backup.
     downloads: Mutex<Downloads>,
 }
@@ -73,7 +75,7 @@ impl VolumeWorker for DataWorker {
         let mut report = OrderReport::ended("");
         let done = match order.step {
             VolumeStep::Copy => self.copy(order, &mut report).await,
-            VolumeStep::Backup => self.back_up(order, show, &mut report).await,
+            VolumeStep::Backup => return Box::pin(self.back_up(order, show)).await,
             VolumeStep::Presend => self.presend(order, show).await,
             VolumeStep::Send => self.pass(order, Source::Stopped, show).await.map(drop),
             VolumeStep::Promote => self.promote(order).await,
@@ -85,6 +87,7 @@ impl VolumeWorker for DataWorker {
     }
 
     async fn keep(&self, duties: &VolumeDuties) {
+        self.expendable.lock().clone_from(&duties.expendable);
         self.inbound.set(duties.inbound.clone());
         self.downloads().retain(|(operation, _), _| duties.operations.contains(operation));
         for task in &duties.adopted {
@@ -92,8 +95,14 @@ impl VolumeWorker for DataWorker {
                 tracing::warn!(task = %task.task, %error, "cannot give the data of a task to its slot");
             }
         }
-        let keys = |groups: &[VolumeGroupId]| groups.iter().map(ToString::to_string).collect::<BTreeSet<_>>();
-        self.data.keep_only(&keys(&duties.snapshots), &keys(&duties.copies)).await;
+        let saving = duties.orders.iter().filter(|order| order.is_extra || order.step == VolumeStep::Backup);
+        let mirrors = duties
+            .snapshots
+            .iter()
+            .map(ToString::to_string)
+            .chain(saving.map(|order| second_mirror(order.group)));
+        self.data.keep_mirrors(&BTreeSet::from_iter(mirrors)).await;
+        self.data.keep_copies(duties).await;
     }
 }
 
@@ -105,6 +114,7 @@ impl DataWorker {
             images,
             hostname,
             inbound: Latest::new(Vec::new()),
+            expendable: Mutex::default(),
             downloads: Mutex::default(),
         })
     }
@@ -114,20 +124,37 @@ impl DataWorker {
         Routes::new(VolumeTransferServer::new(Receiver(Arc::clone(self))))
     }
 
-    pub(crate) async fn snapshot(&self, order: &VolumeOrder) -> Result<Point, String> {
+    /// Adds its cost to the report.
+    pub(crate) async fn snapshot(
+        &self,
+        order: &VolumeOrder,
+        report: &mut OrderReport,
+    ) -> Result<Point, String> {
         let options = PointOptions {
             before: commands(order),
             before_timeout: limits::BEFORE_BACKUP_MAX,
             freeze_limit: order.freeze_limit.unwrap_or(limits::FREEZE_DEFAULT),
         };
-        let point = self.data.point_in_time(&order.group.to_string(), &order.volumes, &options).await;
-        let point = point.map_err(|error| error.to_string())?;
-        tracing::debug!(volumes = order.volumes.join(","), frozen_for = ?point.frozen_for(), "snapshot taken");
-        Ok(point)
+        let mut key = order.group.to_string();
+        if order.is_extra && self.data.is_mirror_busy(&key) {
+            key = second_mirror(order.group);
+        }
+        let point = self.data.point_in_time(&key, &order.volumes, &options).await;
+        report.cost = match &point {
+            Ok(point) => Some(point.cost),
+            Err(EngineError::FreezeLimit(_)) => Some(SnapshotCost {
+                frozen_ms: options.freeze_limit.as_millis() as u64,
+                ..SnapshotCost::default()
+            }),
+            Err(_) => None,
+        };
+        tracing::debug!(volumes = order.volumes.join(","), cost = ?report.cost, "snapshot ended");
+        point.map_err(|error| error.to_string())
     }
 
     async fn copy(&self, order: &VolumeOrder, report: &mut OrderReport) -> Result<(), String> {
-        let point = self.snapshot(order).await?;
+        let point = self.snapshot(order, report).await?;
+        report.generations = point.lineages.values().map(|(id, lineage)| lineage.newest(*id)).collect();
         let any_done = Latest::new(false);
         let send = |to: &NodeId| self.send(order, *to, Source::Point(&point), Arc::default(), &any_done);
         let sent = futures::future::join_all(order.to.iter().map(send)).await;
@@ -141,7 +168,7 @@ impl DataWorker {
         self.data.check_only_tasks(&order.volumes, false).map_err(|error| error.to_string())?;
         // A whole copy takes only snapshots, so that it stays whole. Without one, the last pass just has more to do.
         if order.data_at != Timestamp::NEVER
-            && let Ok(point) = self.snapshot(order).await
+            && let Ok(point) = self.snapshot(order, &mut OrderReport::default()).await
         {
             self.pass(order, Source::Point(&point), show).await?;
         }
@@ -207,7 +234,11 @@ impl DataWorker {
             tokio::select! {
                 biased;
                 read = self.download(order, place, snapshot.id, staging.path().to_owned(), show) => read?,
-                () = self.until_full(&staging) => return Err(format!("the disk of {} has no room for the backup", self.hostname)),
+                () = self.until_full(&staging) => return Err(format!(
+                    "the disk of {} has no room for the backup: choose another node with --node, or make room, if need be by \
+                     removing the service and its volume first",
+                    self.hostname
+                )),
             }
             let time = Timestamp::from_nanos(snapshot.time.as_nanosecond().try_into().unwrap_or_default());
             self.downloads().insert(key(place), (staging, time));
@@ -236,8 +267,13 @@ impl DataWorker {
     }
 }
 
+/// The key of the mirror that copies use while a backup reads the group's own. It is removed after that backup.
+fn second_mirror(group: VolumeGroupId) -> String {
+    format!("{group}-second")
+}
+
 /// What an order says about the data of a volume.
-fn bound(order: &VolumeOrder, name: &str) -> BoundVolume {
+pub(crate) fn bound(order: &VolumeOrder, name: &str) -> BoundVolume {
     let known = order.data.iter().find(|volume| volume.name == name).cloned();
     known.unwrap_or_else(|| BoundVolume { name: name.to_owned(), ..BoundVolume::default() })
 }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::TaskId;
+use crate::{HeldCopy, Lineage, TaskId};
 
 /// Identifies the data in a volume. A node draws it when it creates the volume, and stores it beside the data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,6 +24,10 @@ pub struct NodeData {
     pub volumes: Vec<NodeVolume>,
     /// The data that users have removed lately. Any other that is gone is missing.
     pub removed: Vec<DataId>,
+    /// Whether the node and all managers know generations and dumps. Otherwise it reports no copies, whatever it has.
+    pub knows_generations: bool,
+    /// Its copies of other nodes' volumes. They may have been renewed since.
+    pub copies: Vec<HeldCopy>,
 }
 
 /// One volume of a node.
@@ -39,6 +43,10 @@ pub struct NodeVolume {
     pub dispensable: bool,
     /// Whose anonymous volume it is.
     pub owner: Option<SlotPath>,
+    /// With its open run. Empty if it is not known.
+    pub lineage: Lineage,
+    /// Whether `directory` is a single file, which cannot be backed up.
+    pub is_file: bool,
 }
 
 /// A path in the containers of one slot.
@@ -126,6 +134,15 @@ impl DataId {
 }
 
 impl NodeData {
+    /// The report without what format 10 has added.
+    #[must_use]
+    pub fn for_format_9(mut self) -> Self {
+        for volume in &mut self.volumes {
+            (volume.lineage, volume.is_file) = Default::default();
+        }
+        Self { knows_generations: false, copies: Vec::new(), ..self }
+    }
+
     pub fn volume(&self, name: &str) -> Option<&NodeVolume> {
         self.volumes.get(self.volumes.binary_search_by(|own| own.name.as_str().cmp(name)).ok()?)
     }

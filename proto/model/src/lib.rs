@@ -21,6 +21,7 @@ mod endpoint;
 mod endpoint_merge;
 mod error;
 mod free_name;
+mod generation;
 mod host_facts;
 mod host_ranges;
 mod ids;
@@ -73,6 +74,7 @@ pub use endpoint::{
 };
 pub use error::{IdError, Invalid, UnknownWord};
 pub use free_name::free_name;
+pub use generation::{Generation, HeldCopy, Lineage};
 pub use host_facts::HostFacts;
 pub use host_ranges::HostRanges;
 pub use ids::{
@@ -147,6 +149,7 @@ pub use validate::{
     validate_stack_name, validate_standalone, validate_ulimit, validate_volume_name, validate_volume_options,
 };
 pub use volume_order::{
-    BackupPlace, InboundVolumes, NeededImage, OrderReport, VolumeDuties, VolumeOrder, VolumeStep,
+    BackupPlace, InboundVolumes, NeededImage, OrderReport, SnapshotCost, VolumeDuties, VolumeOrder,
+    VolumeStep,
 };
 pub use wait_condition::WaitCondition;

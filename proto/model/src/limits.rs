@@ -286,6 +286,8 @@ pub const MAX_LOSS_DEFAULT: Duration = Duration::from_secs(300);
 pub const FREEZE_DEFAULT: Duration = Duration::from_secs(5);
 /// The highest `freeze_limit`.
 pub const FREEZE_MAX: Duration = Duration::from_secs(300);
+/// How long the command may take whose output is a backup.
+pub const DUMP_MAX: Duration = Duration::from_secs(24 * 3600);
 /// How long the command before a backup may take.
 pub const BEFORE_BACKUP_MAX: Duration = Duration::from_secs(3600);
 /// Size at which a log file is rotated, in bytes.

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::{
-    AdoptedTask, BoundVolume, Content, DataId, Labels, NodeId, PullPolicy, Retention, Timestamp,
-    VolumeGroupId,
+    AdoptedTask, BoundVolume, Content, DataId, Generation, HeldCopy, Labels, NodeId, PullPolicy, Retention,
+    Timestamp, VolumeGroupId,
 };
 
 /// One step of work on a group of volumes. A node may carry it out any number of times.
@@ -36,6 +36,8 @@ pub struct VolumeOrder {
     /// What is appended to the names of volumes that are set aside.
     pub suffix: String,
     pub report: OrderReport,
+    /// Whether it is a [`crate::VolumeGroup::extra_copy`], which may need a snapshot of its own.
+    pub is_extra: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -85,6 +87,8 @@ pub struct BackupPlace {
     pub lost: DataId,
     /// The only file or directory to restore, relative to the volume; all if empty.
     pub path: String,
+    /// As in [`crate::BackupPolicy::command`].
+    pub command: Vec<String>,
 }
 
 /// How far a node is with an order.
@@ -100,6 +104,23 @@ pub struct OrderReport {
     pub failures: Labels,
     /// The time of the backup that was read.
     pub data_at: Timestamp,
+    /// Those of the volumes that were copied.
+    pub generations: Vec<Generation>,
+    /// The volumes whose backups have no files.
+    pub empty: Vec<String>,
+    /// None if it took no snapshot.
+    pub cost: Option<SnapshotCost>,
+}
+
+/// What a snapshot has taken from the tasks and the disk.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct SnapshotCost {
+    pub frozen_ms: u64,
+    /// 0 on a file system with reflinks.
+    pub used_bytes: u64,
+    /// What was left on the disk.
+    pub free_bytes: u64,
 }
 
 /// Everything that one node has to do and keep.
@@ -116,6 +137,10 @@ pub struct VolumeDuties {
     /// The operations whose downloads it keeps.
     pub operations: Vec<u64>,
     pub adopted: Vec<AdoptedTask>,
+    /// Up to these generations, the data in its copies lives on in some volume, or was removed by a user.
+    pub expendable: Vec<Generation>,
+    /// The copies that it has reported, and that are to go. It sets them aside unless they are expendable.
+    pub unneeded: Vec<HeldCopy>,
 }
 
 /// The permission for one node to renew a copy.
@@ -140,6 +165,10 @@ pub struct NeededImage {
 }
 
 impl BackupPlace {
+    pub fn is_dump(&self) -> bool {
+        !self.command.is_empty()
+    }
+
     /// How well a backup of this data suits a restore, the higher the better; none if it must not be used.
     pub fn rank(&self, data: DataId, time: Timestamp) -> Option<(Timestamp, bool)> {
         let is_own = data.history == self.history;
@@ -174,6 +203,7 @@ impl VolumeOrder {
             data_at,
             suffix,
             report,
+            is_extra: false,
         }
     }
 
@@ -194,6 +224,12 @@ impl OrderReport {
     /// The report of an order that has ended, with an error unless that is empty.
     pub fn ended(error: impl Into<String>) -> Self {
         Self { done: true, error: error.into(), ..Self::default() }
+    }
+
+    /// The report without what format 10 has added.
+    #[must_use]
+    pub fn for_format_9(self) -> Self {
+        Self { generations: Vec::new(), empty: Vec::new(), cost: None, ..self }
     }
 
     /// Why this part failed; empty if it did not.

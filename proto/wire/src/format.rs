@@ -17,7 +17,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1089,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1114,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );
@@ -165,6 +165,11 @@ fn for_format_10(object: &Object) -> Option<&'static str> {
         {
             Some("a writable copy of a project's file")
         }
+        Object::Service(own) if own.spec.policy_for_all_data().is_some() => {
+            Some("the backup of a service or stack")
+        }
+        Object::Node(own) if own.knows_generations() => Some("the generations of a node's data"),
+        Object::VolumeGroup(own) if own.needs_format_10() => Some("the details of a copy or backup"),
         Object::Volume(own) if own.is_global() => Some("the data of a global service"),
         Object::Volume(own) if !own.image.is_empty() => Some("the image that has used a volume"),
         Object::Volume(own) if !own.stack.is_empty() || !own.path_in_file.is_empty() => {

@@ -5,9 +5,11 @@ mod backups;
 #[cfg(test)]
 mod clones;
 #[cfg(test)]
+mod coverage;
 mod disaster;
 #[cfg(test)]
 mod failover;
+mod generations;
 #[cfg(test)]
 mod journal;
 #[cfg(test)]

@@ -1,9 +1,10 @@
-//! Tests the example with PostgreSQL: a move under load, and the loss of all hosts.
+//! Tests the example with PostgreSQL: a move under load, a dump, and the loss of all hosts.
 //!
 //! `SKEP_TEST_SCALE=130` makes a database of 2 GB, and then also checks how long the move keeps it down.
 
 #[cfg(test)]
 mod tests {
+    use std::process::Stdio;
     use std::time::{Duration, Instant};
 
     use skep_harness::{Bucket, Cluster, Host, POSTGRES, eventually, example};
@@ -126,6 +127,38 @@ done
         let sums =
             "select (select sum(abalance) from pgbench_accounts) = (select sum(delta) from pgbench_history)";
         assert_eq!(sql(host, sums), "t");
+    }
+
+    /// The commands are those of docs/database.md.
+    #[test]
+    fn a_dump_is_streamed_back_into_the_database() {
+        let (cluster, directory) = (Cluster::new(1, 0), tempfile::tempdir().unwrap());
+        let (host, path) = (cluster.host(0), directory.path().display());
+        host.import_packaged(&POSTGRES, "postgres:15");
+        let file = "name: ledger\nservices:\n  db: {image: 'postgres:15', ports: ['5432:5432'], \
+                    environment: [POSTGRES_PASSWORD_FILE=/password, PGPASSWORD=change-me], \
+                    volumes: ['db:/var/lib/postgresql/data', './password:/password:ro']}\n\
+                    volumes:\n  db: {x-skep: {backup: {command: pg_dump -U postgres -Fc -Z0 postgres}}}\n";
+        std::fs::write(format!("{path}/compose.yml"), file).unwrap();
+        std::fs::write(format!("{path}/password"), "change-me").unwrap();
+        skep(host, &format!("up {path}"));
+        sql(host, "create table rows as select generate_series(1, 100000)");
+        skep(host, &format!("backup target add {path}/backups"));
+        skep(host, "backup now");
+        let ids = skep(host, "backup ls -q ledger_db");
+        sql(host, "truncate rows");
+
+        let mut cat = host
+            .command()
+            .args(["backup", "cat", ids.lines().last().unwrap()])
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let load =
+            "exec -iT ledger_db pg_restore -U postgres --clean --if-exists --single-transaction -d postgres";
+        let loaded = host.command().args(load.split(' ')).stdin(cat.stdout.take().unwrap()).output().unwrap();
+        assert!(cat.wait().unwrap().success() && loaded.status.success(), "{loaded:?}");
+        assert_eq!(sql(host, "select count(*) from rows"), "100000");
     }
 
     #[test]

@@ -154,6 +154,7 @@ impl Agents {
 /// Starts an agent that is down. It is restarted whenever it dies, unless it is held down.
 pub(crate) fn start(world: &Arc<World>, index: usize) {
     let Some((life, machine, kept, clock)) = world.agents.begin(index) else { return };
+    machine.note_start();
     let site = Site::Agent(index);
     world.events.note(format_args!("{site} starts"));
     let managers: Arc<dyn Managers> = match world.tier {
@@ -194,6 +195,14 @@ pub(crate) fn start(world: &Arc<World>, index: usize) {
 
 /// A machine reaches another while that one's agent runs.
 fn volumes(world: &Arc<World>, env: &Env, machine: &FakeExecutor) -> Arc<dyn VolumeWorker> {
+    let overwrites_copies = world.plant == Some(crate::plant::Plant::OverwrittenCopy);
+    // Long enough for copies to be made meanwhile.
+    let upload_time =
+        std::time::Duration::from_secs(if world.scenario == crate::scenario::Scenario::Disasters {
+            4
+        } else {
+            0
+        });
     let archive = world.archive.clone();
     let (skips_last_pass, world) =
         (world.plant == Some(crate::plant::Plant::NoLastPass), Arc::downgrade(world));
@@ -208,5 +217,7 @@ fn volumes(world: &Arc<World>, env: &Env, machine: &FakeExecutor) -> Arc<dyn Vol
         links: Arc::new(links),
         archive,
         skips_last_pass,
+        overwrites_copies,
+        upload_time,
     })
 }

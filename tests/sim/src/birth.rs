@@ -101,7 +101,7 @@ fn first_transaction(world: &World) -> Transaction {
     Transaction { changes }
 }
 
-fn manager(world: &World, index: usize) -> Node {
+pub(crate) fn manager(world: &World, index: usize) -> Node {
     let status = ManagerStatus { raft_id: world.managers.raft_id(index), address: address(index) };
     Node { manager: Some(status), ..node(node_id(index), NodeRole::Manager) }
 }

@@ -18,6 +18,7 @@ mod clock;
 mod compose;
 mod contender;
 mod deployer;
+mod disasters;
 mod disk;
 mod drain;
 mod events;

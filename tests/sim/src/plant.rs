@@ -31,4 +31,6 @@ pub(crate) enum Plant {
     NoDependency,
     /// Alerts reach nobody.
     NoAlerts,
+    /// A copy is replaced by whatever its volume holds.
+    OverwrittenCopy,
 }

@@ -1,6 +1,6 @@
 //! Simulates the loss of all managers except one disk. The manager with the newest log continues alone in a
 //! new epoch, as with `swarm init --force-new-cluster`, so that no acknowledged write may be missing. The
-//! others come back as new members.
+//! others come back as new members. If no disk is left, a saved state is restored.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,6 +25,37 @@ pub(crate) async fn recover(world: &Arc<World>, next_id: u64) {
     if !world.members_settled() {
         return;
     }
+    kill_all(world).await;
+    if world.managers.all_down()
+        && let Err(wrong) = go_on_alone(world, next_id)
+    {
+        world.violate(&format!("no recovery: {wrong}"));
+    }
+    start_all(world);
+    while !world.members_settled() && !written(world).await {
+        tokio::time::sleep(LOOK).await;
+    }
+    add_managers(world).await;
+}
+
+/// Loses all managers with their disks, and restores a saved state on the first, as `swarm restore --keep-nodes` does.
+pub(crate) async fn restore(world: &Arc<World>, saved: &View, next_id: u64) -> Result<(), String> {
+    kill_all(world).await;
+    for index in 0..world.managers.count() {
+        world.managers.renew(index, next_id + index as u64);
+        world.owe(index, next_id + index as u64);
+    }
+    world.paid(0);
+    let mut files = world.managers.files(0);
+    files.epoch = world.managers.raise_epoch();
+    let mut own = crate::birth::manager(world, 0);
+    own.meta.version = saved.version();
+    skep_manager::begin_restored(saved, own, &files).map_err(|error| error.to_string())?;
+    start_all(world);
+    Ok(())
+}
+
+async fn kill_all(world: &World) {
     world.events.note(format_args!("all managers are lost"));
     for index in 0..world.managers.count() {
         world.hold(index, true);
@@ -36,18 +67,17 @@ pub(crate) async fn recover(world: &Arc<World>, next_id: u64) {
             break;
         }
     }
-    if world.managers.all_down()
-        && let Err(wrong) = go_on_alone(world, next_id)
-    {
-        world.violate(&format!("no recovery: {wrong}"));
-    }
+}
+
+fn start_all(world: &Arc<World>) {
     for index in 0..world.managers.count() {
         world.hold(index, false);
         managers::start(world, index);
     }
-    while !world.members_settled() && !written(world).await {
-        tokio::time::sleep(LOOK).await;
-    }
+}
+
+/// Makes the other managers members again.
+pub(crate) async fn add_managers(world: &Arc<World>) {
     for (index, raft_id) in world.owed() {
         let settling = membership::settle(world, index, raft_id);
         let done = tokio::time::timeout(PATIENCE, settling).await;

@@ -12,7 +12,7 @@ use crate::client::Client;
 use crate::contender::contend;
 use crate::deployer::deploy_with_tokens;
 use crate::healing;
-use crate::invariants::Always;
+use crate::invariants::{Always, SurvivingWrites};
 use crate::mover::move_around;
 use crate::nemesis::Nemesis;
 use crate::operator::{Desk, operate};
@@ -72,10 +72,17 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
     world.faults.switch(!world.scenario.is_calm());
     let mut busy = start_users(world, faults_end);
     let (mut always, mut programs) = (Always::default(), Programs::new(world));
-    let mut healing = None;
+    let (mut healing, mut surviving, mut epoch) = (None, SurvivingWrites::default(), 0);
     loop {
         tokio::time::sleep(STEP).await;
         programs.step(world);
+        if world.scenario == Scenario::Disasters {
+            surviving.check(world)?;
+            // A restored swarm has a new log, which owes nothing to the old one.
+            if epoch != world.managers.epoch() {
+                (always, epoch) = (Always::default(), world.managers.epoch());
+            }
+        }
         always.check(world, &programs)?;
         if let Some(panic) = PANICS.with_borrow(|panics| panics.as_ref()?.first().cloned()) {
             return Err(format!("panic: {panic}"));
@@ -85,7 +92,7 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
         }
         // A night takes as long as its failure, which must not be repaired early.
         let is_over = match world.scenario {
-            Scenario::Nights => busy.iter().all(JoinHandle::is_finished),
+            Scenario::Nights | Scenario::Disasters => busy.iter().all(JoinHandle::is_finished),
             _ => world.events.elapsed() >= faults_end,
         };
         if healing.is_none() && is_over {
@@ -104,6 +111,9 @@ fn start_users(world: &Arc<World>, faults_end: Duration) -> Vec<JoinHandle<()>> 
         // The other user has finished before the failure begins.
         let client = Client::new(world, 0).run(world.events.elapsed() + Duration::from_secs(8));
         return vec![spawn_outside(client), spawn_outside(visit(Arc::clone(world)))];
+    }
+    if world.scenario == Scenario::Disasters {
+        return vec![spawn_outside(crate::disasters::survive(Arc::clone(world)))];
     }
     if world.scenario.has_operator() {
         let client = spawn_outside(Client::new(world, 0).run(faults_end));

@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 
-/// What happens in a run. All but the last three have the users of `services`.
+/// What happens in a run. All but the last four have the users of `services`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Scenario {
     /// Users create, update and remove services, under all faults.
@@ -29,6 +29,8 @@ pub(crate) enum Scenario {
     Operator,
     /// A visitor asks a shop every second, through one long failure.
     Nights,
+    /// A database outlasts lost managers, old states, old disks and lost hosts.
+    Disasters,
 }
 
 impl Scenario {
@@ -52,7 +54,7 @@ impl Scenario {
 
     /// Whether containers write data.
     pub(crate) fn has_data(self) -> bool {
-        self.has_moves() || self.has_operator()
+        self.has_moves() || self.has_operator() || self == Self::Disasters
     }
 
     pub(crate) fn has_tokens(self) -> bool {
@@ -61,6 +63,6 @@ impl Scenario {
 
     /// Whether there are no random faults, so that the outcome of each deliberate one can be checked.
     pub(crate) fn is_calm(self) -> bool {
-        matches!(self, Self::Moves | Self::Restarts | Self::Commands | Self::Nights)
+        matches!(self, Self::Moves | Self::Restarts | Self::Commands | Self::Nights | Self::Disasters)
     }
 }

@@ -11,8 +11,8 @@ use crate::outcome::Outcome;
 use crate::plant::Plant;
 use crate::run::run;
 use crate::scenario::Scenario::{
-    self, Commands, Elections, Moves, Nights, Operator, Releases, Restarts, Services, Sessions, Tokens,
-    Upgrades, Volumes,
+    self, Commands, Disasters, Elections, Moves, Nights, Operator, Releases, Restarts, Services, Sessions,
+    Tokens, Upgrades, Volumes,
 };
 use crate::search::search;
 use crate::tier::Tier::{self, Messages, Wire};
@@ -115,6 +115,7 @@ fn planted_bugs_are_found() {
         (Plant::NoLease, Moves, Messages, 13, ""),
         (Plant::SilentRestart, Restarts, Messages, 1, "down during its restart"),
         (Plant::NoDependency, Nights, Messages, 3, "does not serve"),
+        (Plant::OverwrittenCopy, Disasters, Messages, 10, "writes are destroyed"),
         (Plant::NoAlerts, Nights, Messages, 3, "is not reported"),
     ];
     for (plant, scenario, tier, seeds, words) in planted {
@@ -183,6 +184,14 @@ fn the_operator_finds_a_planted_bug_and_shrinks_its_commands() {
         .unwrap();
     let short = crate::operator::shrink(&options, &whole).unwrap().1;
     assert!(short.violation.is_some() && short.commands.commands.len() <= 2, "{}", short.commands);
+}
+
+#[test]
+fn the_newest_data_outlasts_old_states_and_old_disks() {
+    let lines = all_hold(Disasters, Messages, 100..=105);
+    for wanted in ["all managers are lost", "is Lost", "asks for Failover"] {
+        assert!(lines.iter().any(|line| line.contains(wanted)), "not seen: {wanted}");
+    }
 }
 
 #[test]

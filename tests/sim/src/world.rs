@@ -42,6 +42,7 @@ pub(crate) enum Stream {
     Operator,
     Shop,
     Visitor,
+    Disasters,
     Clients = 100,
     Rivals = 200,
 }
@@ -71,6 +72,8 @@ pub(crate) struct World {
     held: Mutex<BTreeSet<usize>>,
     /// Managers that still have to become other members of Raft, with their new ids.
     owed: Mutex<BTreeMap<usize, u64>>,
+    /// The hosts whose disks were lost or rolled back since the last check.
+    damaged_disks: Mutex<Vec<usize>>,
     over: AtomicBool,
 }
 
@@ -98,6 +101,7 @@ impl World {
             violation: Mutex::default(),
             held: Mutex::default(),
             owed: Mutex::default(),
+            damaged_disks: Mutex::default(),
             over: AtomicBool::new(false),
         })
     }
@@ -172,6 +176,14 @@ impl World {
     /// The managers that still have to become other members, with their new ids.
     pub(crate) fn owed(&self) -> BTreeMap<usize, u64> {
         self.owed.lock().clone()
+    }
+
+    pub(crate) fn note_damaged_disk(&self, host: usize) {
+        self.damaged_disks.lock().push(host);
+    }
+
+    pub(crate) fn take_damaged_disks(&self) -> Vec<usize> {
+        std::mem::take(&mut self.damaged_disks.lock())
     }
 
     /// Whether the run has ended.

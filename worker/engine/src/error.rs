@@ -32,6 +32,9 @@ pub enum EngineError {
     /// A volume could not be copied.
     #[error(transparent)]
     Copy(#[from] skep_snapshot::Error),
+    /// A snapshot was given up at the limit of its freeze.
+    #[error("{0}")]
+    FreezeLimit(String),
     /// The network failed.
     #[error(transparent)]
     Network(#[from] skep_network::NetworkError),

@@ -146,8 +146,9 @@ impl FakeExecutor {
     pub(crate) fn with_disk<T>(&self, work: impl FnOnce(&mut Disk) -> T) -> T {
         let mut machine = self.machine.lock();
         let before: Vec<String> = machine.disk.volumes.keys().cloned().collect();
+        let copies = machine.disk.reported_copies.clone();
         let result = work(&mut machine.disk);
-        if !machine.disk.volumes.keys().eq(&before) {
+        if !machine.disk.volumes.keys().eq(&before) || machine.disk.reported_copies != copies {
             self.descriptions.update(|descriptions| *descriptions += 1);
         }
         result
@@ -238,7 +239,8 @@ impl FakeExecutor {
 impl Executor for FakeExecutor {
     async fn describe(&self) -> Result<NodeDescription, ControllerError> {
         self.descriptions.update(|descriptions| *descriptions = 0);
-        let machine = self.machine.lock();
+        let mut machine = self.machine.lock();
+        machine.disk.report_copies();
         Ok(NodeDescription {
             hostname: machine.disk.host.map_or_else(|| "fake".into(), |number| format!("host{number}")),
             architecture: "x86_64".into(),

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use skep_model::{
-    BoundVolume, DataId, InboundVolumes, MountKind, NodeData, NodeVolume, SlotPath, TaskAssignment,
-    VolumeGroupId, VolumeOrder, directory_volume,
+    BoundVolume, DataId, Generation, HeldCopy, InboundVolumes, Lineage, MountKind, NodeData, NodeVolume,
+    SlotPath, TaskAssignment, Timestamp, VolumeDuties, VolumeGroupId, VolumeOrder, directory_volume,
 };
 
 use crate::fake_volumes::FakeData;
@@ -12,13 +12,35 @@ use crate::fake_volumes::FakeData;
 /// By their names.
 pub(crate) type Volumes = BTreeMap<String, (DataId, FakeData)>;
 
-#[derive(Debug, Default)]
+/// The volumes of an order at one point in time.
+#[derive(Clone, Debug)]
+pub(crate) struct FakeCopy {
+    /// The operation whose last pass it is; 0 for none.
+    pub(crate) operation: u64,
+    pub(crate) volumes: Volumes,
+    pub(crate) lineages: BTreeMap<DataId, Lineage>,
+    taken_at: Timestamp,
+}
+
+impl FakeCopy {
+    pub(crate) fn held(&self, group: VolumeGroupId) -> HeldCopy {
+        let generations = self.lineages.iter().map(|(id, lineage)| lineage.newest(*id)).collect();
+        HeldCopy { group, taken_at: self.taken_at, generations }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Disk {
     /// The machine's number; none if it reports no identities.
     pub(crate) host: Option<u64>,
     pub(crate) volumes: Volumes,
-    /// Each with the operation that sent it last; 0 for none.
-    pub(crate) copies: BTreeMap<VolumeGroupId, (u64, Volumes)>,
+    pub(crate) copies: BTreeMap<VolumeGroupId, FakeCopy>,
+    /// A change makes the machine describe itself again.
+    pub(crate) reported_copies: Vec<HeldCopy>,
+    lineages: BTreeMap<DataId, Lineage>,
+    /// How often its daemon has started.
+    starts: u64,
+    expendable: Vec<Generation>,
     pub(crate) inbound: Vec<InboundVolumes>,
     /// The operations whose data has become volumes.
     installed: Vec<u64>,
@@ -34,15 +56,39 @@ impl Disk {
         self.host.map_or(0, |number| number + 1)
     }
 
+    fn run(&self) -> u64 {
+        self.host_id() * 1_000_000 + self.starts
+    }
+
+    pub(crate) fn note_start(&mut self) {
+        self.starts += 1;
+        self.expendable.clear();
+    }
+
+    /// The counters stand for random numbers, so they do not go back.
+    pub(crate) fn roll_back(&mut self, image: Self) {
+        *self = Self { starts: self.starts, created: self.created, inbound: Vec::new(), ..image };
+    }
+
+    pub(crate) fn report_copies(&mut self) {
+        self.reported_copies = self.copies.iter().map(|(group, copy)| copy.held(*group)).collect();
+    }
+
     pub(crate) fn report(&self) -> Option<NodeData> {
         let volumes = self.volumes.iter().map(|(name, it)| NodeVolume {
             name: name.clone(),
             id: it.0,
             directory: self.directories.get(&it.0.history).cloned().unwrap_or_default(),
             owner: self.owners.get(&it.0.history).cloned(),
+            lineage: self.lineages.get(&it.0).cloned().unwrap_or_default().with_open_run(it.0, self.run()),
             ..NodeVolume::default()
         });
-        self.host.map(|_| NodeData { volumes: volumes.collect(), removed: self.removed.clone() })
+        self.host.map(|_| NodeData {
+            volumes: volumes.collect(),
+            removed: self.removed.clone(),
+            knows_generations: true,
+            copies: self.reported_copies.clone(),
+        })
     }
 
     /// Returns whether the volume is new.
@@ -111,20 +157,68 @@ impl Disk {
     }
 
     /// The volumes of an order; none if one is missing or has other data.
-    pub(crate) fn read(&self, order: &VolumeOrder) -> Option<Volumes> {
+    pub(crate) fn snapshot(&mut self, order: &VolumeOrder) -> Option<FakeCopy> {
         let volumes = order.volumes.iter().map(|name| Some((name.clone(), self.volumes.get(name)?.clone())));
-        order.data.iter().all(|bound| self.has(bound)).then(|| volumes.collect())?
+        let volumes = volumes
+            .collect::<Option<Volumes>>()
+            .filter(|_| order.data.iter().all(|bound| self.has(bound)))?;
+        let (run, mut lineages) = (self.run(), BTreeMap::new());
+        for (id, _) in volumes.values() {
+            let lineage = self.lineages.entry(*id).or_default();
+            lineage.advance(*id, run);
+            lineages.insert(*id, lineage.clone());
+        }
+        Some(FakeCopy { operation: 0, volumes, lineages, taken_at: order.since })
+    }
+
+    pub(crate) fn receive(&mut self, group: VolumeGroupId, copy: FakeCopy) {
+        self.drop_copy(group, &Vec::from_iter(copy.lineages.clone()));
+        let is_reported =
+            self.reported_copies.iter().any(|reported| reported.has_same_runs(&copy.held(group)));
+        self.copies.insert(group, copy);
+        if !is_reported {
+            self.report_copies();
+        }
+    }
+
+    pub(crate) fn keep(&mut self, duties: &VolumeDuties) {
+        self.inbound.clone_from(&duties.inbound);
+        self.expendable.clone_from(&duties.expendable);
+        let others = self.copies.iter().filter(|(group, _)| !duties.copies.contains(group));
+        for held in Vec::from_iter(others.map(|(group, copy)| copy.held(*group))) {
+            if duties.unneeded.contains(&held) {
+                self.drop_copy(held.group, &[]);
+            }
+            self.report_copies();
+        }
+    }
+
+    /// Deletes a copy, or sets it aside.
+    fn drop_copy(&mut self, group: VolumeGroupId, offered: &[(DataId, Lineage)]) {
+        let Some(copy) = self.copies.remove(&group) else { return };
+        let held = copy.held(group);
+        if held.may_give_way(offered, &self.expendable) {
+            return;
+        }
+        for (name, (_, data)) in copy.volumes {
+            let name = format!("{name}{}-{}", held.suffix(Timestamp::NEVER), self.created);
+            self.create(&name);
+            self.volumes.entry(name).and_modify(|volume| volume.1 = data);
+        }
     }
 
     pub(crate) fn promote(&mut self, order: &VolumeOrder) -> Result<(), String> {
         if !self.installed.contains(&order.operation) {
-            let is_right = |copy: &&(u64, _)| !order.needs_final_copy() || copy.0 == order.operation;
-            let copy = &self.copies.get(&order.group).filter(is_right).ok_or("it has no such copy")?.1;
+            let is_right = |copy: &&FakeCopy| !order.needs_final_copy() || copy.operation == order.operation;
+            let copy = self.copies.get(&order.group).filter(is_right).ok_or("it has no such copy")?;
             let found = order.data.iter().map(|bound| {
-                let volume = copy.values().find(|it| it.0.history == bound.id.history);
-                Ok((bound.name.clone(), volume.ok_or("its copy is one of other volumes")?.1.clone()))
+                let volume = copy.volumes.values().find(|it| it.0.history == bound.id.history);
+                let (id, data) = volume.ok_or("its copy is one of other volumes")?;
+                self.lineages.insert(bound.id, copy.lineages.get(id).cloned().unwrap_or_default());
+                Ok((bound.name.clone(), data.clone()))
             });
-            self.install(order, found.collect::<Result<_, String>>()?);
+            let found = found.collect::<Result<_, String>>()?;
+            self.install(order, found);
             self.copies.remove(&order.group);
         }
         Ok(())

@@ -6,11 +6,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use parking_lot::{Mutex, MutexGuard};
-use skep_model::{DataId, NodeId, OrderReport, TaskId, Timestamp, VolumeDuties, VolumeOrder, VolumeStep};
+use skep_model::{
+    DataId, Generation, NodeId, OrderReport, TaskId, Timestamp, VolumeDuties, VolumeOrder, VolumeStep,
+};
 use skep_runtime::Env;
 
 use crate::fake::FakeExecutor;
-use crate::fake_disk::Volumes;
+use crate::fake_disk::{Disk, FakeCopy};
 use crate::{ShowProgress, VolumeWorker};
 
 /// The content of a volume: how much each task has written to it.
@@ -21,6 +23,33 @@ pub type FakeLinks = Arc<dyn Fn(NodeId) -> Option<FakeExecutor> + Send + Sync>;
 /// How long each order takes.
 const WORK: Duration = Duration::from_millis(300);
 
+/// A machine's disk at one moment, as a provider's snapshot has it.
+#[derive(Clone, Debug)]
+pub struct FakeDiskImage(Disk);
+
+impl FakeExecutor {
+    pub fn disk_image(&self) -> FakeDiskImage {
+        FakeDiskImage(self.with_disk(|disk| disk.clone()))
+    }
+
+    /// The machine must be off.
+    pub fn roll_back(&self, image: FakeDiskImage) {
+        self.with_disk(|disk| disk.roll_back(image.0));
+    }
+
+    /// Notes that its daemon starts, which begins a new run of generations.
+    pub fn note_start(&self) {
+        self.with_disk(Disk::note_start);
+    }
+
+    /// The data in its copies of other machines' volumes.
+    pub fn copies(&self) -> Vec<FakeData> {
+        self.with_disk(|disk| {
+            disk.copies.values().flat_map(|copy| copy.volumes.values()).map(|it| it.1.clone()).collect()
+        })
+    }
+}
+
 /// One volume as a copy or backup shows it.
 #[derive(Clone, Debug)]
 pub struct FakeSnapshot {
@@ -30,9 +59,13 @@ pub struct FakeSnapshot {
     pub id: DataId,
     pub time: Timestamp,
     pub data: FakeData,
+    generation: Generation,
+    is_manual: bool,
+    /// Whether the retention has removed it.
+    pub is_expired: bool,
 }
 
-/// All snapshots that any machine has taken, in their order. Nothing is pruned.
+/// All snapshots that any machine has taken, in their order. Of a retention, only a plain number has an effect.
 #[derive(Clone, Debug, Default)]
 pub struct FakeArchive(Arc<Mutex<Vec<FakeSnapshot>>>);
 
@@ -41,18 +74,32 @@ impl FakeArchive {
         self.0.lock()
     }
 
-    fn add(&self, order: &VolumeOrder, volumes: &Volumes) {
-        self.snapshots().extend(volumes.iter().map(|(volume, (id, data))| {
+    fn add(&self, order: &VolumeOrder, taken: &FakeCopy) {
+        let mut all = self.snapshots();
+        for (volume, (id, data)) in &taken.volumes {
+            let lineage = taken.lineages.get(id).cloned().unwrap_or_default();
             let place = order.backups.iter().find(|place| place.volume == *volume);
             let repository = place.map(|place| place.repository.clone()).unwrap_or_default();
-            FakeSnapshot {
+            let keep = place.and_then(|place| place.keep);
+            all.push(FakeSnapshot {
                 volume: volume.clone(),
-                repository,
+                repository: repository.clone(),
                 id: *id,
                 time: order.since,
                 data: data.clone(),
-            }
-        }));
+                generation: lineage.newest(*id),
+                is_manual: keep.is_none(),
+                is_expired: false,
+            });
+            let Some(count) = keep.and_then(|keep| keep.to_string().parse().ok()) else { continue };
+            let own =
+                all.iter_mut().filter(|old| old.repository == repository && old.id.history == id.history);
+            let mut counted = Vec::from_iter(
+                own.filter(|old| !old.is_manual && !old.is_expired && !lineage.has_lost(old.generation)),
+            );
+            counted.sort_by_key(|old| old.time);
+            counted.into_iter().rev().skip(count).for_each(|old| old.is_expired = true);
+        }
     }
 
     /// The backups that a restore reads, each under the name of its new volume.
@@ -61,7 +108,7 @@ impl FakeArchive {
         let in_time =
             || all.iter().filter(|it| order.data_at == Timestamp::NEVER || it.time <= order.data_at);
         let chosen = order.backups.iter().map(|place| {
-            let own = in_time().filter(|it| it.repository == place.repository);
+            let own = in_time().filter(|it| it.repository == place.repository && !it.is_expired);
             let best = own.filter_map(|it| Some((place.rank(it.id, it.time)?, it))).max_by_key(|it| it.0)?.1;
             Some(FakeSnapshot { volume: place.volume.clone(), ..best.clone() })
         });
@@ -78,6 +125,10 @@ pub struct FakeVolumes {
     pub archive: FakeArchive,
     /// A bug that tests plant: `Send` declares the earlier copy final.
     pub skips_last_pass: bool,
+    /// Another: a copy is replaced by whatever is sent.
+    pub overwrites_copies: bool,
+    /// How much longer a backup takes than other orders.
+    pub upload_time: Duration,
 }
 
 impl std::fmt::Debug for FakeVolumes {
@@ -90,21 +141,29 @@ impl std::fmt::Debug for FakeVolumes {
 impl VolumeWorker for FakeVolumes {
     async fn carry_out(&self, order: &VolumeOrder, progress: ShowProgress<'_>) -> OrderReport {
         progress(0, 1);
-        let data = self.machine.with_disk(|disk| disk.read(order));
+        let reads = matches!(
+            order.step,
+            VolumeStep::Copy | VolumeStep::Backup | VolumeStep::Presend | VolumeStep::Send
+        );
+        let data = if reads { self.machine.with_disk(|disk| disk.snapshot(order)) } else { None };
         let is_used = self.machine.uses(&order.volumes);
-        self.env.sleep(WORK).await;
+        self.env.sleep(if order.step == VolumeStep::Backup { WORK + self.upload_time } else { WORK }).await;
         let done = match (order.step, data) {
             (VolumeStep::Send | VolumeStep::SetAside | VolumeStep::Promote, _) if is_used => {
                 Err("it is in use".into())
             }
             (VolumeStep::Download | VolumeStep::Install, _) => return self.restore(order),
-            (VolumeStep::Copy | VolumeStep::Backup | VolumeStep::Presend | VolumeStep::Send, Some(data)) => {
+            (_, Some(data)) => {
                 self.archive.add(order, &data);
                 let failed = order
                     .to
                     .iter()
                     .filter_map(|to| Some((to.to_string(), self.send(order, *to, &data).err()?)));
-                return OrderReport { failures: failed.collect(), ..OrderReport::ended("") };
+                return OrderReport {
+                    failures: failed.collect(),
+                    generations: data.held(order.group).generations,
+                    ..OrderReport::ended("")
+                };
             }
             (VolumeStep::Promote, _) => self.machine.with_disk(|disk| disk.promote(order)),
             (VolumeStep::SetAside, _) => {
@@ -118,10 +177,7 @@ impl VolumeWorker for FakeVolumes {
     }
 
     async fn keep(&self, duties: &VolumeDuties) {
-        self.machine.with_disk(|disk| {
-            disk.inbound.clone_from(&duties.inbound);
-            disk.copies.retain(|group, _| duties.copies.contains(group));
-        });
+        self.machine.with_disk(|disk| disk.keep(duties));
     }
 }
 
@@ -141,16 +197,22 @@ impl FakeVolumes {
         OrderReport { data_at, ..OrderReport::ended("") }
     }
 
-    fn send(&self, order: &VolumeOrder, to: NodeId, data: &Volumes) -> Result<(), String> {
+    fn send(&self, order: &VolumeOrder, to: NodeId, data: &FakeCopy) -> Result<(), String> {
         (self.links)(to).ok_or("it cannot be reached")?.with_disk(|disk| {
             let is_allowed =
                 disk.inbound.iter().any(|own| own.group == order.group && own.from == order.node);
             let operation = if order.step == VolumeStep::Send { order.operation } else { 0 };
             let earlier = disk.copies.get(&order.group).filter(|_| self.skips_last_pass && operation != 0);
-            let data = earlier.map_or(data, |copy| &copy.1).clone();
-            is_allowed
-                .then(|| drop(disk.copies.insert(order.group, (operation, data))))
-                .ok_or("it refuses".into())
+            let mut copy = earlier.unwrap_or(data).clone();
+            copy.operation = operation;
+            if !is_allowed {
+                return Err("it refuses".into());
+            }
+            if self.overwrites_copies {
+                disk.copies.remove(&order.group);
+            }
+            disk.receive(order.group, copy);
+            Ok(())
         })
     }
 }

@@ -12,7 +12,7 @@ pub trait VolumeWorker: std::fmt::Debug + Send + Sync {
     /// Carries out an order, perhaps not for the first time. Dropping the future cancels it.
     async fn carry_out(&self, order: &VolumeOrder, progress: ShowProgress<'_>) -> OrderReport;
 
-    /// Accepts from now on only what these duties allow, and removes the snapshots, copies and downloads that they do not
-    /// name.
+    /// Accepts from now on only what these duties allow, and removes the snapshots and downloads that they do not name, and
+    /// the copies that they call unneeded.
     async fn keep(&self, duties: &VolumeDuties);
 }

@@ -90,7 +90,7 @@ fn small_files(home: &Path, count: usize) {
 fn transfer(name: &str, sources: &Roots, replica: &Path, label: Option<&str>) {
     let ((ours, theirs), stop, began) = (UnixStream::pair().unwrap(), Stop::default(), Instant::now());
     std::thread::scope(|scope| {
-        scope.spawn(|| Replica::receive(replica, &["data".into()], theirs, &stop).unwrap());
+        scope.spawn(|| Replica::receive(replica, &["data".into()], theirs, &stop, |_| Ok(())).unwrap());
         let sent = send(Offer { sources, label, note: b"" }, ours, &Progress::default(), &stop).unwrap();
         println!("{name}: {} ms, {} MiB sent", began.elapsed().as_millis(), sent.sent_bytes >> 20);
     });

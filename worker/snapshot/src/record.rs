@@ -1,7 +1,7 @@
 //! Files that hold one value and its checksum.
 
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 use std::path::Path;
 
 use serde::Serialize;
@@ -9,10 +9,12 @@ use serde::de::DeserializeOwned;
 
 use crate::Result;
 use crate::error::ActionContext;
-use crate::hash::hash;
+use crate::hash::{Hash, hash};
 
 /// Seeds the checksum, so that a record in another format counts as damaged.
 const FORMAT: u64 = 1;
+/// More than any message of a transfer.
+const START_BYTES: u64 = 5 << 20;
 
 /// Writes a record, without a sync.
 pub(crate) fn write(path: &Path, value: &impl Serialize) -> Result<File> {
@@ -43,6 +45,16 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> Result<Option<T>> {
     };
     let intact = bytes.split_first_chunk().filter(|(sum, rest)| **sum == hash(FORMAT, rest));
     Ok(intact.and_then(|(_, rest)| postcard::from_bytes(rest).ok()))
+}
+
+/// Reads the first fields of a record, without checking it.
+pub(crate) fn read_start<T: DeserializeOwned>(path: &Path) -> Result<Option<T>> {
+    let mut bytes = Vec::new();
+    match File::open(path).and_then(|file| file.take(START_BYTES).read_to_end(&mut bytes)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        read => read.doing(|| format!("read {}", path.display()))?,
+    };
+    Ok(bytes.get(size_of::<Hash>()..).and_then(|value| postcard::from_bytes(value).ok()))
 }
 
 /// Removes a record, or a directory with all that is in it.

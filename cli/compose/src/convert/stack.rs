@@ -11,6 +11,7 @@ use super::release::policy;
 use super::service::service;
 use super::validate;
 use super::volume_names::VolumeNames;
+use super::volume_policy::add_backups;
 use crate::caller::Caller;
 use crate::keys::EXTENSION;
 use crate::reader::{Diagnostics, Field};
@@ -59,6 +60,7 @@ pub(crate) fn convert(
     }
     spec.release = section(EXTENSION).and_then(|field| policy(field, out));
     run_awaited_once(&mut wanted, out);
+    add_backups(&Field::root(root), &mut wanted, out);
     spec.services = wanted.into_iter().map(|(_, service)| service).collect();
     spec.services.sort_by(|one, other| one.name.cmp(&other.name));
     if let Some(field) = section("volumes") {

@@ -90,11 +90,12 @@ pub(crate) fn own_volumes(root: &Node, caller: Caller<'_>) -> BTreeMap<String, S
 }
 
 fn size(volume: &VolumeMount, policy: Option<&VolumePolicy>) -> (usize, usize) {
-    let before = policy.and_then(|policy| policy.backup.as_ref()).map_or(&[][..], |backup| &backup.before);
+    let backup = policy.and_then(|policy| policy.backup.as_ref());
+    let words = || backup.iter().flat_map(|backup| backup.before.iter().chain(&backup.command));
     let pairs = volume.labels.iter().chain(&volume.options);
     let own = (
-        1 + before.len(),
-        volume.name.len() + volume.driver.len() + before.iter().map(String::len).sum::<usize>(),
+        1 + words().count(),
+        volume.name.len() + volume.driver.len() + words().map(String::len).sum::<usize>(),
     );
     pairs.fold(own, |(values, bytes), (key, value)| (values + 1, bytes + key.len() + value.len()))
 }

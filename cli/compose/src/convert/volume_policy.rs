@@ -1,9 +1,10 @@
-//! Converts the `x-skep` of a volume.
+//! Converts the `x-skep` of a volume, and the `backup` of a service or stack.
 
 use skep_model::units::parse_duration;
-use skep_model::{BackupPolicy, Schedule, VolumePolicy, check_volume_policy};
+use skep_model::{BackupPolicy, Schedule, ServiceSpec, VolumePolicy, check_volume_policy};
 
 use super::release::short_form;
+use crate::keys::EXTENSION;
 use crate::reader::{Diagnostics, Field};
 
 const WORDS: [&str; 5] = ["hourly", "daily", "weekly", "monthly", "yearly"];
@@ -31,6 +32,56 @@ pub(super) fn volume_policy(field: &Field<'_>, name: &str, out: &mut Diagnostics
     Some(VolumePolicy { volume: name.to_owned(), ..policy })
 }
 
+/// Gives each service its own `backup`, or else that of the file.
+pub(super) fn add_backups(
+    root: &Field<'_>,
+    services: &mut [(&Field<'_>, ServiceSpec)],
+    out: &mut Diagnostics,
+) {
+    let mut of_stack = None;
+    if let Some(field) = backup_key(root) {
+        of_stack = for_all_data(&field, out);
+        if of_stack.take_if(|_| field.node.entry("before").is_some()).is_some() {
+            field.refuse(
+                out,
+                "'before' would run in every service: put it below the x-skep of a service or volume",
+            );
+        }
+    }
+    for (field, spec) in services {
+        let policy = match backup_key(field) {
+            Some(own) => for_all_data(&own, out),
+            None if spec.mode.is_global() => {
+                if of_stack.is_some() && spec.task.container.mounts.iter().any(|mount| !mount.read_only) {
+                    field.warn(out, "is global, so its data is not backed up: to accept that, add 'x-skep: {backup: none}'");
+                }
+                None
+            }
+            None => of_stack.clone(),
+        };
+        spec.volume_policies.extend(policy);
+    }
+}
+
+/// Whoever reads the other keys reports what is wrong with the mappings around it.
+fn backup_key<'a>(owner: &Field<'a>) -> Option<Field<'a>> {
+    let inner = |field: &Field<'a>, key: &str| {
+        field.entries(&mut Diagnostics::default()).into_iter().find(|it| it.key == key)
+    };
+    inner(&inner(owner, EXTENSION)?, "backup").filter(|field| !field.node.is_null())
+}
+
+/// None if it says `none`, or is wrong.
+fn for_all_data(field: &Field<'_>, out: &mut Diagnostics) -> Option<VolumePolicy> {
+    if !field.is_mapping() && field.word(out)? == "none" {
+        return None;
+    }
+    let backup = Some(Box::new(backup(field, out)));
+    let policy = VolumePolicy { volume: VolumePolicy::ALL_DATA.into(), backup, ..VolumePolicy::default() };
+    check_volume_policy(&policy).map_err(|reason| field.refuse(out, reason)).ok()?;
+    Some(policy)
+}
+
 fn is_automatic(word: &str) -> Result<bool, String> {
     match word {
         "auto" | "manual" => Ok(word == "auto"),
@@ -52,6 +103,12 @@ fn backup(field: &Field<'_>, out: &mut Diagnostics) -> BackupPolicy {
                 backup.keep = keep.map_err(|reason: String| entry.refuse(out, reason)).unwrap_or_default();
             }
             "before" => backup.before = entry.command(out),
+            "command" => {
+                backup.command = entry.command(out);
+                if backup.command.is_empty() {
+                    entry.refuse(out, "is empty: give a command, or remove the key to back up the files");
+                }
+            }
             _ => {}
         }
     }

@@ -121,8 +121,13 @@ impl ServiceWriter<'_, '_> {
             }
             Compound::VolumePolicies => {
                 json.each(name, |policy| {
-                    let settings = self.item(parts, policy);
-                    self.declared.protect(&policy.text("Volume").unwrap_or_default(), settings);
+                    let mut settings = self.item(parts, policy);
+                    let volume = policy.text("Volume").unwrap_or_default();
+                    if volume == skep_model::VolumePolicy::ALL_DATA {
+                        section.put_at("x-skep.backup", settings.take("backup"));
+                    } else {
+                        self.declared.protect(&volume, settings);
+                    }
                 });
                 None
             }

@@ -11,6 +11,7 @@ pub(super) const OF_FILE: &[Key] = &[
         "`rollback` takes the whole stack back if one service fails; `pause` is the default",
     ),
     honoured("timeout", "A deployment that takes longer has failed"),
+    honoured("backup", "The backups of all services that name none of their own").of(ValueType::Keys(BACKUP)),
 ];
 
 pub(super) const OF_SERVICE: &[Key] = &[
@@ -21,6 +22,11 @@ pub(super) const OF_SERVICE: &[Key] = &[
         .of(ValueType::Keys(SCHEDULE)),
     honoured("pre_start", "The same as `pre_start`, for files that `docker stack deploy` must load")
         .of(ValueType::Keys(STEP)),
+    honoured(
+        "backup",
+        "The backups of all its data, written as for a volume; `none` turns off those of the stack",
+    )
+    .of(ValueType::Keys(BACKUP)),
 ];
 
 pub(super) const OF_VOLUME: &[Key] = &[
@@ -38,6 +44,10 @@ const BACKUP: &[Key] = &[
     honoured("to", "The name of the target; by default the first one that was added"),
     honoured("keep", "Which backups are kept; `10 24h 7d 4w 6m` by default"),
     honoured("before", "A command that runs in the task before each backup"),
+    honoured(
+        "command",
+        "Only for a volume: a command in the task whose output is saved in place of the files",
+    ),
 ];
 
 const ROUTE: &[Key] = &[

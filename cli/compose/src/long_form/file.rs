@@ -121,7 +121,8 @@ fn declared(node: &mut Node, options: LoadOptions<'_>) {
         entries.extend(name);
     }
     // A volume of this kind is a directory of the node.
-    let is_local = options.caller.dialect == Dialect::Compose && node.text_at("driver") == Some("local");
+    let is_local =
+        options.caller.dialect == Dialect::Compose && matches!(node.text_at("driver"), None | Some("local"));
     if let Some(driver) = node.get_mut("driver_opts").filter(|_| is_local)
         && driver.text_at("o") == Some("bind")
     {

@@ -36,6 +36,8 @@ fn the_services_that_mount_a_volume_get_its_policy() {
 #[test]
 fn what_is_wrong_with_a_policy_is_said() {
     for (own, said) in [
+        ("{backup: {before: a, command: b}}", "use one of them"),
+        ("{backup: {command: ''}}", "is empty"),
         ("{backup: sometimes}", "not a schedule"),
         ("{backup: {keep: forever}}", "not a retention"),
         ("{backup: {to: 's3://host/bucket'}}", "not the name of a backup target"),
@@ -47,5 +49,22 @@ fn what_is_wrong_with_a_policy_is_said() {
     ] {
         let error = format!("{:?}", World::default().load(&[&file(own)]).map(drop).unwrap_err());
         assert!(error.replace('\\', "").contains(said), "{own}: {error}");
+    }
+}
+
+#[test]
+fn a_service_gets_the_backup_of_the_stack_unless_it_has_its_own() {
+    let file = "x-skep: {backup: daily}\nservices:\n  a: {image: a}\n  b: {image: a, x-skep: {backup: hourly}}\n  \
+                c: {image: a, x-skep: {backup: none}}\n  d: {image: a, deploy: {mode: global}}\n";
+    let services = World::default().load(&[file]).unwrap().spec.services;
+    let schedules = services.iter().map(|it| Some(it.policy_for_all_data()?.backup.as_ref()?.cron.as_str()));
+    assert_eq!(Vec::from_iter(schedules), [Some("@daily"), Some("@hourly"), None, None]);
+    for (right, wrong, said) in [
+        ("daily", "{before: x}", "every service"),
+        ("hourly", "{command: x}", "one volume"),
+        ("global}", "global}, x-skep: {backup: daily}", "global service"),
+    ] {
+        let error = World::default().load(&[&file.replace(right, wrong)]).unwrap_err();
+        assert!(format!("{error:?}").contains(said), "{error:?}");
     }
 }

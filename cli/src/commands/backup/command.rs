@@ -3,11 +3,13 @@
 use clap::Subcommand;
 use skep_client::{Client, Failure};
 
-use super::{ls, now, rm, target, unlock, verify};
+use super::{cat, ls, now, rm, status, target, unlock, verify};
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub(crate) enum Command {
+    /// Print a backup that is the output of a command.
+    Cat(cat::Cat),
     /// List backups.
     #[command(alias = "list")]
     Ls(ls::Ls),
@@ -16,6 +18,8 @@ pub(crate) enum Command {
     /// Remove backups.
     #[command(alias = "remove")]
     Rm(rm::Rm),
+    /// Show what would be lost if a node died now.
+    Status(status::Status),
     /// Manage the buckets and directories that backups go to.
     #[command(subcommand)]
     Target(target::Command),
@@ -28,9 +32,11 @@ pub(crate) enum Command {
 impl Command {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         match self {
+            Self::Cat(cat) => cat.run(client).await,
             Self::Ls(ls) => ls.run(client).await,
             Self::Now(now) => now.run(client).await,
             Self::Rm(rm) => rm.run(client).await,
+            Self::Status(status) => status.run(client).await,
             Self::Target(command) => command.run(client).await,
             Self::Unlock(unlock) => unlock.run(client).await,
             Self::Verify(verify) => verify.run(client).await,

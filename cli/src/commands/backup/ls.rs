@@ -101,6 +101,7 @@ fn row(repository: &BackupRepository, backup: &Backup) -> Row {
         ("Size", decimal_size(backup.size)),
         ("Files", backup.files.to_string()),
         ("Manual", backup.manual.to_string()),
+        ("Dump", backup.dump.to_string()),
         ("First", backup.first.to_string()),
         ("History", backup.data_id.get(..8).unwrap_or(if is_volume { "unknown" } else { "" }).to_owned()),
         ("SwarmID", backup.swarm_id.clone()),

@@ -8,6 +8,7 @@ use skep_client::{Client, Failure, Nothing};
 use skep_model::limits;
 use skep_rest::{BackupStatus, BackupTarget, SwarmVolume, VolumeOperation, VolumeRequest};
 
+use super::status::{path_of, places};
 use crate::commands::volume::operation::path;
 use crate::progress::volume::{VOLUME_POLL, amount, swarm_volumes};
 use crate::progress::{ProgressDisplay, get_patiently};
@@ -43,6 +44,9 @@ impl Now {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let (mut errors, mut asked) = (Vec::new(), BTreeSet::new());
         let (volumes, mut groups) = (self.settled_volumes(client).await?, BTreeSet::new());
+        if self.volumes.is_empty() {
+            warn_of_unscheduled(&volumes);
+        }
         for chosen in self.chosen(&volumes) {
             // One request saves all volumes of a group that have a schedule.
             let found =
@@ -109,7 +113,7 @@ impl Now {
     /// Replicas that share a volume on one node count once.
     fn chosen(&self, all: &[SwarmVolume]) -> BTreeSet<Chosen> {
         let is_wanted = |own: &&SwarmVolume| match self.volumes.is_empty() {
-            true => own.pending || own.protection.as_ref().is_some_and(|it| !it.schedule.is_empty()),
+            true => is_scheduled(own),
             false => self.volumes.contains(&own.name) && self.slot.is_none_or(|slot| slot == own.slot),
         };
         let mut lowest = BTreeMap::<(&String, &String), u32>::new();
@@ -142,6 +146,7 @@ impl Now {
             let line = |(name, status): (&String, &BackupStatus)| match (status.in_progress, status.failed) {
                 (true, _) => format!("{name}: saving{}", amount(status.done_bytes, status.total_bytes)),
                 (false, true) => format!("{name}: failed"),
+                (false, false) if status.empty => format!("{name}: saved, but it is empty"),
                 (false, false) => format!("{name}: saved"),
             };
             display.show_lines(all.iter().map(line).collect())?;
@@ -160,6 +165,24 @@ impl Now {
             }
             tokio::time::sleep(VOLUME_POLL).await;
         }
+    }
+}
+
+fn is_scheduled(volume: &SwarmVolume) -> bool {
+    volume.pending || volume.protection.as_ref().is_some_and(|it| !it.schedule.is_empty())
+}
+
+fn warn_of_unscheduled(all: &[SwarmVolume]) {
+    let skipped =
+        places(all).into_iter().filter(|(volume, users)| !users.is_empty() && !is_scheduled(volume));
+    let names: BTreeSet<String> = skipped
+        .map(|(volume, users)| format!("{} of {}", path_of(volume).unwrap_or(&volume.name), users[0]))
+        .collect();
+    if !names.is_empty() {
+        let names = Vec::from_iter(names).join(", ");
+        crate::output::warning(&format!(
+            "WARNING: this data has no backup schedule: {names}. See \"skep backup status\""
+        ));
     }
 }
 

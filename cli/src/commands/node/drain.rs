@@ -170,6 +170,8 @@ fn way_out(volume: &SwarmVolume) -> String {
         format!("  skep volume failover {name}")
     } else if own.backup.last_success.is_empty() {
         format!("  {name} has neither a copy nor a backup")
+    } else if own.backup.dump {
+        format!("  {name} has only dumps: remove the node, then load one with \"skep backup cat\"")
     } else {
         format!("  skep volume restore {name}")
     }

@@ -40,6 +40,11 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
             (true, _) if has_copy => {
                 format!("{service}.{slot} starts from its newest copy or backup, WITHOUT the writes since")
             }
+            (true, _) if has_backup && protection.backup.dump => {
+                format!(
+                    "{service}.{slot} starts EMPTY on another node: load its dump with \"skep backup cat\""
+                )
+            }
             (true, _) if has_backup => {
                 format!("{service}.{slot} starts from its last backup, WITHOUT the writes since")
             }

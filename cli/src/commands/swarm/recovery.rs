@@ -72,15 +72,11 @@ impl Recovery {
                 "The volumes of a node that is lost are recovered when you remove it: skep node rm --force HOST",
             );
         }
-        let earlier = swarm_volumes(client)
-            .await?
-            .into_iter()
-            .filter_map(|it| Some(it.protection?.operation?.id))
-            .collect();
+        let before = swarm_volumes(client).await?;
         for node in client.get::<Vec<Node>>("/nodes").await?.into_iter().filter(|node| node.id != own) {
             let _: Nothing = client.delete(&format!("/nodes/{}?force=1", node.id)).await?;
         }
-        volumes_restored(client, &earlier).await
+        volumes_restored(client, &before).await
     }
 
     async fn download(&self) -> Result<SavedSwarm, Failure> {
@@ -110,10 +106,19 @@ impl Recovery {
     }
 }
 
-/// Waits until each volume that has a backup is back, or cannot be. `earlier` are the operations of the old swarm.
-async fn volumes_restored(client: &Client, earlier: &BTreeSet<String>) -> Result<(), Failure> {
+/// Waits until each volume that has a backup, or a copy on this host, is back, or cannot be. `before` are those of the old swarm.
+async fn volumes_restored(client: &Client, before: &[SwarmVolume]) -> Result<(), Failure> {
+    let protected = || before.iter().filter_map(|volume| Some((&volume.name, volume.protection.as_ref()?)));
+    let earlier: BTreeSet<String> =
+        protected().filter_map(|(_, own)| Some(own.operation.as_ref()?.id.clone())).collect();
+    let dumped: BTreeSet<String> =
+        protected().filter(|(_, own)| own.backup.dump).map(|(name, _)| name.clone()).collect();
     let is_saved = |volume: &SwarmVolume| {
-        volume.in_use && volume.protection.as_ref().is_some_and(|own| !own.backup.last_success.is_empty())
+        let Some(own) = volume.protection.as_ref().filter(|_| volume.in_use) else { return false };
+        let has_files = !own.backup.last_success.is_empty() && !own.backup.dump;
+        let has_failed_over =
+            own.operation.as_ref().is_some_and(|it| it.kind == "failover" && !earlier.contains(&it.id));
+        has_files || has_failed_over || own.copies.iter().any(|copy| !copy.time.is_empty())
     };
     let (mut display, mut idle) = (ProgressDisplay::new(false), 0);
     loop {
@@ -130,7 +135,9 @@ async fn volumes_restored(client: &Client, earlier: &BTreeSet<String>) -> Result
         let left: Vec<_> = protections().filter(|(volume, _)| volume.node_state == "removed").collect();
         idle = if left.iter().any(|(_, own)| active(own).is_some()) { 0 } else { idle + 1 };
         if left.is_empty() || idle > LOOKS_PATIENT {
-            all.iter().filter(|volume| !is_saved(volume) && volume.slot > 0).for_each(warn_of_missing);
+            all.iter()
+                .filter(|volume| !is_saved(volume) && volume.slot > 0)
+                .for_each(|it| warn_of_missing(it, &dumped));
             let reasons: Vec<String> =
                 left.iter().filter_map(|(_, own)| own.problems.first().cloned()).collect();
             let text = format!(
@@ -143,9 +150,17 @@ async fn volumes_restored(client: &Client, earlier: &BTreeSet<String>) -> Result
     }
 }
 
-fn warn_of_missing(SwarmVolume { name, service, slot, in_use, protection, .. }: &SwarmVolume) {
+fn warn_of_missing(
+    SwarmVolume { name, service, slot, in_use, protection, .. }: &SwarmVolume,
+    dumped: &BTreeSet<String>,
+) {
     let is_scheduled = protection.as_ref().is_some_and(|own| !own.schedule.is_empty());
     let outcome = match in_use {
+        true if dumped.contains(name) => {
+            format!(
+                "its backups are dumps, so {service}.{slot} starts with an EMPTY one. Load a dump with \"skep backup cat ID\""
+            )
+        }
         true if is_scheduled => {
             format!("its first backup had not been made, so {service}.{slot} starts with an empty one")
         }

@@ -3,7 +3,7 @@
 use clap::Subcommand;
 use skep_client::{Client, Failure};
 
-use super::{cancel, create, failover, inspect, ls, move_to, prune, rename, restore, rm};
+use super::{cancel, create, failover, inspect, keep, ls, move_to, prune, rename, restore, rm};
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
@@ -16,6 +16,8 @@ pub(crate) enum Command {
     Failover(failover::Failover),
     /// Display detailed information on one or more volumes.
     Inspect(inspect::Inspect),
+    /// Go on with a volume that is behind its copy.
+    Keep(keep::Keep),
     /// List volumes.
     #[command(alias = "list")]
     Ls(ls::Ls),
@@ -37,6 +39,7 @@ impl Command {
         match self {
             Self::Cancel(cancel) => cancel.run(client).await,
             Self::Failover(failover) => failover.run(client).await,
+            Self::Keep(keep) => keep.run(client).await,
             Self::Move(move_to) => move_to.run(client).await,
             Self::Restore(restore) => restore.run(client).await,
             Self::Create(create) => create.run(client).await,

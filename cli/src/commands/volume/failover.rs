@@ -8,7 +8,8 @@ use super::operation::OperationFlags;
 use crate::output;
 use crate::progress::volume::swarm_volumes;
 
-/// Start the tasks of a volume whose node is down from its newest copy. What was written after that copy is not in it.
+/// Start the tasks of a volume from its newest copy, because its node is down or it is behind that copy.
+/// What was written after that copy is not in it.
 /// Make sure that the old node is off, unless the volume has "failover: auto".
 #[derive(Debug, Args)]
 pub(crate) struct Failover {

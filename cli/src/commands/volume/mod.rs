@@ -5,6 +5,7 @@ mod command;
 mod create;
 mod failover;
 mod inspect;
+mod keep;
 mod ls;
 mod move_to;
 pub(super) mod operation;

@@ -1,4 +1,4 @@
-//! What `skep volume move`, `failover` and `restore` have in common.
+//! What the commands about a volume of the swarm have in common.
 
 use clap::Args;
 use skep_client::{Client, Failure, Query};
@@ -22,6 +22,31 @@ pub(crate) struct OperationFlags {
     /// Suppress progress output.
     #[arg(short, long)]
     quiet: bool,
+}
+
+/// The arguments of commands that take effect at once.
+#[derive(Debug, Args)]
+pub(crate) struct ChosenVolume {
+    /// Slot of the replica that has the volume, if several have one of this name.
+    #[arg(long, value_name = "NUMBER")]
+    slot: Option<u32>,
+    /// The node whose volume is meant, if several have one of this name.
+    #[arg(long, value_name = "NODE")]
+    from: Option<String>,
+    /// Name of the volume.
+    volume: String,
+}
+
+impl ChosenVolume {
+    pub(super) async fn request(self, client: &Client, verb: &str) -> Result<(), Failure> {
+        let request = VolumeRequest {
+            slot: self.slot,
+            from: self.from.unwrap_or_default(),
+            ..VolumeRequest::default()
+        };
+        let _: VolumeOperation = client.post(&path(&self.volume, verb), &request).await?;
+        output::line(self.volume)
+    }
 }
 
 /// The path of a call on a volume of the swarm.

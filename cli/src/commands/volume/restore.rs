@@ -27,7 +27,7 @@ pub(crate) struct Restore {
     /// With --as: restore only this file or directory, given from the top of the volume.
     #[arg(long, value_name = "PATH", requires = "new_name")]
     path: Option<String>,
-    /// The node for a volume that does not exist yet.
+    /// The node to restore it on; its tasks follow. By default the one that has it.
     #[arg(long, value_name = "NODE")]
     node: Option<String>,
     /// The backup target; by default the volume's own.
@@ -72,6 +72,7 @@ fn warn_of_others(all: &[SwarmVolume], volume: &str, chosen: &[String]) {
     let warnings = others.filter_map(|(other, of)| {
         let is_lost = matches!(other.node_state.as_str(), "down" | "removed");
         let outcome = match (is_lost, of.backup.last_success.is_empty()) {
+            (_, false) if of.backup.dump => "has only dumps, and is not restored: see \"skep backup cat\"",
             (false, true) => return None,
             (false, false) => "is not restored; name it too if they belong together",
             (true, false) => "is restored too, because its node is down",

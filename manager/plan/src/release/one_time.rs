@@ -87,7 +87,7 @@ fn serves_nobody(view: &View, spec: &ServiceSpec) -> bool {
         || view.services().flat_map(|other| &other.spec.depends_on).any(|it| it.service == spec.name);
     let is_server = !spec.endpoint.ports.is_empty()
         || !spec.routes.is_empty()
-        || !spec.volume_policies.is_empty()
+        || spec.volume_policies.iter().any(|policy| !policy.is_for_all_data())
         || spec.task.container.health.is_some();
     spec.follows_compose() && !is_server && !is_needed()
 }

@@ -3,7 +3,7 @@
 use skep_model::{Availability, Node, NodeId, NodeState, TaskError, Volume};
 use skep_store::View;
 
-use super::groups::is_recoverable;
+use super::groups::{is_recoverable, newer_copy};
 
 /// The node with all this data; none if the list is empty.
 ///
@@ -24,6 +24,9 @@ pub(crate) fn home_of(view: &View, bindings: &[Volume]) -> Result<Option<NodeId>
         };
         if is_missing(node, record) {
             return Err(TaskError::VolumeMissing { volume: name.clone(), host: host.clone() });
+        }
+        if let Some(reason) = view.group_of(record.node, name).and_then(|group| newer_copy(view, group)) {
+            return Err(reason);
         }
     }
     let is_there = |record: &Volume| view.node(record.node).is_some_and(|node| node.may_be_there());

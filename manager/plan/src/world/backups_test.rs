@@ -1,15 +1,16 @@
-//! Tests which volumes a backup reads, and what happens when their target changes.
+//! Tests which volumes a backup reads, what it costs, and what happens when their target changes.
 
 use std::time::Duration;
 
 use skep_model::{
-    BackupTarget, Change, Mount, ObjectKey, Retention, ServiceSpec, Timestamp, VolumePolicy, VolumeStep,
+    BackupTarget, Change, Mount, ObjectKey, OrderReport, Retention, ServiceSpec, SnapshotCost, Timestamp,
+    VolumePolicy, VolumeStep,
 };
 
 use super::fixture::World;
-use super::groups_test::hourly;
+use super::groups_test::{copies, hourly};
 use super::volumes_test::db;
-use crate::groups::{Request, protection};
+use crate::groups::{Request, protection, unsaved_data};
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -85,5 +86,95 @@ fn a_snapshot_has_only_the_volumes_that_are_saved_or_copied() {
         world.request(Request::Backup(String::new())).unwrap();
         world.go_to(Some(VolumeStep::Backup));
         assert_eq!(world.group().order.as_ref().unwrap().volumes, expected);
+    }
+}
+
+#[test]
+fn copies_go_on_during_a_long_backup() {
+    let mut world = World::with_generations(&["data"], VolumePolicy { copies: 1, ..hourly() });
+    world.order_ends("");
+    world.wait(MINUTE / 2);
+    world.wait(MINUTE / 2);
+    assert!(world.step() == Some((VolumeStep::Backup, 1)) && world.group().extra_copy.is_none());
+    for _ in 0..3 {
+        world.wait(MINUTE);
+        assert_eq!(world.duties_of(1).orders.len(), 2);
+        world.order_ends_with(OrderReport::default());
+        assert_eq!(
+            (world.group().copies[0].taken_at, world.step()),
+            (world.now, Some((VolumeStep::Backup, 1)))
+        );
+    }
+    world.wait(MINUTE);
+    world.request(Request::Move(None)).unwrap();
+    assert_eq!(world.duties_of(1).orders.len(), 1);
+}
+
+fn after_snapshot(policy: VolumePolicy, cost: SnapshotCost) -> World {
+    let mut world = World::with_generations(&["data"], policy);
+    world.order_ends_with(OrderReport { cost: Some(cost), ..OrderReport::default() });
+    world
+}
+
+#[test]
+fn long_freezes_make_copies_rarer_unless_the_user_relies_on_their_period() {
+    let insisting = VolumePolicy { every: Some(MINUTE), ..copies(1, false) };
+    for (policy, minutes, said) in
+        [(copies(1, false), 2, "less often"), (insisting, 1, "2 %"), (copies(1, true), 1, "2 %")]
+    {
+        let mut world = after_snapshot(policy, SnapshotCost { frozen_ms: 2400, ..SnapshotCost::default() });
+        assert!(world.volume_problems().contains(said));
+        world.wait(minutes * MINUTE - MINUTE / 60);
+        assert_eq!(world.step(), None);
+        world.wait(MINUTE / 60);
+        assert_eq!(world.step(), Some((VolumeStep::Copy, 1)));
+    }
+}
+
+#[test]
+fn the_limits_of_snapshots_are_reported_before_they_are_reached() {
+    let problems = |frozen_ms, free_bytes| {
+        after_snapshot(copies(1, false), SnapshotCost { frozen_ms, used_bytes: 100, free_bytes })
+            .volume_problems()
+    };
+    assert_eq!(problems(1200, 50), "[]");
+    assert!(
+        problems(2501, 50).contains("half of freeze_limit")
+            && problems(1, 49).contains("running out of room")
+    );
+}
+
+#[test]
+fn a_dump_needs_no_snapshot_and_is_never_put_in_place_of_the_files() {
+    let mut policy = hourly();
+    policy.backup.as_mut().unwrap().command = vec!["pg_dump".into()];
+    let mut world = World::with_generations(&["data"], policy);
+    world.wait(MINUTE);
+    let order = world.group().order.clone().unwrap();
+    assert!(order.backups[0].is_dump() && order.volumes.is_empty() && order.data[0].id.is_known());
+    world.order_ends("");
+    world.remove_node(1);
+    world.work();
+    assert!(world.view().volume_groups().all(|group| group.operation.is_none()));
+    assert!(world.running() == 1 && world.warnings()[0].contains("empty"));
+}
+
+#[test]
+fn the_backup_of_a_service_covers_all_its_directories_and_names_the_rest() {
+    let policy = VolumePolicy { volume: VolumePolicy::ALL_DATA.into(), ..hourly() };
+    let mut world = World::with_generations(&["data", "file", "media"], policy);
+    world.change_node(1, |node| node.description.data.as_mut().unwrap().volumes[1].is_file = true);
+    world.wait(MINUTE);
+    assert_eq!(world.group().order.as_ref().unwrap().volumes, ["data", "media"]);
+    assert!(matches!(&unsaved_data(&world.view())[..], [only] if only.cause.contains("single file")));
+}
+
+#[test]
+fn unsaved_data_is_named_only_beside_an_empty_backup() {
+    let mut world = World::with_generations(&["data", "real"], hourly());
+    for (empty, named) in [(vec!["data".into()], true), (Vec::new(), false)] {
+        world.wait(60 * MINUTE);
+        world.order_ends_with(OrderReport { empty, ..OrderReport::default() });
+        assert_eq!(unsaved_data(&world.view()).iter().any(|it| it.failed.contains("data in real")), named);
     }
 }

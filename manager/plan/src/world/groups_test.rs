@@ -411,7 +411,8 @@ fn the_volumes_of_a_task_are_saved_from_one_snapshot_and_can_be_restored_togethe
     world.work();
     assert!(world.group().volumes.iter().all(|volume| volume.backup.succeeded_at == world.now));
     let restore = |other: &str| Request::Restore {
-        place: places[0].clone(),
+        place: places[0].clone().into(),
+        to: None,
         at: Timestamp::NEVER,
         others: vec![other.into()],
     };

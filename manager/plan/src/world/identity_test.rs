@@ -20,7 +20,7 @@ fn volume(name: &str, history: u64) -> NodeVolume {
     NodeVolume { name: name.into(), id: DataId { history, branch: 0 }, ..NodeVolume::default() }
 }
 
-fn mounting(name: &str, volumes: &[&str], policy: Option<VolumePolicy>) -> ServiceSpec {
+pub(super) fn mounting(name: &str, volumes: &[&str], policy: Option<VolumePolicy>) -> ServiceSpec {
     let mut spec =
         ServiceSpec { name: name.into(), volume_policies: policy.into_iter().collect(), ..spec(1) };
     let mount =
@@ -48,7 +48,7 @@ impl World {
     }
 
     /// The service runs on the first node, which has reported these volumes.
-    fn running_on(volumes: &[&str], policy: Option<VolumePolicy>) -> Self {
+    pub(super) fn running_on(volumes: &[&str], policy: Option<VolumePolicy>) -> Self {
         let mut world = Self::identified();
         world.deploy(mounting("web", volumes, policy));
         world.work();
@@ -171,7 +171,7 @@ fn the_first_backup_follows_the_deployment_and_a_recovery_does_not_undo_a_restor
     let (ruined, old) = (world.now, world.group().volumes[0].data);
     world.go_to(None);
     let place = BackupPlace { history: 1, until: good, ..first };
-    world.request(Request::Restore { place, at: good, others: Vec::new() }).unwrap();
+    world.request(Request::Restore { place: place.into(), to: None, at: good, others: Vec::new() }).unwrap();
     world.go_to(None);
     world.remove_node(1);
     let place = world.group().order.clone().unwrap().backups.remove(0);

@@ -8,6 +8,7 @@ mod comeback_test;
 mod compose_test;
 mod deploy_test;
 mod fixture;
+mod generations_test;
 mod global_test;
 mod groups_test;
 mod handover_test;

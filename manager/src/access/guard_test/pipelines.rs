@@ -213,7 +213,7 @@ async fn only_the_anonymous_volumes_of_a_disposable_stack_go_with_it() {
         NodeVolume { name, owner, ..NodeVolume::default() }
     });
     let mut node = Node::clone(admin.view().nodes().next().unwrap());
-    node.description.data = Some(NodeData { volumes: volumes.into(), removed: Vec::new() });
+    node.description.data = Some(NodeData { volumes: volumes.into(), ..NodeData::default() });
     writer.write(Transaction { changes: vec![Change::Update(node.into())] }).await.unwrap();
     admin.change_grants("pr-*", &[Grant::disposable()], &[]).await.unwrap();
     let deleted = |stack| {

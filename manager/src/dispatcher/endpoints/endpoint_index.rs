@@ -135,6 +135,7 @@ impl Pages {
             outdated = self.all();
             self.concerned.tell_everything();
         }
+        self.concerned.note_holders(&self.view);
         outdated.widen(&self.view);
         self.look_at(&outdated);
     }

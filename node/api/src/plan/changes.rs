@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use skep_model::{MountKind, Retention, ServiceSpec};
+use skep_model::{MountKind, Retention, ServiceSpec, VolumePolicy};
 use skep_rest::{Setting, SettingChange};
 use skep_store::View;
 
@@ -62,9 +62,14 @@ fn danger(
             (!mounts.iter().any(|it| data(after, &it.target).as_ref() == Some(&old)))
                 .then(|| format!("Tasks no longer see the data in {old}.{}", empty.unwrap_or_default()))
         }
+        "x-skep.backup" if is_gone && *item == *VolumePolicy::ALL_DATA => {
+            Some("Its data gets no more backups, except for volumes that have their own.".into())
+        }
         "x-skep.backup" if is_gone => Some(format!("Volume {item} gets no more backups.")),
         "x-skep.backup.keep" if keep(before?, item)?.has_more_than(&keep(after, item)?) => {
-            Some(format!("The next backup of volume {item} may remove older ones that are kept now."))
+            let data =
+                if *item == *VolumePolicy::ALL_DATA { "its data".into() } else { format!("volume {item}") };
+            Some(format!("The next backup of {data} may remove older ones that are kept now."))
         }
         "x-skep.copies" if is_gone && after.named_volumes().any(|it| it.1.name == *item) => {
             Some(format!("The copies of volume {item} on other nodes are deleted."))

@@ -19,7 +19,7 @@ pub(super) fn describe(view: &View, service: &Service, step: &mut PlanStep) {
     step.notes.extend(written_anonymous(view, service));
     for name in written_volumes(service) {
         let policy = spec.volume_policy(service.id, 1, &name);
-        let backup = policy.and_then(|policy| policy.backup.as_ref());
+        let backup = spec.backup_policy(service.id, 1, &name);
         if backup.is_none() && policy.is_none_or(|policy| policy.copies == 0) {
             step.notes
                 .push(format!("Volume {name} has neither backups nor copies: it is lost with its node."));
@@ -38,7 +38,16 @@ pub(crate) fn missing_targets(view: &View, service: &Service) -> Vec<String> {
     let sentence = |name| {
         format!("Volume {name} gets no backups until its target exists: see \"skep backup target add\".")
     };
-    written_volumes(service).into_iter().filter(lacks_target).map(sentence).collect()
+    let mut sentences: Vec<String> =
+        written_volumes(service).into_iter().filter(lacks_target).map(sentence).collect();
+    let of_service = service.spec.policy_for_all_data().and_then(|policy| policy.backup.as_ref());
+    if of_service.is_some_and(|backup| view.backup_target(&backup.target).is_none()) {
+        let name = &service.spec.name;
+        sentences.push(format!(
+            "Service {name} gets no backups until its target exists: see \"skep backup target add\"."
+        ));
+    }
+    sentences
 }
 
 fn written_volumes(service: &Service) -> BTreeSet<String> {

@@ -29,6 +29,7 @@ pub(crate) fn shown(view: &View, now: Timestamp, node: NodeId, name: &str) -> Op
         copies_wanted: judged.copies_wanted,
         copies: copies.collect(),
         auto_failover: judged.auto_failover,
+        frozen_ms: group.cost.frozen_ms,
         leaving: group.draining,
         operation: group.operation.as_ref().map(|own| operation(view, group, own)),
         problems: judged

@@ -1,7 +1,7 @@
 //! Cuts files into blobs at places that depend on their content, so that an insertion changes only one or two.
 
 use std::fs::File;
-use std::io;
+use std::io::{self, Read};
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 
@@ -9,7 +9,7 @@ use fastcdc::v2020::{FastCDC, Normalization};
 use rustix::fs::{SeekFrom, seek};
 use rustix::io::Errno;
 
-use crate::format::{HOLE_MIN, Hole};
+use crate::format::{Cipher, HOLE_MIN, Hole};
 
 const BLOB_MIN: usize = 256 << 10;
 const BLOB_AVERAGE: usize = 1 << 20;
@@ -34,6 +34,41 @@ impl Chunker {
     pub(super) fn cut<'a>(&'a mut self, file: &'a File, size: u64) -> Chunks<'a> {
         Chunks { chunker: self, file, size, read: 0, buffered: 0..0, hole: 0..0 }
     }
+}
+
+/// The blobs of a stream whose length is not known.
+pub(super) struct StreamChunks<'a> {
+    stream: &'a mut dyn Read,
+    seed: u64,
+    buffer: Vec<u8>,
+}
+
+impl<'a> StreamChunks<'a> {
+    pub(super) fn new(stream: &'a mut dyn Read, seed: u64) -> Self {
+        Self { stream, seed, buffer: Vec::with_capacity(BLOB_MAX) }
+    }
+
+    pub(super) fn next(&mut self) -> io::Result<Option<Vec<u8>>> {
+        let missing = BLOB_MAX - self.buffer.len();
+        self.stream.take(missing as u64).read_to_end(&mut self.buffer)?;
+        let length = first_blob_bytes(&self.buffer, self.seed);
+        let blob = self.buffer[..length].to_vec();
+        self.buffer.drain(..length);
+        Ok((length > 0).then_some(blob))
+    }
+}
+
+pub(super) fn seed(cipher: &Cipher) -> u64 {
+    u64::from_le_bytes(cipher.derive(b"chunker"))
+}
+
+fn first_blob_bytes(bytes: &[u8], seed: u64) -> usize {
+    if bytes.len() <= BLOB_MIN {
+        return bytes.len();
+    }
+    let cutter =
+        FastCDC::with_level_and_seed(bytes, BLOB_MIN, BLOB_AVERAGE, BLOB_MAX, Normalization::Level2, seed);
+    cutter.cut(0, bytes.len()).1
 }
 
 pub(super) struct Chunks<'a> {
@@ -65,14 +100,7 @@ impl Chunks<'_> {
             self.fill()?;
         }
         let bytes = &self.chunker.buffer[self.buffered.clone()];
-        let length = if bytes.len() <= BLOB_MIN {
-            bytes.len()
-        } else {
-            let (level, seed) = (Normalization::Level2, self.chunker.seed);
-            FastCDC::with_level_and_seed(bytes, BLOB_MIN, BLOB_AVERAGE, BLOB_MAX, level, seed)
-                .cut(0, bytes.len())
-                .1
-        };
+        let length = first_blob_bytes(bytes, self.chunker.seed);
         self.buffered.start += length;
         Ok(Some(Chunk::Data(&bytes[..length])))
     }

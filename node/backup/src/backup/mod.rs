@@ -3,6 +3,7 @@
 
 mod chunker;
 mod describe;
+mod dump;
 mod parent;
 mod run;
 mod saver;

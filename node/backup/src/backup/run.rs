@@ -8,10 +8,10 @@ use rustix::fs::{AtFlags, CWD, FileType, statat};
 use skep_files::{Cursor, Walk, WalkEvent};
 
 use super::saver::{Saver, store};
-use super::walk::Walker;
-use crate::format::{SnapshotRecord, Summary, TEXT_BYTES, TEXTS, Time};
+use super::walk::{WalkResult, Walker};
+use crate::format::{Id, SnapshotRecord, Summary, TEXT_BYTES, TEXTS, Time};
 use crate::parallel::pipeline;
-use crate::repository::{Folder, Index, Lock, Packer, Snapshots, StoredSnapshot};
+use crate::repository::{Files, Folder, Index, Lock, Packer, Snapshots, StoredSnapshot};
 use crate::tags::history_in;
 use crate::{Error, Progress, Repository, Result, Snapshot};
 
@@ -26,7 +26,7 @@ pub struct SnapshotMetadata {
 }
 
 impl SnapshotMetadata {
-    fn checked_name(&self) -> Result<CString> {
+    pub(super) fn checked_name(&self) -> Result<CString> {
         let mut texts = self.tags.iter().chain([&self.hostname, &self.name]);
         if self.tags.len() > TEXTS || texts.any(|text| text.len() >= TEXT_BYTES) {
             return Err(Error::Invalid(format!(
@@ -53,6 +53,13 @@ pub struct Upload {
     added_bytes: u64,
 }
 
+impl Upload {
+    /// Of its files.
+    pub fn size_bytes(&self) -> u64 {
+        self.record.summary.as_ref().map_or(0, |summary| summary.total_bytes_processed)
+    }
+}
+
 impl std::fmt::Debug for Upload {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         out.debug_struct("Upload").field("added_bytes", &self.added_bytes).finish_non_exhaustive()
@@ -77,9 +84,21 @@ impl Repository {
         let name = about.checked_name()?;
         let open =
             || Cursor::open(CWD, source).map_err(|error| Error::local("open", source.display(), error));
-        let (cursor, backup_start) = (open()?, Time(Timestamp::now()));
+        let cursor = open()?;
         progress.start(measure(open()?, progress)?);
+        self.upload_with(about, progress, |files, index, saver, parent| {
+            Walker::new(files, index, saver, cursor).run(name, parent)
+        })
+    }
 
+    /// `read` saves the blobs and trees. It gets the tree of the previous backup.
+    pub(super) fn upload_with(
+        &self,
+        about: &SnapshotMetadata,
+        progress: &Progress,
+        read: impl for<'a> FnOnce(Files<'a>, &'a Index, Saver<'a>, Option<Id>) -> Result<WalkResult>,
+    ) -> Result<Upload> {
+        let backup_start = Time(Timestamp::now());
         let (lock, files) = (Lock::shared(self, progress)?, self.files(progress));
         let paths = vec![format!("/{}", about.name)];
         let parent = Snapshots::load(files)?.whole.into_iter().rfind(|stored| {
@@ -90,8 +109,12 @@ impl Repository {
         let walked = pipeline(
             |batch| store(files, &packer, batch),
             |submit| {
-                let walker = Walker::new(files, &index, Saver::new(&index, submit), cursor);
-                walker.run(name, parent.as_ref().map(|parent| parent.record.tree))
+                read(
+                    files,
+                    &index,
+                    Saver::new(&index, submit),
+                    parent.as_ref().map(|parent| parent.record.tree),
+                )
             },
         )?;
         let added_bytes = packer.finish()?;

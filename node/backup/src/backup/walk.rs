@@ -9,7 +9,7 @@ use std::os::fd::AsRawFd;
 use rustix::fs::{AtFlags, Dir, FileType, Mode, OFlags, fstat, open, openat, readlinkat, statat};
 use skep_files::Cursor;
 
-use super::chunker::{Chunk, Chunker};
+use super::chunker::{Chunk, Chunker, seed};
 use super::describe;
 use super::parent::Parent;
 use super::saver::Saver;
@@ -20,6 +20,8 @@ use crate::{Error, Progress, Result};
 
 /// A shorter file is read again for each of its hard links, which costs no memory.
 const REMEMBERED_MIN: u64 = 1 << 20;
+/// An id takes 67 bytes in a tree, and the rest of the path needs some room too.
+pub(super) const FILE_BLOBS_MAX: usize = TREES_MAX / 68;
 
 pub(super) struct WalkResult {
     pub(super) tree: Id,
@@ -59,7 +61,7 @@ impl<'a> Walker<'a> {
             progress: files.progress,
             saver,
             trees: Trees::new(files, index),
-            chunker: Chunker::new(u64::from_le_bytes(files.cipher.derive(b"chunker"))),
+            chunker: Chunker::new(seed(files.cipher)),
             cursor,
             trail: WalkPath::default(),
             linked: BTreeMap::new(),
@@ -177,8 +179,7 @@ impl<'a> Walker<'a> {
             };
             content.push(id);
             self.progress.advance(bytes);
-            // An id takes 67 bytes in a tree.
-            if content.len() > TREES_MAX / 67 {
+            if content.len() > FILE_BLOBS_MAX {
                 return Err(failure(io::ErrorKind::FileTooLarge.into()));
             }
         }

@@ -22,22 +22,18 @@ pub struct Pruned {
 }
 
 impl Repository {
-    /// Prunes the snapshots of one history that the retention does not keep. Manual ones stay, and do not count.
+    /// Prunes the snapshots that `counts` selects and the retention does not keep. Manual ones never count.
     ///
     /// # Errors
     /// As [`Self::prune`].
     pub fn apply_retention(
         &self,
         retention: &Retention,
-        history: Option<&str>,
+        counts: &dyn Fn(&Snapshot) -> bool,
         progress: &Progress,
     ) -> Result<Pruned> {
         self.prune(
-            &|all| {
-                retention.expired(
-                    all.iter().filter(|snapshot| !snapshot.is_manual() && snapshot.history() == history),
-                )
-            },
+            &|all| retention.expired(all.iter().filter(|snapshot| !snapshot.is_manual() && counts(snapshot))),
             progress,
         )
     }

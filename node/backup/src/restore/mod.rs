@@ -4,6 +4,7 @@
 
 mod attributes;
 mod content;
+mod dump;
 mod links;
 mod run;
 mod walk;

@@ -35,15 +35,20 @@ impl Repository {
     /// Also if the snapshot has no such path. Symbolic links are not followed.
     pub fn restore_path(&self, id: &str, path: &str, into: &Path, progress: &Progress) -> Result<()> {
         let only: Vec<&str> = path.split('/').filter(|name| !matches!(*name, "" | ".")).collect();
+        self.while_reading(progress, || self.restore_unlocked(id, &only, into, progress))
+    }
+
+    /// Keeps prunes away, but does not wait for one.
+    pub(super) fn while_reading(&self, progress: &Progress, read: impl FnOnce() -> Result<()>) -> Result<()> {
         match Lock::for_reading(self, progress) {
             // Its holder may have died with the data. Every blob is checked, so a running prune can only make this fail.
-            Err(locked @ Error::Locked(_)) => match self.restore_unlocked(id, &only, into, progress) {
+            Err(locked @ Error::Locked(_)) => match read() {
                 Err(error) if error.is_damage() => {
                     Err(Error::other(format!("{error}; perhaps only because {locked}")))
                 }
                 other => other,
             },
-            lock => lock.and_then(|_lock| self.restore_unlocked(id, &only, into, progress)),
+            lock => lock.and_then(|_lock| read()),
         }
     }
 
@@ -110,7 +115,7 @@ fn open_empty(path: &Path) -> io::Result<Cursor> {
 }
 
 /// The directory that was backed up. restic puts as many directories above it as its argument had; none for `.`.
-fn top_directory(trees: &mut Trees<'_>, record: &SnapshotRecord) -> Result<Option<Node>> {
+pub(super) fn top_directory(trees: &mut Trees<'_>, record: &SnapshotRecord) -> Result<Option<Node>> {
     let [path] = record.paths.as_slice() else { return Ok(None) };
     let names: Vec<CString> =
         path.split('/').filter(|name| !name.is_empty()).take(PATH_DEPTH).flat_map(CString::new).collect();

@@ -73,7 +73,7 @@ fn a_worker_backs_up_through_signed_urls_and_restic_reads_it() {
         volume.backup(&repository).unwrap();
         volume.write("goes", "little");
         let id = volume.backup(&repository).unwrap().snapshot.id;
-        assert!(repository.apply_retention(&NEWEST, None, progress).unwrap().freed_bytes > 0);
+        assert!(repository.apply_retention(&NEWEST, &|_| true, progress).unwrap().freed_bytes > 0);
         repository.verify(progress).unwrap();
         assert_eq!(volume.restored(&repository, &id), listing(&volume.source));
         assert_eq!(target.repositories().unwrap(), [ROOT, &sibling]);

@@ -48,12 +48,15 @@ fn a_damaged_pack_is_named_with_its_backup_and_the_next_backup_mends_it() {
             let error = repository.verify(progress).unwrap_err().to_string();
             assert!(error.contains(&path) && error.contains(&format!("restored: {}", &id[..8])), "{error}");
             assert!(matches!(volume.restore(&repository, &id), Err(Error::Damaged(_))));
-            assert!(matches!(repository.apply_retention(&NEWEST, None, progress), Err(Error::Damaged(_))));
+            assert!(matches!(
+                repository.apply_retention(&NEWEST, &|_| true, progress),
+                Err(Error::Damaged(_))
+            ));
 
             let next = volume.backup(&repository).unwrap().snapshot.id;
             assert_eq!(volume.restored(&repository, &next), listing(&volume.source));
             assert_eq!(volume.restored(&repository, &id), listing(&volume.source));
-            repository.apply_retention(&NEWEST, None, progress).unwrap();
+            repository.apply_retention(&NEWEST, &|_| true, progress).unwrap();
             repository.verify(progress).unwrap();
         }
     }
@@ -83,7 +86,7 @@ fn a_lost_index_loses_nothing_and_a_prune_writes_it_again() {
         let error = repository.verify(progress).unwrap_err().to_string();
         assert!(error.contains("index") && error.contains("can still be restored"), "{error}");
         assert_eq!(volume.restored(&repository, &id), listing(&volume.source));
-        repository.apply_retention(&NEWEST, None, progress).unwrap();
+        repository.apply_retention(&NEWEST, &|_| true, progress).unwrap();
         repository.verify(progress).unwrap();
     }
 }
@@ -95,9 +98,11 @@ fn a_damaged_snapshot_stops_pruning_until_it_is_forgotten() {
     let next = volume.backup(&repository).unwrap().snapshot;
     assert_eq!(repository.snapshots().unwrap(), [next]);
     assert!(repository.verify(progress).unwrap_err().to_string().contains(&id));
-    assert!(repository.apply_retention(&NEWEST, None, progress).unwrap_err().to_string().contains(&id[..8]));
+    assert!(
+        repository.apply_retention(&NEWEST, &|_| true, progress).unwrap_err().to_string().contains(&id[..8])
+    );
     repository.forget(&id[..8], progress).unwrap();
-    repository.apply_retention(&NEWEST, None, progress).unwrap();
+    repository.apply_retention(&NEWEST, &|_| true, progress).unwrap();
     repository.verify(progress).unwrap();
 }
 

@@ -64,7 +64,7 @@ fn a_target_that_is_full_read_only_or_unmounted_says_so() {
         // There is no room to repack, but the rest is done.
         let left_by_a_kill = top.join(ROOT).join("tmp/data-0");
         fs::write(&left_by_a_kill, "half").unwrap();
-        assert_eq!(repository.apply_retention(&NEWEST, None, progress).unwrap().kept, 1);
+        assert_eq!(repository.apply_retention(&NEWEST, &|_| true, progress).unwrap().kept, 1);
         assert!(!left_by_a_kill.exists());
         fs::write(top.join("filler"), noise(4, 1 << 20)).unwrap_err();
         assert_eq!(volume.restored(&repository, &id), content);

@@ -74,7 +74,7 @@ fn a_failed_backup_leaves_the_earlier_ones_and_the_next_one_works() {
             assert_eq!(snapshots[1].id, history.newest);
             assert!(result.is_err() || result.is_ok_and(|saved| snapshots[2] == saved.snapshot));
             volume.backup(repository).unwrap();
-            repository.apply_retention(&NEWEST, None, &Progress::default()).unwrap();
+            repository.apply_retention(&NEWEST, &|_| true, &Progress::default()).unwrap();
             repository.verify(&Progress::default()).unwrap();
         },
     );
@@ -84,9 +84,9 @@ fn a_failed_backup_leaves_the_earlier_ones_and_the_next_one_works() {
 fn a_failed_prune_leaves_the_kept_backup_and_the_next_one_finishes() {
     let history = History::new();
     history.with_each_fault(
-        |repository| repository.apply_retention(&NEWEST, None, &Progress::default()),
+        |repository| repository.apply_retention(&NEWEST, &|_| true, &Progress::default()),
         |repository, _| {
-            repository.apply_retention(&NEWEST, None, &Progress::default()).unwrap();
+            repository.apply_retention(&NEWEST, &|_| true, &Progress::default()).unwrap();
             assert_eq!(repository.snapshots().unwrap()[0].id, history.newest);
             let verified = repository.verify(&Progress::default()).unwrap();
             assert!(verified.snapshots == 1 && verified.bytes < 6000, "{verified:?}");

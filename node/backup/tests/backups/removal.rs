@@ -15,7 +15,7 @@ fn manual_backups_stay_and_push_out_no_others() {
         let about = SnapshotMetadata { tags: vec![tag.into()], ..volume.about() };
         repository.backup(&volume.source, &about, progress).unwrap().snapshot.id
     });
-    assert_eq!(repository.apply_retention(&NEWEST, None, progress).unwrap().forgotten, [expired]);
+    assert_eq!(repository.apply_retention(&NEWEST, &|_| true, progress).unwrap().forgotten, [expired]);
 }
 
 #[test]
@@ -55,7 +55,10 @@ fn retention_stays_within_one_history() {
         repository.backup(&volume.source, &about, progress).unwrap().snapshot
     });
     assert_eq!(
-        repository.apply_retention(&NEWEST, last.history(), progress).unwrap().forgotten,
+        repository
+            .apply_retention(&NEWEST, &|it| it.history() == last.history(), progress)
+            .unwrap()
+            .forgotten,
         [expired.id]
     );
 }

@@ -21,10 +21,10 @@ fn restic_checks_and_restores_our_backups_also_after_a_prune() {
 
     fs::remove_file(volume.source.join("passing")).unwrap();
     volume.backup(&repository).unwrap();
-    let pruned = repository.apply_retention(&NEWEST, None, progress).unwrap();
+    let pruned = repository.apply_retention(&NEWEST, &|_| true, progress).unwrap();
     assert!(pruned.freed_bytes >= 2_000_000 && pruned.forgotten.len() == 1 && pruned.kept == 1, "{pruned:?}");
     volume.check_with_restic(&volume.location());
-    assert_eq!(repository.apply_retention(&NEWEST, None, progress).unwrap().freed_bytes, 0);
+    assert_eq!(repository.apply_retention(&NEWEST, &|_| true, progress).unwrap().freed_bytes, 0);
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn we_go_on_after_restic_has_added_and_pruned() {
         assert_eq!(volume.restored(&repository, &theirs.id), listing(&volume.source));
     }
     repository.verify(progress).unwrap();
-    repository.apply_retention(&NEWEST, None, progress).unwrap();
+    repository.apply_retention(&NEWEST, &|_| true, progress).unwrap();
     volume.restic(&location, &["check", "--read-data"]);
 }
 
@@ -76,7 +76,36 @@ fn retention_keeps_what_restic_would_and_small_files_are_merged() {
     let theirs: Vec<&str> =
         groups[0]["remove"].as_array().unwrap().iter().rev().flat_map(|one| one["id"].as_str()).collect();
     let retention = Retention { last: 2, hourly: 3, daily: 5, weekly: 3, monthly: 2, yearly: 3 };
-    assert_eq!(repository.apply_retention(&retention, None, &Progress::default()).unwrap().forgotten, theirs);
+    assert_eq!(
+        repository.apply_retention(&retention, &|_| true, &Progress::default()).unwrap().forgotten,
+        theirs
+    );
     assert_eq!(repository.verify(&Progress::default()).unwrap().packs, 2);
     volume.check_with_restic(&location);
+}
+
+#[test]
+fn a_dump_is_deduplicated_and_restic_reads_it() {
+    let volume = Volume::new();
+    let (repository, progress) = (volume.in_directory(), &Progress::default());
+    let save = |mut bytes: &[u8]| {
+        repository
+            .commit(repository.upload_dump(&mut bytes, &volume.about(), progress).unwrap(), progress)
+            .unwrap()
+    };
+    let first = noise(3, 16 << 20);
+    let second = [&b"shifted"[..], &first].concat();
+    let (whole, saved) = (save(&first), save(&second));
+    assert!(saved.snapshot.is_dump() && saved.added_bytes < whole.added_bytes / 2);
+    let mut read: Vec<u8> = Vec::new();
+    let mut write = |piece| {
+        read.extend(piece);
+        Ok(())
+    };
+    repository.read_dump(&saved.snapshot.id, &mut write, progress).unwrap();
+    assert!(second == read);
+
+    save(b"select 1;");
+    volume.restic(&volume.location(), &["check", "--read-data"]);
+    assert_eq!(volume.restic(&volume.location(), &["dump", "latest", "/db/dump"]), "select 1;");
 }

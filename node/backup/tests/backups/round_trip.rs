@@ -89,7 +89,7 @@ fn a_tree_deeper_than_any_path_comes_back_on_a_small_stack() {
         }
         linkat(CWD, volume.source.join("top"), &cursor, c"bottom", AtFlags::empty()).unwrap();
         let id = volume.backup(&repository).unwrap().snapshot.id;
-        repository.apply_retention(&NEWEST, None, &Progress::default()).unwrap();
+        repository.apply_retention(&NEWEST, &|_| true, &Progress::default()).unwrap();
         let into = volume.restore(&repository, &id).unwrap();
         let mut cursor = Cursor::open(CWD, &into).unwrap();
         (0..DEPTH).for_each(|_| cursor.enter(c"deep").unwrap());
@@ -119,7 +119,7 @@ fn an_emptied_volume_keeps_its_last_backup_with_files() {
     fs::remove_file(volume.source.join("file")).unwrap();
     let [older, newest] = [(); 2].map(|()| volume.backup(&repository).unwrap().snapshot);
     assert_eq!(
-        repository.apply_retention(&NEWEST, None, &Progress::default()).unwrap().forgotten,
+        repository.apply_retention(&NEWEST, &|_| true, &Progress::default()).unwrap().forgotten,
         [older.id]
     );
     assert_eq!(volume.restored(&repository, &newest.id), listing(&volume.source));
@@ -136,7 +136,7 @@ fn backups_can_run_side_by_side() {
             scope.spawn(move || repository.backup(source, &about, &Progress::default()).unwrap());
         }
     });
-    repository.apply_retention(&NEWEST, None, &Progress::default()).unwrap();
+    repository.apply_retention(&NEWEST, &|_| true, &Progress::default()).unwrap();
     assert!(repository.verify(&Progress::default()).unwrap().bytes < 510_000);
 }
 

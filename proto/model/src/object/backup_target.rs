@@ -49,6 +49,10 @@ pub struct BackupState {
     pub history: u64,
     /// Its repository, if that does not follow from the volume's name and slot.
     pub repository: String,
+    /// Whether it is the output of a command. No task can start from that.
+    pub is_dump: bool,
+    /// Whether it has no files.
+    pub is_empty: bool,
 }
 
 impl BackupTarget {

@@ -132,6 +132,16 @@ impl Node {
         self.description.data.as_ref()?.volume(name)
     }
 
+    /// See [`NodeData::knows_generations`].
+    pub fn knows_generations(&self) -> bool {
+        self.description.data.as_ref().is_some_and(|data| data.knows_generations)
+    }
+
+    /// See [`NodeData::copies`].
+    pub fn held_copies(&self) -> &[crate::HeldCopy] {
+        self.description.data.as_ref().map_or(&[], |data| &data.copies)
+    }
+
     /// Whether a caller with this host id is known not to be its host.
     #[must_use]
     pub fn is_other_host(&self, host_id: u64) -> bool {

@@ -3,8 +3,8 @@
 use std::fmt;
 
 use crate::{
-    BackupPlace, BackupState, BackupTarget, DataId, Meta, NodeId, Timestamp, VolumeGroupId, VolumeOrder,
-    VolumeStep,
+    BackupPlace, BackupState, BackupTarget, DataId, Generation, Meta, NodeId, SnapshotCost, Timestamp,
+    VolumeGroupId, VolumeOrder, VolumeStep,
 };
 
 /// The volumes on one node that tasks mount together. Only those have a group that have a policy, or that were moved,
@@ -23,8 +23,10 @@ pub struct VolumeGroup {
     pub copies: Vec<VolumeCopy>,
     /// When the last round of copies began.
     pub copied_at: Timestamp,
-    /// The one thing that is being done.
+    /// What is being done.
     pub order: Option<VolumeOrder>,
+    /// A round of copies that has begun during a long backup. Nothing else runs beside the order.
+    pub extra_copy: Option<VolumeOrder>,
     /// The current operation, or the last one.
     pub operation: Option<VolumeOperation>,
     /// Orders to set aside outdated data, on nodes that may be down for long.
@@ -32,6 +34,10 @@ pub struct VolumeGroup {
     /// Whether its tasks run on although their node is drained, because the volumes can be moved.
     pub draining: bool,
     pub merged: Vec<MergedGroup>,
+    /// The newer copies that the operator has decided against. Their holders set them aside.
+    pub overruled: Vec<Generation>,
+    /// That of the last snapshot on this node.
+    pub cost: SnapshotCost,
 }
 
 /// A group that has become part of another. Its copies stay until those of the other one include its volumes.
@@ -67,6 +73,8 @@ pub struct VolumeCopy {
     pub error: String,
     /// The volumes that have joined the group, or were restored, since it was taken.
     pub lacks: Vec<String>,
+    /// Those of its volumes, as far as they are known.
+    pub generations: Vec<Generation>,
 }
 
 /// A change of the data that counts, or of its node.
@@ -119,7 +127,20 @@ impl VolumeGroup {
             leftovers,
             draining,
             merged,
+            extra_copy: None,
+            overruled: Vec::new(),
+            cost: SnapshotCost::default(),
         }
+    }
+
+    /// All its orders, on any node.
+    pub fn orders(&self) -> impl Iterator<Item = &VolumeOrder> {
+        self.order.iter().chain(&self.extra_copy).chain(&self.leftovers)
+    }
+
+    /// Its copies, and those of the groups that have become part of it.
+    pub fn all_copies(&self) -> impl Iterator<Item = &VolumeCopy> {
+        self.copies.iter().chain(self.merged.iter().flat_map(|part| &part.copies))
     }
 
     pub fn names(&self) -> Vec<String> {
@@ -180,10 +201,24 @@ impl VolumeGroup {
         Self { merged: Vec::new(), ..self }
     }
 
+    /// Whether it has anything that format 10 has added.
+    pub fn needs_format_10(&self) -> bool {
+        let is_new = |order: &VolumeOrder| {
+            order.report != order.report.clone().for_format_9()
+                || order.backups.iter().any(BackupPlace::is_dump)
+        };
+        self.extra_copy.is_some()
+            || !self.overruled.is_empty()
+            || self.cost != SnapshotCost::default()
+            || self.orders().any(is_new)
+            || self.all_copies().any(|copy| !copy.generations.is_empty())
+            || self.volumes.iter().any(|volume| volume.backup.is_dump || volume.backup.is_empty)
+    }
+
     /// All nodes that have something to do with it. Some may be listed twice.
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
-        let copies = self.copies.iter().chain(self.merged.iter().flat_map(|part| &part.copies));
-        let others = copies.map(|copy| copy.node).chain(self.leftovers.iter().map(|order| order.node));
+        let others =
+            self.all_copies().map(|copy| copy.node).chain(self.leftovers.iter().map(|order| order.node));
         others.chain([self.node]).chain(self.active().map(|operation| operation.to))
     }
 }
@@ -199,6 +234,17 @@ impl GroupVolume {
 }
 
 impl VolumeCopy {
+    /// One that has yet to be made.
+    pub fn new(node: NodeId) -> Self {
+        Self {
+            node,
+            taken_at: Timestamp::NEVER,
+            error: String::new(),
+            lacks: Vec::new(),
+            generations: Vec::new(),
+        }
+    }
+
     pub fn has(&self, volume: &str) -> bool {
         self.taken_at != Timestamp::NEVER && !self.lacks.iter().any(|name| name == volume)
     }
@@ -210,8 +256,12 @@ impl VolumeOperation {
 
     /// What is appended to the names of the volumes that it sets aside: `-before-move-20260329-031500`, in UTC.
     pub fn suffix(&self) -> String {
-        let time = jiff::Timestamp::from_nanosecond(self.started_at.as_nanos().into()).unwrap_or_default();
-        format!("{}{}-{}", Self::KEPT, self.kind, time.strftime("%Y%m%d-%H%M%S"))
+        format!("{}{}-{}", Self::KEPT, self.kind, Self::time_in_name(self.started_at))
+    }
+
+    pub(crate) fn time_in_name(time: Timestamp) -> String {
+        let time = jiff::Timestamp::from_nanosecond(time.as_nanos().into()).unwrap_or_default();
+        time.strftime("%Y%m%d-%H%M%S").to_string()
     }
 }
 

@@ -63,6 +63,11 @@ reasons! {
     VolumeMissing { volume: String, host: String } = "volume-missing"
         => ("the data of volume {volume} is missing on {host}: is its disk mounted? Use \"skep volume failover --force\" or \
              \"skep volume restore\", or give it up with \"skep volume rm --force --node {host} {volume}\"");
+    VolumeBehindCopy { volume: String, host: String, holder: String } = "volume-behind-copy"
+        => ("volume {volume} on {host} lacks writes that its copy on {holder} has: use the copy with \"skep volume failover \
+             {volume}\", or go on without them with \"skep volume keep {volume}\"");
+    WaitingForCopyHolder { volume: String, holder: String } = "waiting-for-copy-holder"
+        => ("waiting to hear whether {holder} has a newer copy of volume {volume}");
     VolumesApart { first: String, to: String, volume: String, from: String, movable: bool } = "volumes-apart"
         => ("volume {first} is on {to}, but {volume} is on {from}: {}", reunite(volume, from, to, *movable));
     VolumeOutdated { volume: String, host: String, current_host: String } = "volume-outdated"
@@ -172,6 +177,7 @@ impl TaskErrorKind {
                     | Self::VolumeBusy
                     | Self::VolumeBeingSetAside
                     | Self::VolumeBeingRecovered
+                    | Self::WaitingForCopyHolder
                     | Self::AddressHeldByService
             )
     }

@@ -11,7 +11,7 @@ use crate::{Schedule, ServiceId, ServiceSpec, limits};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct VolumePolicy {
-    /// The volume's name as in the mount, templates included.
+    /// The volume's name as in the mount, templates included, or [`Self::ALL_DATA`].
     pub volume: String,
     pub backup: Option<Box<BackupPolicy>>,
     /// The number of other nodes that keep a copy.
@@ -39,6 +39,8 @@ pub struct BackupPolicy {
     pub keep: Retention,
     /// A command that runs in the task before the snapshot, such as a dump.
     pub before: Vec<String>,
+    /// A command that runs in the task. If there is one, the backup is its output, a *dump*, and not the volume's files.
+    pub command: Vec<String>,
 }
 
 /// Which backups are kept: the last few, and the newest one of each of the last hours, days and so on that have one.
@@ -60,6 +62,13 @@ impl BackupPolicy {
 }
 
 impl VolumePolicy {
+    /// In place of a name: its `backup` is for all data of the service that has no other.
+    pub const ALL_DATA: &str = "*";
+
+    pub fn is_for_all_data(&self) -> bool {
+        self.volume == Self::ALL_DATA
+    }
+
     /// None if nothing else is left.
     pub(super) fn without_lease(&self) -> Option<Self> {
         (self.copies > 0 || self.backup.is_some()).then(|| Self { auto_failover: false, ..self.clone() })
@@ -100,6 +109,17 @@ impl ServiceSpec {
         let is_it =
             |policy: &&VolumePolicy| self.slot_name(service, slot, &policy.volume).as_deref() == Some(name);
         self.volume_policies.iter().find(is_it)
+    }
+
+    /// See [`VolumePolicy::ALL_DATA`].
+    pub fn policy_for_all_data(&self) -> Option<&VolumePolicy> {
+        self.volume_policies.iter().find(|policy| policy.is_for_all_data())
+    }
+
+    /// The backups of a volume that the slot uses: its own, or else those of the service.
+    pub fn backup_policy(&self, service: ServiceId, slot: u32, name: &str) -> Option<&BackupPolicy> {
+        let policies = [self.volume_policy(service, slot, name), self.policy_for_all_data()];
+        policies.into_iter().find_map(|policy| policy?.backup.as_deref())
     }
 }
 

@@ -13,7 +13,9 @@ pub(super) fn validate_volume_policies(spec: &ServiceSpec) -> Result<(), Invalid
         if let Some(reason) =
             twice.or_else(|| misuse(spec, policy)).or_else(|| check_volume_policy(policy).err())
         {
-            return Err(Invalid::new("volume_policies", format!("volume {}: {reason}", policy.volume)));
+            let subject =
+                if policy.is_for_all_data() { "backup".into() } else { format!("volume {}", policy.volume) };
+            return Err(Invalid::new("volume_policies", format!("{subject}: {reason}")));
         }
     }
     Ok(())
@@ -21,6 +23,12 @@ pub(super) fn validate_volume_policies(spec: &ServiceSpec) -> Result<(), Invalid
 
 /// Why the policy does not fit the way in which the service mounts the volume.
 fn misuse(spec: &ServiceSpec, policy: &VolumePolicy) -> Option<String> {
+    if policy.is_for_all_data() {
+        return spec
+            .mode
+            .is_global()
+            .then(|| "a global service has other data on each node, so it cannot have backups".into());
+    }
     let Some((_, volume)) = spec.named_volumes().find(|(_, volume)| volume.name == policy.volume) else {
         return Some("the service does not mount it".into());
     };
@@ -48,6 +56,12 @@ fn misuse(spec: &ServiceSpec, policy: &VolumePolicy) -> Option<String> {
 pub fn check_volume_policy(policy: &VolumePolicy) -> Result<(), String> {
     let period = policy.copy_period();
     let is_outside = |time: Duration, least, most| !(least..=most).contains(&time);
+    if policy.is_for_all_data() && (policy.copies > 0 || policy.auto_failover) {
+        return Err("'copies' and 'failover' belong to one volume: put them below its x-skep".into());
+    }
+    if policy.is_for_all_data() && policy.backup.as_ref().is_some_and(|backup| !backup.command.is_empty()) {
+        return Err("'command' belongs to one volume: put it below that volume's x-skep".into());
+    }
     if policy.copies > limits::VOLUME_COPIES_MAX {
         return Err(format!("it can have at most {} copies", limits::VOLUME_COPIES_MAX));
     }
@@ -78,8 +92,11 @@ fn check_backup(backup: &BackupPolicy) -> Result<(), String> {
             format!("'{}' is not the name of a backup target: see \"skep backup target ls\"", backup.target)
         })?;
     }
-    if backup.before.iter().any(|word| word.contains('\0')) {
-        return Err("'before' must not contain a NUL byte".into());
+    if backup.before.iter().chain(&backup.command).any(|word| word.contains('\0')) {
+        return Err("'before' and 'command' must not contain a NUL byte".into());
+    }
+    if !backup.before.is_empty() && !backup.command.is_empty() {
+        return Err("'before' prepares a snapshot, and 'command' takes none: use one of them".into());
     }
     if backup.keep.is_empty() { Err("'keep' must keep at least one backup".into()) } else { Ok(()) }
 }

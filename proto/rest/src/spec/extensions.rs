@@ -63,7 +63,10 @@ impl ServiceSpec {
     fn drop_unused_volume_policies(&mut self) {
         let mounts = self.task_template.container_spec.mounts.iter().flatten();
         if let Some(policies) = &mut self.volume_policies {
-            policies.retain(|policy| mounts.clone().any(|mount| mount.source == policy.volume));
+            policies.retain(|policy| {
+                policy.volume == skep_model::VolumePolicy::ALL_DATA
+                    || mounts.clone().any(|mount| mount.source == policy.volume)
+            });
         }
     }
 }
@@ -130,5 +133,7 @@ mod tests {
         let current = spec("db", json!([{ "Volume": "db", "Copies": 1 }]));
         assert_eq!(spec("db", Value::Null).with_extensions_of(&current), current);
         assert_eq!(spec("other", Value::Null).with_extensions_of(&current), spec("other", json!([])));
+        let of_service = spec("db", json!([{ "Volume": "*" }]));
+        assert_eq!(spec("db", Value::Null).with_extensions_of(&of_service), of_service);
     }
 }

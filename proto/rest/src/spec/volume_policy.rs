@@ -12,7 +12,7 @@ use crate::Unsupported;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct VolumePolicy {
-    /// The source of one of the service's mounts.
+    /// The source of one of the service's mounts, or `*` for the backups of all its data.
     pub volume: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backup: Option<BackupPolicy>,
@@ -47,6 +47,9 @@ pub struct BackupPolicy {
     /// The command that runs in the task before each backup.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub before: Vec<String>,
+    /// The command in the task whose output is the backup.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub command: Vec<String>,
 }
 
 impl From<&model::VolumePolicy> for VolumePolicy {
@@ -61,6 +64,7 @@ impl From<&model::VolumePolicy> for VolumePolicy {
                 backup.keep.to_string()
             },
             before: backup.before.clone(),
+            command: backup.command.clone(),
         };
         Self {
             volume: policy.volume.clone(),
@@ -78,10 +82,10 @@ impl TryFrom<VolumePolicy> for model::VolumePolicy {
     type Error = Unsupported;
 
     fn try_from(policy: VolumePolicy) -> Result<Self, Unsupported> {
-        let backup = |BackupPolicy { cron, zone, target, keep, before }| {
+        let backup = |BackupPolicy { cron, zone, target, keep, before, command }| {
             let keep = if keep.is_empty() { Ok(model::Retention::default()) } else { keep.parse() };
             let keep = keep.map_err(|reason| Unsupported::value("VolumePolicies.Backup.Keep", reason))?;
-            Ok::<_, Unsupported>(Box::new(model::BackupPolicy { cron, zone, target, keep, before }))
+            Ok::<_, Unsupported>(Box::new(model::BackupPolicy { cron, zone, target, keep, before, command }))
         };
         if !matches!(policy.failover.as_str(), "" | "manual" | "auto") {
             let reason = format!("'{}' is not known: use auto or manual", policy.failover);

@@ -67,6 +67,10 @@ pub struct BackupStatus {
     pub target: String,
     /// The point in time that it shows.
     pub last_success: String,
+    /// Whether it is the output of a command.
+    pub dump: bool,
+    /// Whether it has no files.
+    pub empty: bool,
     /// When the last attempt ended.
     pub last_attempt: String,
     /// Whether it failed.
@@ -121,6 +125,8 @@ pub struct Backup {
     pub data_id: String,
     /// Whether it was made right after the volume's first deployment.
     pub first: bool,
+    /// Whether it is the output of a command, which `GET /backups/{id}/dump` returns.
+    pub dump: bool,
 }
 
 impl Backup {
@@ -139,6 +145,8 @@ impl From<&skep_model::BackupState> for BackupStatus {
             target: state.target.clone(),
             last_success: known_time(state.succeeded_at),
             last_attempt: known_time(state.tried_at),
+            dump: state.is_dump,
+            empty: state.is_empty,
             failed: state.failures > 0,
             error: state.error.clone(),
             in_progress: !state.requested.is_empty(),

@@ -131,6 +131,9 @@ pub struct SwarmVolume {
     pub hostname: String,
     /// Its state, or `removed`.
     pub node_state: String,
+    /// Whether nothing is lost with its node: the files are on a shared file system or in memory, or were never written.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub dispensable: bool,
     /// The name of the service.
     pub service: String,
     /// Whether that service still has the slot and mounts the volume.

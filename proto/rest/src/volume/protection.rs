@@ -17,6 +17,8 @@ pub struct VolumeProtection {
     pub copies_wanted: u32,
     pub copies: Vec<VolumeCopy>,
     pub auto_failover: bool,
+    /// For how many milliseconds the last snapshot has frozen its containers.
+    pub frozen_ms: u64,
     /// Whether its node is drained and it can be moved.
     pub leaving: bool,
     /// The current operation, or the last one.
@@ -61,7 +63,7 @@ pub struct VolumeOperation {
     pub kept_suffix: String,
 }
 
-/// The body of `POST /swarm/volumes/{name}/move`, `failover`, `restore`, `backup` and `cancel`.
+/// The body of `POST /swarm/volumes/{name}/move`, `failover`, `restore`, `backup`, `keep` and `cancel`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct VolumeRequest {
@@ -70,7 +72,7 @@ pub struct VolumeRequest {
     /// The name or id of the node that has the volume, if name and slot do not tell.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub from: String,
-    /// The node that gets the data. A restore takes one only for a volume that does not exist.
+    /// The node that gets the data.
     pub node: String,
     /// Whether a failover may lose more than `max_loss`.
     pub force: bool,

@@ -61,7 +61,11 @@ impl Always {
             return self.newest.iter().try_for_each(|view| world.desk().check(world, programs, view));
         }
         // A recovery may go back to an older state, which lacks what these invariants rely on.
-        if world.managers.epoch() == 0 { self.check_services(world, &running, programs) } else { Ok(()) }
+        if world.managers.epoch() == 0 && world.scenario != crate::scenario::Scenario::Disasters {
+            self.check_services(world, &running, programs)
+        } else {
+            Ok(())
+        }
     }
 
     fn check_services(

@@ -23,6 +23,7 @@ mod one_writer;
 mod planners_get_quiet;
 mod releases_hold;
 mod replicas_agree;
+mod surviving_writes;
 mod votes_survive;
 mod writes_survive_moves;
 
@@ -36,3 +37,4 @@ pub(crate) use no_task_has_a_nodes_address::no_task_has_a_nodes_address;
 pub(crate) use one_task_a_slot::one_task_a_slot;
 pub(crate) use planners_get_quiet::planners_get_quiet;
 pub(crate) use replicas_agree::replicas_equal;
+pub(crate) use surviving_writes::{SurvivingWrites, includes};

@@ -136,7 +136,8 @@ impl Command {
             Verb::Failover => Request::Failover { to: None, force: self.choices.below(2) == 0 },
             Verb::Backup => Request::Backup(String::new()),
             Verb::Cancel => Request::Cancel,
-            _ => match self.restore(&volume) {
+            // Most restores stay on their node.
+            _ => match self.restore(&volume, to.filter(|_| host == Some(1))) {
                 Some(request) => request,
                 None => return,
             },
@@ -149,7 +150,7 @@ impl Command {
     }
 
     /// From any backup that `backup ls` shows for the volume.
-    fn restore(&self, volume: &Volume) -> Option<Request> {
+    fn restore(&self, volume: &Volume, to: Option<NodeId>) -> Option<Request> {
         let repository = BackupTarget::repository(&volume.name, volume.slot);
         let all = self.world.archive.snapshots();
         let own: Vec<_> = all
@@ -165,7 +166,7 @@ impl Command {
             until: at,
             ..BackupPlace::default()
         };
-        Some(Request::Restore { place, at, others: Vec::new() })
+        Some(Request::Restore { place: place.into(), to, at, others: Vec::new() })
     }
 
     pub(super) async fn on_volume(&self) {

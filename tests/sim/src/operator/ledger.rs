@@ -19,6 +19,7 @@ use skep_store::View;
 use super::file::JOB;
 use super::listing::Listing;
 use super::places::PlacesLedger;
+use crate::invariants::includes;
 use crate::programs::Programs;
 use crate::world::World;
 
@@ -56,10 +57,6 @@ struct Slot {
 
 fn key(volume: &str, service: &str, slot: u32) -> Key {
     (volume.to_owned(), slot, service == "app_back")
-}
-
-pub(super) fn includes(found: &FakeData, wanted: &FakeData) -> bool {
-    wanted.iter().all(|(task, count)| found.get(task) >= Some(count))
 }
 
 pub(super) fn is_given_up(view: &View, node: NodeId) -> bool {

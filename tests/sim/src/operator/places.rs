@@ -13,7 +13,8 @@ use skep_model::{Availability, NodeId, NodeState, OperationKind, TaskAssignment,
 use skep_store::View;
 
 use super::file::{GLOBAL, LOGGER, PLACES};
-use super::ledger::{includes, is_given_up};
+use super::ledger::is_given_up;
+use crate::invariants::includes;
 use crate::programs::Programs;
 use crate::world::World;
 

@@ -75,7 +75,7 @@ mod tests {
             ],
         ),
         (
-            "may go back to an older state, which ends the ledger's promises; the nemesis of other scenarios does it",
+            "may go back to an older state, which ends the ledger's promises; the nemesis and `disasters` do it",
             &["POST /swarm/init", "POST /swarm/restore"],
         ),
         (
@@ -96,6 +96,10 @@ mod tests {
                 "POST /alerts/receivers/{name}/test",
                 "POST /alerts/silences",
             ],
+        ),
+        (
+            "needs a disk that was rolled back; the scenario `disasters` draws it",
+            &["POST /swarm/volumes/{name}/keep"],
         ),
         ("needs certificates", &["POST /routes/renew"]),
         (

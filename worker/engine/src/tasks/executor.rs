@@ -9,8 +9,8 @@ use async_trait::async_trait;
 use parking_lot::Mutex;
 use skep_executor::{Controller, ControllerError, Executor};
 use skep_model::{
-    AssignedContent, CallPiece, Checkup, ContentKey, EndpointNetwork, EndpointTable, HostRanges, Labels,
-    NodeCall, NodeDescription, NodeReport, PathReport, TaskAssignment, TaskId, TunnelKey,
+    AssignedContent, CallPiece, Checkup, ContentKey, EndpointNetwork, EndpointTable, HeldCopy, HostRanges,
+    Labels, NodeCall, NodeData, NodeDescription, NodeReport, PathReport, TaskAssignment, TaskId, TunnelKey,
 };
 use skep_runtime::Duplex;
 
@@ -41,6 +41,7 @@ struct LastDescription {
     /// The key for encrypted networks.
     key: Option<TunnelKey>,
     volumes: VolumeReport,
+    copies: Vec<HeldCopy>,
     labels: Labels,
     disk_full: bool,
     leaving: bool,
@@ -66,6 +67,7 @@ impl EngineExecutor {
 #[async_trait]
 impl Executor for EngineExecutor {
     async fn describe(&self) -> Result<NodeDescription, ControllerError> {
+        let copies = self.engine.volume_data().report_copies().await;
         let key = *self.engine.host_network().tunnel_key().borrow();
         let volumes = self.engine.volumes.report().get();
         let before = self.described().disk_full;
@@ -75,6 +77,7 @@ impl Executor for EngineExecutor {
         *self.described() = LastDescription {
             key: Some(key),
             volumes: volumes.clone(),
+            copies: copies.clone(),
             labels: labels.clone(),
             disk_full,
             leaving,
@@ -85,7 +88,7 @@ impl Executor for EngineExecutor {
             vxlan_in_wireguard: true,
             ipv6: self.engine.has_ipv6(),
             volumes: volumes.names,
-            data: Some(volumes.data),
+            data: Some(NodeData { copies, ..volumes.data }),
             disk_full,
             ranges: self.ranges().await,
             generic: self.engine.generic.clone(),
@@ -117,6 +120,10 @@ impl Executor for EngineExecutor {
             self.engine.volumes.report().until(|report| *report != described.volumes).await;
             self.engine.env.sleep(VOLUMES_PAUSE).await;
         };
+        let other_copies = async {
+            self.engine.volume_data().reported_copies.until(|copies| *copies != described.copies).await;
+            self.engine.env.sleep(VOLUMES_PAUSE).await;
+        };
         let other_labels = self.engine.labels.wait_for(|labels| *labels != described.labels);
         let other_room = async {
             while self.disk_full(described.disk_full) == described.disk_full {
@@ -131,6 +138,7 @@ impl Executor for EngineExecutor {
             _ = leaving => {}
             () = other_key => {}
             () = other_volumes => {}
+            () = other_copies => {}
             _ = other_labels => {}
             () = other_room => {}
         }

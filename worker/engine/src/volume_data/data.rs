@@ -5,9 +5,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use futures::FutureExt;
-use skep_model::{BoundVolume, DataId, validate_volume_name};
+use skep_model::{BoundVolume, DataId, HeldCopy, validate_volume_name};
+use skep_runtime::Latest;
 use skep_snapshot::{Roots, Stop};
 
+use super::copy_note::Lineages;
 use super::writers::Writers;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
@@ -28,6 +30,8 @@ pub struct VolumeData {
     pub(super) writers: Arc<dyn Writers>,
     pub(super) table: Arc<ContainerTable>,
     turns: Arc<Gates>,
+    /// A change makes the node describe itself again.
+    pub(crate) reported_copies: Latest<Vec<HeldCopy>>,
 }
 
 /// The two kinds of copies.
@@ -59,7 +63,8 @@ impl VolumeData {
         table: Arc<ContainerTable>,
         writers: Arc<dyn Writers>,
     ) -> Result<Self> {
-        let data = Self { volumes, writers, table, turns: Arc::default() };
+        let data =
+            Self { volumes, writers, table, turns: Arc::default(), reported_copies: Latest::new(Vec::new()) };
         let finish = |data: &Self, _: &Stop| {
             for key in data.keys(CopyKind::Replicas) {
                 if let Err(error) = data.finish_promotion(&data.directory(CopyKind::Replicas).join(&key)) {
@@ -72,16 +77,32 @@ impl VolumeData {
         Ok(data)
     }
 
-    /// Removes the mirrors and replicas with other keys. It waits for those that are in use.
-    pub async fn keep_only(&self, mirrors: &BTreeSet<String>, replicas: &BTreeSet<String>) {
-        for (kind, kept) in [(CopyKind::Mirrors, mirrors), (CopyKind::Replicas, replicas)] {
-            let keys = self.blocking(move |data, _| Ok(data.keys(kind))).await.unwrap_or_default();
-            for key in keys.iter().filter(|key| !kept.contains(*key)) {
-                if let Err(error) = self.remove(kind, key).await {
-                    tracing::warn!(key, %error, "cannot remove a copy of volumes that is no longer needed");
-                }
+    /// Removes the mirrors with other keys. It waits for those that are in use.
+    pub async fn keep_mirrors(&self, kept: &BTreeSet<String>) {
+        let keys = self.blocking(|data, _| Ok(data.keys(CopyKind::Mirrors))).await.unwrap_or_default();
+        for key in keys.iter().filter(|key| !kept.contains(*key)) {
+            if let Err(error) = self.remove_mirror(key).await {
+                tracing::warn!(key, %error, "cannot remove a snapshot of volumes that is no longer needed");
             }
         }
+    }
+
+    /// Whether a point in time with this key would have to wait for another.
+    pub fn is_mirror_busy(&self, key: &str) -> bool {
+        self.lock_copy(CopyKind::Mirrors, key).now_or_never().is_none()
+    }
+
+    /// Gives each volume its next generation, for a backup that is not made from a point in time.
+    ///
+    /// # Errors
+    /// If the daemon is shutting down.
+    pub async fn next_generations(&self, volumes: Vec<String>) -> Result<Lineages> {
+        self.blocking(move |data, _| Ok(data.advance(&volumes))).await
+    }
+
+    /// Blocks.
+    pub(super) fn advance(&self, volumes: &[String]) -> Lineages {
+        volumes.iter().map(|name| (name.clone(), self.volumes.store.next_generation(name))).collect()
     }
 
     /// Removes the mirrors that are not in use, if the disk is nearly full. They are only a cache.
@@ -177,11 +198,10 @@ impl VolumeData {
         Ok(())
     }
 
-    async fn remove(&self, kind: CopyKind, key: &str) -> Result<()> {
-        let turn = self.lock_copy(kind, key).await?;
+    async fn remove_mirror(&self, key: &str) -> Result<()> {
+        let turn = self.lock_copy(CopyKind::Mirrors, key).await?;
         self.blocking(move |data, _| {
             let turn = turn;
-            data.finish_promotion(&turn.directory)?;
             data.volumes.discard(&turn.directory)
         })
         .await
@@ -195,14 +215,14 @@ impl VolumeData {
         Ok(LockedCopy { directory: self.directory(kind).join(key), _closed: closed })
     }
 
-    fn directory(&self, kind: CopyKind) -> PathBuf {
+    pub(super) fn directory(&self, kind: CopyKind) -> PathBuf {
         self.volumes.root().join(match kind {
             CopyKind::Mirrors => ".mirrors",
             CopyKind::Replicas => ".replicas",
         })
     }
 
-    fn keys(&self, kind: CopyKind) -> Vec<String> {
+    pub(super) fn keys(&self, kind: CopyKind) -> Vec<String> {
         let entries = std::fs::read_dir(self.directory(kind)).into_iter().flatten().flatten();
         entries.filter_map(|entry| entry.file_name().into_string().ok()).collect()
     }
@@ -264,6 +284,15 @@ impl VolumeData {
         let mut users = self.table.all();
         users.retain(|container| names.iter().any(|name| container.may_mount(name)));
         users.sort_by_key(|container| (container.info.task.is_none(), container.info.created_ns));
+        users
+    }
+
+    /// Those of them in which a command can run.
+    pub(super) fn running_users(&self, names: &[String]) -> Vec<Arc<Container>> {
+        let mut users = self.users(names);
+        users.retain(|user| {
+            user.damage.is_none() && user.state.read(|state| state.phase == Phase::Running && !state.paused)
+        });
         users
     }
 }

@@ -30,7 +30,13 @@ struct Calls(Mutex<Vec<String>>);
 
 #[async_trait]
 impl Writers for Calls {
-    async fn run(&self, id: &str, process: &ProcessConfig, _: Duration) -> Result<ProgramResult> {
+    async fn run(
+        &self,
+        id: &str,
+        process: &ProcessConfig,
+        _: Duration,
+        _: Option<std::os::fd::OwnedFd>,
+    ) -> Result<ProgramResult> {
         self.0.lock().push(format!("run {id}"));
         let mut ended = ProgramResult::default();
         ended.exit_code = process.args[0].parse().ok();
@@ -109,8 +115,17 @@ impl Node {
         label: &str,
     ) -> (Result<Sent>, Result<()>) {
         let ((ours, theirs), volumes) = (UnixStream::pair().unwrap(), group());
-        let sending = SendRequest { key: "k", volumes: &volumes, source, label };
-        tokio::join!(self.data.send(sending, ours, Arc::default()), to.data.receive("k", &volumes, theirs))
+        let sending = SendRequest {
+            key: "k",
+            volumes: &volumes,
+            source,
+            label,
+            taken_at: skep_model::Timestamp::from_nanos(1),
+        };
+        tokio::join!(
+            self.data.send(sending, ours, Arc::default()),
+            to.data.receive("k", &volumes, Vec::new(), theirs)
+        )
     }
 }
 
@@ -146,7 +161,7 @@ async fn a_point_in_time_freezes_all_users_and_always_thaws() {
     let take =
         async |before: &[&str], limit| node.data.point_in_time("k", &volumes, &options(before, limit)).await;
     let calls = || std::mem::take(&mut *node.calls.0.lock());
-    assert_eq!(take(&["1"], Duration::ZERO).await.unwrap().frozen_for(), Duration::ZERO);
+    assert_eq!(take(&["1"], Duration::ZERO).await.unwrap().cost.frozen_ms, 0);
     node.container("alone", false, Phase::Running);
     node.container("task", true, Phase::Running);
     node.container("ended", true, Phase::Exited);
@@ -158,14 +173,14 @@ async fn a_point_in_time_freezes_all_users_and_always_thaws() {
 
     let failure = take(&["3"], LONG).await.unwrap_err().to_string();
     assert_eq!(failure, "the command before the copy, in task, ended with exit code 3");
-    assert!(take(&[], Duration::ZERO).await.unwrap_err().to_string().contains("write a dump"));
+    assert!(take(&[], Duration::ZERO).await.unwrap_err().to_string().contains("writes a dump"));
     assert_eq!(calls(), ["run task", "freeze task alone", "thaw"]);
     node.container("fragile", false, Phase::Running);
     assert!(take(&[], LONG).await.unwrap_err().to_string().contains("started or killed"));
 
-    node.data.keep_only(&BTreeSet::from(["k".to_owned()]), &BTreeSet::new()).await;
+    node.data.keep_mirrors(&BTreeSet::from(["k".to_owned()])).await;
     assert!(node.path(".mirrors/k").exists());
-    node.data.keep_only(&BTreeSet::new(), &BTreeSet::new()).await;
+    node.data.keep_mirrors(&BTreeSet::new()).await;
     assert!(!node.path(".mirrors/k").exists());
 }
 

@@ -7,13 +7,18 @@
 //! data.rs       `VolumeData`: its directories, locks and threads
 //! point.rs      a point in time of running containers; writers.rs is what it needs of them
 //! stopped.rs    volumes that need none, because no container runs
-//! transfer.rs   sends a group, and receives it
+//! transfer.rs   sends a group, and receives it; copy_note.rs: what goes with the files
+//! held_copies.rs  reports the replicas, and decides when one may go
+//! dump.rs       the output of a command, in place of a point in time
 //! promotion.rs  turns a replica into volumes
 //! slots.rs      the data that a task starts on
 //! staging.rs    restores into a volume, and sets one aside
 //! ```
 
+mod copy_note;
 mod data;
+mod dump;
+mod held_copies;
 mod point;
 mod promotion;
 mod slots;
@@ -25,8 +30,11 @@ mod writers;
 #[cfg(test)]
 mod data_test;
 #[cfg(test)]
+mod generations_test;
+#[cfg(test)]
 mod identity_test;
 
+pub use copy_note::Lineages;
 pub use data::VolumeData;
 pub use point::{Point, PointOptions};
 pub use skep_snapshot::{Progress, Sent};

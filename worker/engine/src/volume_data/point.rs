@@ -5,12 +5,16 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
 use skep_keeper::config::ProcessConfig;
+use skep_model::SnapshotCost;
 use skep_snapshot::{Mirror, Roots, Stop};
 
 use super::VolumeData;
+use super::copy_note::Lineages;
 use super::data::{CopyKind, LockedCopy, Result};
+use super::writers::failure_of;
 use crate::containers::model::state::Phase;
 use crate::error::EngineError;
+use crate::host::disk_space::DiskSpace;
 use crate::volumes::ClosedGates;
 
 /// How a point in time is taken.
@@ -31,18 +35,14 @@ pub struct Point {
     pub(super) roots: Roots,
     trees: PathBuf,
     taken_at: SystemTime,
-    frozen_for: Duration,
+    pub lineages: Lineages,
+    pub cost: SnapshotCost,
 }
 
 impl Point {
     /// The moment that the copies show.
     pub fn taken_at(&self) -> SystemTime {
         self.taken_at
-    }
-
-    /// Zero if no container ran.
-    pub fn frozen_for(&self) -> Duration {
-        self.frozen_for
     }
 
     /// The directory with the copy of a volume's data. It is only for reading.
@@ -80,30 +80,28 @@ impl VolumeData {
         self.blocking(move |data, stop| {
             let (taken_at, frozen_for) = data.capture(&mut mirror, &volumes, closed, limit, stop)?;
             let roots = volumes.iter().map(|name| (name.clone(), mirror.path(name))).collect();
-            Ok(Point { turn: Arc::new(turn), roots, trees: mirror.path(""), taken_at, frozen_for })
+            let cost = SnapshotCost {
+                frozen_ms: frozen_for.as_millis() as u64,
+                used_bytes: mirror.used_bytes(),
+                free_bytes: DiskSpace::of(&turn.directory).map_or(u64::MAX, |disk| disk.bytes_free),
+            };
+            let lineages = data.advance(&volumes);
+            Ok(Point { turn: Arc::new(turn), roots, trees: mirror.path(""), taken_at, lineages, cost })
         })
         .await
     }
 
     async fn run_before(&self, volumes: &[String], command: &[String], limit: Duration) -> Result<()> {
-        let running = self.users(volumes).into_iter().find(|container| {
-            container.damage.is_none()
-                && container.state.read(|state| state.phase == Phase::Running && !state.paused)
-        });
+        let running = self.running_users(volumes).into_iter().next();
         let Some(container) = running.filter(|_| !command.is_empty()) else { return Ok(()) };
         let process = ProcessConfig { args: command.to_vec(), ..container.info.programs.base.clone() };
         let (writers, id) = (Arc::clone(&self.writers), container.info.id.clone());
         // In a task of its own, so that the command is killed at its limit even if this future is dropped.
-        let ran = tokio::spawn(async move { writers.run(&id, &process, limit).await });
-        let failure = match ran.await.map_err(|_| EngineError::Stopped)? {
-            Ok(ended) => match ended.exit_code {
-                Some(0) => return Ok(()),
-                Some(code) => format!("ended with exit code {code}: {}", ended.text()),
-                None => format!("did not finish within {limit:?}: {}", ended.text()),
-            },
-            Err(error) => format!("could not be run: {error}"),
+        let ran = tokio::spawn(async move { writers.run(&id, &process, limit, None).await });
+        let Some(failure) = failure_of(ran.await.map_err(|_| EngineError::Stopped)?, limit) else {
+            return Ok(());
         };
-        let (name, failure) = (&container.info.name, failure.trim_end_matches([':', ' ']));
+        let name = &container.info.name;
         Err(EngineError::State(format!("the command before the copy, in {name}, {failure}")))
     }
 
@@ -158,8 +156,8 @@ fn too_long(names: &str, limit: Duration, mirror: &Mirror) -> EngineError {
         true => "allow a longer freeze",
         false => "put the node's data directory on XFS or btrfs, where changed files need not be read",
     };
-    EngineError::State(format!(
-        "copying {names} would freeze its containers for more than {limit:?}: {remedy}, or write a dump to another volume \
-         with a command and back that up"
+    EngineError::FreezeLimit(format!(
+        "copying {names} would freeze its containers for more than {limit:?}: {remedy}, or give the backup a 'command' \
+         that writes a dump"
     ))
 }

@@ -9,34 +9,37 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
-use skep_model::{BoundVolume, DataId, Labels};
+use skep_model::{BoundVolume, DataId, HeldCopy, Labels, Lineage};
 use skep_snapshot::Replica;
 
 use super::VolumeData;
+use super::copy_note::CopyNote;
 use super::data::{CopyKind, Result, are_unrelated};
-use super::transfer::{CopyMetadata, IDS};
 use crate::error::EngineError;
-use crate::volumes::{KEPT_FROM, Replacement, rename_synced, write_synced};
+use crate::volumes::{KEPT_FROM, Replacement, rename_synced, write_lineage, write_synced};
 
 const RECORD: &str = "promotion.json";
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 struct Promotion {
     order: String,
     label: String,
     aside_suffix: String,
-    volumes: CopyMetadata,
+    volumes: BTreeMap<String, Labels>,
     /// What each of the volumes is made of. Version 0.4.0 did not write it.
     #[serde(default)]
     parts: BTreeMap<String, PromotedTree>,
 }
 
 /// One tree of a copy.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 struct PromotedTree {
     tree: String,
     #[serde(with = "crate::volumes::as_text")]
     id: DataId,
+    /// As text.
+    #[serde(default)]
+    lineage: String,
 }
 
 impl VolumeData {
@@ -69,7 +72,7 @@ impl VolumeData {
                 return Ok(done.label);
             }
             let (label, mut note, mut rest) = whole_copy(&turn.directory, &volumes, label.as_deref())?;
-            let (store, mut labels, mut parts) = (&data.volumes.store, CopyMetadata::new(), BTreeMap::new());
+            let (store, mut labels, mut parts) = (&data.volumes.store, BTreeMap::new(), BTreeMap::new());
             for (volume, mut part) in wanted.iter().zip(take_parts(&wanted, &mut rest)?) {
                 data.check_target(&volume.name)?;
                 data.volumes.check_aside(&volume.name, &aside_suffix)?;
@@ -81,19 +84,47 @@ impl VolumeData {
                 labels.insert(volume.name.clone(), note.remove(&part.tree).unwrap_or_default());
                 parts.insert(volume.name.clone(), part);
             }
-            for part in rest {
-                let mut name = store.free_name(&part.tree, &aside_suffix)?;
-                while name == part.tree || parts.contains_key(&name) {
-                    name = store.free_name(&name, "-copy")?;
-                }
-                labels.insert(name.clone(), Labels::from([(KEPT_FROM.to_owned(), part.tree.clone())]));
-                parts.insert(name, PromotedTree { id: store.known_or_new(part.id), ..part });
-            }
-            let promotion = Promotion { order, label, aside_suffix, volumes: labels, parts };
-            write_synced(&turn.directory.join(RECORD), &promotion)?;
-            data.finish_promotion(&turn.directory).map(|()| promotion.label)
+            let promotion = Promotion { order, label: label.clone(), aside_suffix, volumes: labels, parts };
+            data.commit_promotion(&turn.directory, promotion, rest).map(|()| label)
         })
         .await
+    }
+
+    /// Turns the replica in this directory into unused volumes. They get new ids, so that nothing takes them for the data of a slot. Blocks.
+    pub(super) fn set_copy_aside(&self, directory: &Path, copy: &HeldCopy) -> Result<()> {
+        let replica = Replica::open(directory)?;
+        let suffix = copy.suffix(self.volumes.store.env.now());
+        tracing::warn!(
+            volumes = replica.trees().join(","),
+            suffix,
+            "a copy may have data that exists nowhere else; setting it aside"
+        );
+        let trees = replica
+            .trees()
+            .into_iter()
+            .map(|tree| PromotedTree { tree: tree.into(), ..PromotedTree::default() });
+        let promotion = Promotion { order: suffix.clone(), aside_suffix: suffix, ..Promotion::default() };
+        self.commit_promotion(directory, promotion, trees.collect())
+    }
+
+    /// The `unused` trees become volumes that are set aside. Blocks.
+    fn commit_promotion(
+        &self,
+        replica: &Path,
+        mut promotion: Promotion,
+        unused: Vec<PromotedTree>,
+    ) -> Result<()> {
+        let store = &self.volumes.store;
+        for part in unused {
+            let mut name = store.free_name(&part.tree, &promotion.aside_suffix)?;
+            while name == part.tree || promotion.parts.contains_key(&name) {
+                name = store.free_name(&name, "-copy")?;
+            }
+            promotion.volumes.insert(name.clone(), Labels::from([(KEPT_FROM.to_owned(), part.tree.clone())]));
+            promotion.parts.insert(name, PromotedTree { id: store.known_or_new(part.id), ..part });
+        }
+        write_synced(&replica.join(RECORD), &promotion)?;
+        self.finish_promotion(replica)
     }
 
     /// Carries out the promotion of the replica in this directory, if one was committed. Blocks.
@@ -112,6 +143,9 @@ impl VolumeData {
             if tree.exists() {
                 fs::create_dir_all(&directory)
                     .map_err(EngineError::file(format!("create {}", directory.display())))?;
+                if let Some(part) = promotion.parts.get(name) {
+                    write_lineage(&directory, &Lineage::from_text(&part.lineage))?;
+                }
                 rename_synced(&tree, &directory.join("_data"))?;
             }
             if directory.exists() {
@@ -135,7 +169,7 @@ fn whole_copy(
     directory: &Path,
     volumes: &[String],
     wanted: Option<&str>,
-) -> Result<(String, CopyMetadata, Vec<PromotedTree>)> {
+) -> Result<(String, BTreeMap<String, Labels>, Vec<PromotedTree>)> {
     let names = volumes.join(", ");
     let none = || EngineError::State(format!("this node has no whole copy of {names}"));
     if !directory.exists() {
@@ -150,12 +184,12 @@ fn whole_copy(
         )));
     }
     // The note is from another node: it must not decide which volumes are replaced.
-    let mut note: CopyMetadata = serde_json::from_slice(&whole.note).unwrap_or_default();
-    let ids = note.remove(IDS).unwrap_or_default();
-    let id_of = |tree: &str| ids.get(tree).and_then(|id| id.parse::<DataId>().ok()).unwrap_or_default();
-    let parts =
-        trees.into_iter().map(|tree| PromotedTree { tree: tree.to_owned(), id: id_of(tree) }).collect();
-    Ok((whole.label.clone(), note, parts))
+    let CopyNote { labels, mut lineages, .. } = CopyNote::decode(&whole.note);
+    let parts = trees.into_iter().map(|tree| {
+        let (id, lineage) = lineages.remove(tree).unwrap_or_default();
+        PromotedTree { tree: tree.to_owned(), id, lineage: lineage.to_text() }
+    });
+    Ok((whole.label.clone(), labels, parts.collect()))
 }
 
 /// Takes the tree for each volume. Its history counts before its name, because it may have been renamed.

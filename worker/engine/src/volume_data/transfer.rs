@@ -1,21 +1,16 @@
 //! Sends a group of volumes to another node, and receives one.
 
-use std::collections::BTreeMap;
 use std::io::{Read, Write};
 use std::sync::Arc;
 
-use skep_model::Labels;
+use skep_model::{Generation, Timestamp};
 use skep_snapshot::{Offer, Progress, Replica, Roots, Sent, refuse};
 
+use super::copy_note::CopyNote;
 use super::data::{CopyKind, Result};
 use super::{Point, VolumeData};
 use crate::containers::model::state::Phase;
 use crate::error::EngineError;
-
-/// What a copy carries besides the data: the labels of each volume, as JSON.
-pub(super) type CopyMetadata = BTreeMap<String, Labels>;
-/// The entry of a note that has the id of each volume. No volume has this name, so version 0.4.0 ignores it.
-pub(super) const IDS: &str = ".ids";
 
 /// Where the data of a transfer is read.
 #[derive(Clone, Copy, Debug)]
@@ -35,6 +30,8 @@ pub struct SendRequest<'a> {
     pub source: Source<'a>,
     /// Names the point in time; not used for [`Source::Live`].
     pub label: &'a str,
+    /// By the leader's clock, as the times of backups are.
+    pub taken_at: Timestamp,
 }
 
 impl VolumeData {
@@ -56,6 +53,9 @@ impl VolumeData {
             Source::Stopped => (Some(self.volumes.gates.close(what.volumes).await), None),
         };
         let label = (!matches!(what.source, Source::Live)).then(|| what.label.to_owned());
+        if matches!(what.source, Source::Stopped) {
+            self.next_generations(what.volumes.to_vec()).await?;
+        }
         let prepared = self.prepare(what);
         let sending = self.blocking(move |_, stop| {
             let _held = (closed, turn);
@@ -71,14 +71,16 @@ impl VolumeData {
 
     /// The directories to read, and the note.
     fn prepare(&self, what: SendRequest<'_>) -> Result<(Roots, Vec<u8>)> {
-        let mut note = CopyMetadata::new();
+        let mut note = CopyNote { taken_at: Some(what.taken_at), ..CopyNote::default() };
         for name in what.volumes {
             let volume = self.source(name)?;
-            note.entry(IDS.to_owned()).or_default().insert(name.clone(), volume.id.to_string());
-            note.insert(volume.name, volume.labels);
+            note.lineages.insert(name.clone(), (volume.id, volume.lineage));
+            note.labels.insert(volume.name, volume.labels);
         }
-        let note = serde_json::to_vec(&note);
-        let note = note.map_err(|error| EngineError::Invalid(error.to_string()))?;
+        if let Source::Point(point) = what.source {
+            note.lineages.clone_from(&point.lineages);
+        }
+        let note = note.encode().map_err(|error| EngineError::Invalid(error.to_string()))?;
         let running =
             self.users(what.volumes).into_iter().find(|user| user.state.get().phase == Phase::Running);
         let roots = match (what.source, running) {
@@ -100,7 +102,8 @@ impl VolumeData {
         Ok((roots, note))
     }
 
-    /// Takes one transfer of exactly these volumes into the replica of a key.
+    /// Takes one transfer of exactly these volumes into the replica of a key. If that would lose data which is not
+    /// `expendable`, the replica is set aside first.
     ///
     /// # Errors
     /// The failure of either side. A replica that was whole still is.
@@ -108,6 +111,7 @@ impl VolumeData {
         &self,
         key: &str,
         volumes: &[String],
+        expendable: Vec<Generation>,
         stream: impl Read + Write + Send + 'static,
     ) -> Result<()> {
         let (turn, volumes) = (self.lock_copy(CopyKind::Replicas, key).await, volumes.to_vec());
@@ -118,7 +122,16 @@ impl VolumeData {
             });
             let mut stream = stream;
             let turn = ready.inspect_err(|error| refuse(&mut stream, &error.to_string()))?;
-            Ok(Replica::receive(&turn.directory, &volumes, stream, stop)?)
+            let received = Replica::receive(&turn.directory, &volumes, stream, stop, |note| {
+                data.make_way(&turn.directory, CopyNote::decode(note), &expendable).map_err(|error| {
+                    skep_snapshot::Error::File {
+                        what: "set the previous copy aside".into(),
+                        source: std::io::Error::other(error),
+                    }
+                })
+            });
+            data.report_if_new(&turn.directory);
+            Ok(received?)
         })
         .await
     }

@@ -1,6 +1,7 @@
 //! What a point in time needs of the containers that write to its volumes.
 
 use std::fmt;
+use std::os::fd::OwnedFd;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -11,12 +12,13 @@ use crate::error::EngineError;
 
 #[async_trait]
 pub(crate) trait Writers: fmt::Debug + Send + Sync {
-    /// Runs a program in a container, and kills it at the limit.
+    /// As [`ContainerExec::run_with_output`].
     async fn run(
         &self,
         id: &str,
         process: &ProcessConfig,
         limit: Duration,
+        output: Option<OwnedFd>,
     ) -> Result<ProgramResult, EngineError>;
 
     /// Freezes containers for at most `limit`, and returns the number of the freeze. Blocks.
@@ -33,8 +35,9 @@ impl Writers for ContainerExec {
         id: &str,
         process: &ProcessConfig,
         limit: Duration,
+        output: Option<OwnedFd>,
     ) -> Result<ProgramResult, EngineError> {
-        self.run_in(id, process, limit).await
+        self.run_with_output(id, process, limit, output).await
     }
 
     fn freeze(&self, ids: &[String], limit: Duration) -> skep_keeper::Result<u64> {
@@ -44,4 +47,17 @@ impl Writers for ContainerExec {
     fn thaw(&self, freeze: u64) -> skep_keeper::Result<bool> {
         self.keeper.blocking(|client| client.thaw(freeze))
     }
+}
+
+/// How a command has failed, as the end of a sentence; none if it has not.
+pub(super) fn failure_of(ended: Result<ProgramResult, EngineError>, limit: Duration) -> Option<String> {
+    let failure = match ended {
+        Ok(ended) => match ended.exit_code {
+            Some(0) => return None,
+            Some(code) => format!("ended with exit code {code}: {}", ended.text()),
+            None => format!("did not finish within {limit:?}: {}", ended.text()),
+        },
+        Err(error) => format!("could not be run: {error}"),
+    };
+    Some(failure.trim_end_matches([':', ' ']).to_owned())
 }

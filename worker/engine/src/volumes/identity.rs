@@ -86,7 +86,7 @@ impl VolumeStore {
     pub(super) fn identify(&self, name: &str) {
         let Some(old) = self.get(name).filter(Volume::is_reported) else { return };
         if self.check_mounted(name).is_err() {
-            return;
+            return self.note_missing(old);
         }
         let (directory, mut id, is_elsewhere) = (self.root().join(name), old.id, self.is_elsewhere(&old));
         let bound = old.directory().map(Path::new).filter(|_| !is_elsewhere);
@@ -97,7 +97,7 @@ impl VolumeStore {
         if let Some(found) = read_id(&directory).filter(|_| !is_reset) {
             id = found;
         } else if old.options.is_empty() && !data_of(self.root(), name).exists() {
-            return;
+            return self.note_missing(old);
         } else {
             id = self.known_or_new(if is_reset { DataId::UNKNOWN } else { id });
             if let Err(error) = write_id(&directory, id) {
@@ -110,9 +110,18 @@ impl VolumeStore {
         }
         let disk =
             self.files_of(&old).filter(|_| !is_elsewhere).and_then(|files| other_disk(&files, self.root()));
-        let new = Volume { id, is_elsewhere, disk, inode, ..old.clone() };
+        let is_file = bound.is_some_and(Path::is_file);
+        let mut new = Volume { id, is_elsewhere, is_file, disk, inode, ..old.clone() };
+        self.load_lineage(&mut new);
         if new != old {
             self.update(new);
+        }
+    }
+
+    /// Data that is missing is neither behind its copies, nor can it stand in for them.
+    fn note_missing(&self, volume: Volume) {
+        if volume.run.is_some() {
+            self.update(Volume { run: None, ..volume });
         }
     }
 
@@ -173,7 +182,10 @@ impl VolumeStore {
         let removed = ids.filter(|id| volumes.iter().all(|volume| volume.id != *id)).collect();
         let named = known.values().filter(|volume| !volume.is_anonymous());
         let names = named.map(|volume| volume.name.clone()).collect();
-        self.report.set(VolumeReport { names, data: NodeData { volumes, removed } });
+        self.report.set(VolumeReport {
+            names,
+            data: NodeData { volumes, removed, knows_generations: true, copies: Vec::new() },
+        });
         self.has_unwritten
             .set(!notes.directories.is_empty() || known.values().any(|volume| volume.unwritten.is_some()));
     }
@@ -183,6 +195,11 @@ fn reported(volume: &Volume) -> NodeVolume {
     NodeVolume {
         name: volume.name.clone(),
         id: volume.id,
+        lineage: volume
+            .run
+            .map(|run| volume.lineage.clone().with_open_run(volume.id, run))
+            .unwrap_or_default(),
+        is_file: volume.is_file,
         directory: volume.directory().unwrap_or_default().to_owned(),
         dispensable: volume.is_elsewhere || volume.unwritten.is_some(),
         owner: volume.owner.clone().map(|Owner { service, slot, target }| SlotPath { service, slot, target }),

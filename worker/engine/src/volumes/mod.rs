@@ -8,6 +8,7 @@
 //! store.rs       the volumes, on disk and in the database
 //! mounting.rs    file systems mounted as a volume (options `type`, `device`, `o`)
 //! identity.rs    the ids of their data (data_ids.rs), and the report for managers; disks.rs: which directories are on this host
+//! lineage.rs     the generations of their data
 //! watching.rs    the first write to a slot's anonymous volume or a path of the host
 //! age.rs         whether a container has filled a volume itself
 //! subpaths.rs    creates the part of a volume that stands for a relative path
@@ -32,6 +33,7 @@ mod disks;
 pub(crate) mod files;
 mod gates;
 mod identity;
+mod lineage;
 mod locks;
 mod mounting;
 mod operations;
@@ -51,6 +53,7 @@ pub(crate) use disks::inode_of;
 pub(crate) use files::{rename_synced, write_synced};
 pub(crate) use gates::{ClosedGates, Gates};
 pub(crate) use identity::as_text;
+pub(crate) use lineage::write_lineage;
 pub use operations::Volumes;
 pub(crate) use origin::was_installed;
 pub use replacing::KEPT_FROM;

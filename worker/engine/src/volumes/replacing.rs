@@ -198,7 +198,9 @@ impl VolumeStore {
         }
         rename_synced(directory, &self.root().join(name))?;
         // If the record is not stored, the next start reads the origin file.
-        self.update(Volume { is_elsewhere: self.is_elsewhere(&origin.volume), ..origin.volume.clone() });
+        let mut volume = Volume { is_elsewhere: self.is_elsewhere(&origin.volume), ..origin.volume.clone() };
+        self.load_lineage(&mut volume);
+        self.update(volume);
         Ok(())
     }
 

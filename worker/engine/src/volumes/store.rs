@@ -30,7 +30,7 @@ pub(crate) struct VolumeStore {
     pub(super) tree: Tree,
     known: Mutex<BTreeMap<String, Volume>>,
     pub(super) locks: VolumeLocks,
-    pub(super) env: Env,
+    pub(crate) env: Env,
     /// Locked before `known`.
     pub(super) notes: Mutex<DataNotes>,
     pub(super) notes_tree: Tree,
@@ -67,6 +67,10 @@ impl VolumeStore {
         };
         volumes.finish_renames();
         volumes.find_directories()?;
+        // All at once: otherwise each would count as a change, which is stored and published.
+        for volume in volumes.lock().values_mut().filter(|volume| volume.is_reported()) {
+            volumes.load_lineage(volume);
+        }
         volumes.all().iter().for_each(|volume| volumes.identify(&volume.name));
         volumes.publish();
         Ok(volumes)
@@ -219,6 +223,9 @@ impl VolumeStore {
         if volume.is_reported() {
             volume.id = self.known_or_new(volume.id);
             volume.is_elsewhere = self.is_elsewhere(&volume);
+            volume.is_file =
+                !volume.is_elsewhere && volume.directory().is_some_and(|path| Path::new(path).is_file());
+            self.load_lineage(&mut volume);
             write_id(&self.root.join(&volume.name), volume.id)?;
             let synced = skep_files::sync_directory(&self.root);
             synced.map_err(EngineError::file(format!("sync {}", self.root.display())))?;

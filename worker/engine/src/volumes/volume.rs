@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use skep_model::{DataId, Labels, VolumeMount};
+use skep_model::{DataId, Labels, Lineage, VolumeMount};
 
 use crate::error::EngineError;
 
@@ -41,6 +41,15 @@ pub struct Volume {
     /// Whether its options lead to anything but a directory on a disk of this host.
     #[serde(skip)]
     pub(crate) is_elsewhere: bool,
+    /// Whether it is bound to a single file.
+    #[serde(skip)]
+    pub(crate) is_file: bool,
+    /// What the file beside its data said last.
+    #[serde(skip)]
+    pub(crate) lineage: Lineage,
+    /// The run of its next snapshots; none while its data is missing.
+    #[serde(skip)]
+    pub(crate) run: Option<u64>,
 }
 
 /// The slot and path that an anonymous volume belongs to.

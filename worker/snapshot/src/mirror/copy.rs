@@ -16,6 +16,8 @@ use crate::{Result, Stop};
 
 /// The unit in which differences are written.
 const PAGE_BYTES: usize = 4 << 10;
+/// A new copy is synced in steps of this size. Gigabytes of dirty pages would hold up the syncs of a database on the same disk.
+const SYNC_BYTES: u64 = 16 << 20;
 
 /// Makes `target` share the blocks of `source`. Returns false if the file system cannot. The kernel writes the source's
 /// dirty pages first.
@@ -51,6 +53,12 @@ pub(super) fn compare_all(
         for (comparison, chunk) in share {
             stop.check()?;
             comparison.copy_chunk(chunk, &mut buffers).doing(|| what(comparison))?;
+            if writers == Writers::Live
+                && chunk.start >= comparison.old_size
+                && chunk.end.is_multiple_of(SYNC_BYTES)
+            {
+                comparison.target.sync_data().doing(|| what(comparison))?;
+            }
         }
         Ok(())
     })?;
@@ -132,15 +140,22 @@ impl Comparison {
         };
         let old_hashes = hashes.read(chunk, &mut buffers.hashes)?;
         let mut new_hashes = Vec::with_capacity(old_hashes.len());
+        let is_new = chunk.start >= self.old_size;
+        if is_new {
+            self.write(wanted, chunk.start)?;
+        }
         for (block, old_hash) in content::cut(chunk, BLOCK_BYTES).zip(old_hashes) {
             let bytes = &wanted[(block.start - chunk.start) as usize..(block.end - chunk.start) as usize];
             let new_hash = hashes.hash(bytes);
+            new_hashes.push(new_hash);
+            if is_new {
+                continue;
+            }
             if *old_hash == UNKNOWN || new_hash == UNKNOWN {
                 self.compare_and_write(&block, bytes, &mut buffers.target)?;
             } else if new_hash != *old_hash {
                 self.write(bytes, block.start)?;
             }
-            new_hashes.push(new_hash);
         }
         if new_hashes != old_hashes {
             hashes.write(chunk, &new_hashes)?;

@@ -70,6 +70,12 @@ impl Mirror {
         self.reflinks
     }
 
+    /// The room that its files take besides that of the sources.
+    pub fn used_bytes(&self) -> u64 {
+        let listing = self.listing.iter().filter(|_| !self.reflinks);
+        listing.flat_map(|listing| &listing.nodes).map(|node| node.allocated_bytes).sum()
+    }
+
     /// The copy of a tree. It is one point in time after [`Self::capture`] has succeeded, until the next pass.
     pub fn path(&self, tree: &str) -> PathBuf {
         self.directory.join("trees").join(tree)

@@ -14,12 +14,27 @@ use crate::{Error, Result, Stop};
 
 impl Replica {
     /// Takes one transfer into the replica in a directory. The sender must offer exactly the given trees.
+    /// `prepare` gets the sender's note before the replica is opened, and may take it away.
     ///
     /// # Errors
     /// The failure of either side. The replica then holds what it held before or, if it was complete, the new copy.
-    pub fn receive(directory: &Path, trees: &[String], stream: impl Read + Write, stop: &Stop) -> Result<()> {
+    pub fn receive(
+        directory: &Path,
+        trees: &[String],
+        stream: impl Read + Write,
+        stop: &Stop,
+        prepare: impl FnOnce(&[u8]) -> Result<()>,
+    ) -> Result<()> {
         Link::run(stream, |link| {
-            let received = Self::open(directory)?.receive_on(link, trees, stop);
+            let Message::Hello(hello) = link.receive()? else { return Err(Message::out_of_turn()) };
+            if hello.version != VERSION {
+                return Err(Error::protocol(format!(
+                    "its protocol has version {}, not {VERSION}: upgrade both nodes",
+                    hello.version
+                )));
+            }
+            prepare(&hello.note)?;
+            let received = Self::open(directory)?.receive_on(link, hello, trees, stop);
             if received.is_err() {
                 // This frees what the transfer has taken. If it fails, the next one tries again.
                 let _ = Self::open(directory);
@@ -28,15 +43,8 @@ impl Replica {
         })
     }
 
-    fn receive_on(mut self, link: &mut Link<'_>, trees: &[String], stop: &Stop) -> Result<()> {
-        let Message::Hello(Hello { version, label, note }) = link.receive()? else {
-            return Err(Message::out_of_turn());
-        };
-        if version != VERSION {
-            return Err(Error::protocol(format!(
-                "its protocol has version {version}, not {VERSION}: upgrade both nodes"
-            )));
-        }
+    fn receive_on(mut self, link: &mut Link<'_>, hello: Hello, trees: &[String], stop: &Stop) -> Result<()> {
+        let Hello { label, note, .. } = hello;
         let compare_only = label.is_none() && matches!(self.whole(), Ok(Some(_)));
         link.send(&Message::Ready { seed: self.state.seed, compare_only })?;
         link.flush()?;

@@ -42,6 +42,9 @@ pub(super) struct ReplicaState {
     pub(super) changes: Changes,
 }
 
+/// The first fields of [`ReplicaState`]. The others grow with the number of files.
+type StateStart = (u64, u64, Option<CompleteCopy>);
+
 impl Replica {
     /// Opens the replica in a directory, and creates it if needed. Finishes or discards an interrupted transfer.
     ///
@@ -65,6 +68,15 @@ impl Replica {
             settled => settled,
         }?;
         Ok(replica)
+    }
+
+    /// The last point in time that has arrived in a directory. It checks no files, and may be called during a transfer.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn last_received(directory: &Path) -> Result<Option<CompleteCopy>> {
+        let start: Option<StateStart> = record::read_start(&directory.join("state"))?;
+        Ok(start.and_then(|(_, _, whole)| whole))
     }
 
     /// The point in time that it holds; none before the first one has arrived.

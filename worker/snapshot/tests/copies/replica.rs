@@ -19,7 +19,8 @@ fn read_bytes(world: &World, label: &str) -> u64 {
     let ((ours, theirs), progress) = (std::os::unix::net::UnixStream::pair().unwrap(), Progress::default());
     std::thread::scope(|scope| {
         scope.spawn(|| {
-            Replica::receive(&world.replica, &TREES.map(String::from), theirs, &Stop::default()).unwrap()
+            Replica::receive(&world.replica, &TREES.map(String::from), theirs, &Stop::default(), |_| Ok(()))
+                .unwrap()
         });
         let offer = Offer { sources: &world.sources, label: Some(label), note: b"" };
         skep_snapshot::send(offer, ours, &progress, &Stop::default()).unwrap();

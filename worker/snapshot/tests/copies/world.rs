@@ -64,7 +64,13 @@ impl World {
         std::thread::scope(|scope| {
             let receiver = scope.spawn(move || {
                 let stream = Faulty { stream, fault, at: 0 };
-                Replica::receive(&self.replica, &TREES.map(String::from), stream, &Stop::default())
+                Replica::receive(
+                    &self.replica,
+                    &TREES.map(String::from),
+                    stream,
+                    &Stop::default(),
+                    |_| Ok(()),
+                )
             });
             let sent =
                 send(Offer { sources, label, note: b"note" }, ours, &Progress::default(), &Stop::default());

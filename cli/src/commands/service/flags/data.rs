@@ -75,6 +75,6 @@ impl DataChanges {
         });
         put_items(&mut container.configs, &self.config_add, |own| (own.name.clone(), own.file.path.clone()));
         let mounted: Vec<String> = spec.named_volumes().map(|(_, volume)| volume.name.clone()).collect();
-        spec.volume_policies.retain(|policy| mounted.contains(&policy.volume));
+        spec.volume_policies.retain(|policy| policy.is_for_all_data() || mounted.contains(&policy.volume));
     }
 }

@@ -8,8 +8,9 @@ use skep_model::{
 
 use super::group_plan::GroupPlan;
 use super::health::rounded;
+use super::holders::is_awaited;
 use super::members::tasks_using;
-use super::planner::{is_recoverable, is_saved};
+use super::planner::{is_recoverable, is_restorable};
 
 /// The pause after such an operation has failed.
 const RETRY: Duration = Duration::from_secs(20);
@@ -62,9 +63,13 @@ impl GroupPlan<'_> {
     /// Takes whichever is newer, and waits for a node with a newer copy even if that is down. A volume that is not in it
     /// gets an operation of its own afterwards.
     fn recovery(&self) -> Option<VolumeOperation> {
+        // After a restore of the swarm, any node may have a newer copy than the managers know of.
+        if self.members.policy().copies > 0 && self.view.nodes().any(|node| is_awaited(node)) {
+            return None;
+        }
         let is_left = |node| self.view.node(node).is_some_and(|node| crate::volumes::binds(self.view, node));
         let has_newer_copy = |volume: &GroupVolume| {
-            let saved_at = is_saved(self.view, volume).then_some(volume.backup.succeeded_at);
+            let saved_at = is_restorable(self.view, volume).then_some(volume.backup.succeeded_at);
             self.group
                 .copies_of(&volume.name)
                 .any(|copy| is_left(copy.node) && Some(copy.taken_at) >= saved_at)
@@ -78,7 +83,7 @@ impl GroupPlan<'_> {
             lost: volume.data,
             ..super::begin::backups_of(volume)
         };
-        let backups = self.used().filter(|volume| is_saved(self.view, volume)).map(last).collect();
+        let backups = self.used().filter(|volume| is_restorable(self.view, volume)).map(last).collect();
         Some(VolumeOperation {
             backups,
             ..self.operation(OperationKind::Restore, self.best_destination(None)?)

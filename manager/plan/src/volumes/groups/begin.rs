@@ -10,8 +10,9 @@ use skep_store::View;
 
 use super::group_plan::GroupPlan;
 use super::health::rounded;
+use super::holders::{behind_copy, copies_ahead};
 use super::members::tasks_using;
-use super::planner::{is_saved, new_group};
+use super::planner::{is_restorable, new_group};
 use crate::volumes::home::is_missing;
 
 /// What a user wants done with a volume.
@@ -27,11 +28,15 @@ pub enum Request {
     },
     /// Replaces the data with the backup of this time.
     Restore {
-        place: BackupPlace,
+        place: Box<BackupPlace>,
         at: Timestamp,
         /// Other volumes of the group that go back to the same time.
         others: Vec<String>,
+        /// The node that gets the data. If none, it is the volume's own, unless that is down.
+        to: Option<NodeId>,
     },
+    /// Goes on with a volume that is behind its copy.
+    Keep,
     /// To the target with this name; the volume's own if empty.
     Backup(String),
     /// Gives up the operation in progress.
@@ -75,7 +80,8 @@ pub fn requested(
     match request {
         Request::Move(to) => own.asked_to_move(volume, *to)?,
         Request::Failover { to, force } => own.asked_to_fail_over(volume, *to, *force)?,
-        Request::Restore { place, at, others } => own.asked_to_restore(place, *at, others)?,
+        Request::Restore { place, at, others, to } => own.asked_to_restore(place, *at, others, *to)?,
+        Request::Keep => own.asked_to_keep(volume)?,
         Request::Backup(target) => own.asked_to_back_up(volume, target)?,
         Request::GiveUp => own.asked_to_give_up(volume)?,
         Request::Cancel => own.asked_to_cancel(volume)?,
@@ -115,11 +121,7 @@ impl GroupPlan<'_> {
 
     /// Gives the operation's first order, in place of any copy or backup.
     pub(super) fn begin(&mut self, operation: VolumeOperation) {
-        let is_copy =
-            self.group.order.as_ref().is_some_and(|it| it.step == VolumeStep::Copy && !it.report.done);
-        if is_copy {
-            self.group.order = None;
-        }
+        self.drop_open_copies();
         self.end_routine(&format!("it was interrupted by a {}", operation.kind));
         let (step, node) = match operation.kind {
             OperationKind::Move => (VolumeStep::Presend, self.group.node),
@@ -141,8 +143,11 @@ impl GroupPlan<'_> {
             .since(taken_at)
     }
 
-    /// Says so if the tasks keep data in a directory of their host. Other programs may use that, so it stays.
+    /// Why the volumes cannot move. A directory of the host stays, because other programs may use it.
     pub(super) fn unmovable(&self) -> Option<String> {
+        if let Some(reason) = behind_copy(self.view, &self.group) {
+            return Some(reason.to_string());
+        }
         let is_wanted = |it: &&GroupVolume| self.members.used.contains(&it.name) || self.carried().is_empty();
         let GroupVolume { name, directory, .. } =
             self.group.volumes.iter().filter(|it| !it.directory.is_empty()).find(is_wanted)?;
@@ -174,6 +179,23 @@ impl GroupPlan<'_> {
         Ok(())
     }
 
+    fn asked_to_keep(&mut self, volume: &str) -> Result<(), String> {
+        self.check_present(volume)?;
+        if behind_copy(self.view, &self.group).is_none() {
+            return Err(format!(
+                "volume {volume} is not behind any of its copies, so there is nothing to decide"
+            ));
+        }
+        let group = &self.group;
+        let ahead = group.volumes.iter().flat_map(|own| copies_ahead(self.view, group, &own.name));
+        let is_held = |earlier: &&_| group.all_copies().any(|copy| copy.generations.contains(earlier));
+        let overruled =
+            ahead.flat_map(|copy| &copy.generations).chain(group.overruled.iter().filter(is_held));
+        self.group.overruled = Vec::from_iter(BTreeSet::from_iter(overruled.copied()));
+        self.group.copied_at = Timestamp::NEVER;
+        Ok(())
+    }
+
     fn asked_to_move(&mut self, volume: &str, to: Option<NodeId>) -> Result<(), String> {
         let host = self.group.hostname.clone();
         self.check_present(volume)?;
@@ -199,6 +221,11 @@ impl GroupPlan<'_> {
     }
 
     fn asked_to_fail_over(&mut self, volume: &str, to: Option<NodeId>, force: bool) -> Result<(), String> {
+        // A copy that is ahead loses less than the volume, however old it is. Another one must not be taken in its place.
+        let ahead = self.group.volumes.iter().flat_map(|own| copies_ahead(self.view, &self.group, &own.name));
+        let ahead = ahead.filter(|copy| to.is_none_or(|to| to == copy.node));
+        let ahead = ahead.max_by_key(|copy| (copy.taken_at, self.is_there(copy.node))).map(|copy| copy.node);
+        let (to, force) = (to.or(ahead), force || ahead.is_some());
         if self.is_there(self.group.node) && !force {
             let host = &self.group.hostname;
             return Err(format!(
@@ -236,16 +263,33 @@ impl GroupPlan<'_> {
         place: &BackupPlace,
         data_at: Timestamp,
         others: &[String],
+        chosen: Option<NodeId>,
     ) -> Result<(), String> {
         let (mut to, mut backups) = (self.group.node, vec![place.clone()]);
         let mut others: BTreeSet<&String> = others.iter().filter(|name| **name != place.volume).collect();
         // If the tasks start on another node, they need their other volumes too.
         let is_lost = !self.is_there(to);
-        if is_lost {
+        if let Some(chosen) = chosen.filter(|chosen| *chosen != to) {
+            let is_left =
+                |own: &&GroupVolume| !is_lost && own.name != place.volume && !others.contains(&own.name);
+            if let Some(left) = self.used().find(is_left) {
+                return Err(format!(
+                    "its tasks also need volume {} on the other node: name that too, or use --as",
+                    left.name
+                ));
+            }
+            to = self.checked(chosen)?;
+        } else if is_lost {
             to = self.best_destination(None).ok_or_else(|| self.nowhere(&place.volume))?;
         }
         for own in self.group.volumes.iter().filter(|it| it.name != place.volume) {
-            let is_needed = is_lost && self.members.used.contains(&own.name) && is_saved(self.view, own);
+            let is_needed = is_lost && self.members.used.contains(&own.name) && is_restorable(self.view, own);
+            if own.backup.is_dump && others.contains(&own.name) {
+                return Err(format!(
+                    "the backups of volume {} are dumps: load one with \"skep backup cat\"",
+                    own.name
+                ));
+            }
             if others.remove(&own.name) || is_needed {
                 let target =
                     if own.backup.target.is_empty() { &place.target } else { &own.backup.target }.clone();
@@ -290,6 +334,7 @@ impl GroupPlan<'_> {
 
     fn asked_to_cancel(&mut self, volume: &str) -> Result<(), String> {
         if self.group.step() == Some(VolumeStep::Backup) {
+            self.drop_open_copies();
             self.end_routine("it was cancelled");
             return Ok(());
         }

@@ -28,6 +28,7 @@ impl GroupPlan<'_> {
         }
         self.group.volumes = volumes;
         if to.id != from {
+            self.group.cost = Default::default();
             self.leave_rest(operation, &placed);
             self.leave_behind(from, placed);
         }
@@ -81,5 +82,6 @@ fn note_restore(volume: &mut GroupVolume, place: &BackupPlace, operation: &Volum
     } else if is_own && place.path.is_empty() {
         state.ended(&place.target, operation.data_at, "", now);
         (state.history, state.repository) = (place.history, place.repository.clone());
+        (state.is_dump, state.is_empty) = (false, false);
     }
 }

@@ -7,6 +7,7 @@ use skep_model::{
 };
 use skep_store::View;
 
+use super::holders::{behind_copy, expendable_up_to, judge_copies};
 use super::members::{Members, tasks_using};
 use crate::release::version_after;
 use crate::volumes::task_data;
@@ -16,7 +17,10 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
     let mut duties = VolumeDuties { adopted: adopted(view, node), ..VolumeDuties::default() };
     duties.copies.extend(inherited_copies(view, node));
     for group in view.volume_groups().filter(|group| group.nodes().any(|own| own == node)) {
-        let orders = group.order.iter().chain(&group.leftovers);
+        // The order may have been given before the node came back with an old disk.
+        let orders = group
+            .orders()
+            .filter(|order| order.step != VolumeStep::Copy || behind_copy(view, group).is_none());
         let open =
             orders.filter(|order| order.node == node && order.step != VolumeStep::Stop && !order.report.done);
         // Without the progress, so that the node's own reports are no news to it.
@@ -38,6 +42,10 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
             continue;
         }
         duties.copies.push(group.id);
+        // The node reports a new copy only a moment later.
+        let recorded =
+            group.copies.iter().filter(|copy| copy.node == node).flat_map(|copy| &copy.generations);
+        duties.expendable.extend(recorded.filter_map(|held| expendable_up_to(view, Some(group.node), *held)));
         // From the start of a failover on, the old node cannot change a copy any more.
         let accepts = match operation {
             Some(own) => {
@@ -46,7 +54,7 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
             None => true,
         };
         let sending =
-            group.order.as_ref().filter(|order| order.to.contains(&node)).map(|order| order.volumes.clone());
+            group.orders().find(|order| order.to.contains(&node)).map(|order| order.volumes.clone());
         let plain = group.volumes.iter().filter(|volume| volume.directory.is_empty());
         duties.inbound.extend(accepts.then(|| InboundVolumes {
             group: group.id,
@@ -59,6 +67,9 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
                 Vec::new()
             },
         }));
+    }
+    if let Some(node) = view.node(node) {
+        judge_copies(view, node, &mut duties);
     }
     duties
 }

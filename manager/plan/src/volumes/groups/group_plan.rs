@@ -130,6 +130,7 @@ impl<'v> GroupPlan<'v> {
             data_at: operation.map_or(Timestamp::NEVER, |own| own.data_at),
             suffix: operation.map(|own| own.suffix()).unwrap_or_default(),
             report: OrderReport::default(),
+            is_extra: false,
         }
     }
 

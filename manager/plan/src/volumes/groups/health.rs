@@ -10,6 +10,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::group_plan::GroupPlan;
+use super::holders::{behind_copy, copies_ahead};
 use super::planner::is_saved;
 
 /// How late a backup may be before it is reported.
@@ -44,6 +45,10 @@ pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &Gro
         own.stuck(&volume.name).map(|it| about("placement", it)),
         own.backup_problem(volume, backup_due_at).map(|it| about("backup", it)),
         own.copy_problem(&volume.name).map(|it| about("copies", it).on(copies)),
+        own.behind_problem(&volume.name).map(|it| about("behind", it)),
+        own.period_problem(&volume.name).map(|it| about("period", it)),
+        own.freeze_problem(&volume.name).map(|it| about("freeze", it)),
+        own.room_problem(&volume.name).map(|it| about("room", it)),
     ];
     let leftovers = own.leftover_problems(&volume.name).map(|it| about("outdated", it));
     let problems = problems.into_iter().flatten().chain(leftovers);
@@ -52,7 +57,7 @@ pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &Gro
         backed_up_at: if is_saved(view, volume) { volume.backup.succeeded_at } else { Timestamp::NEVER },
         backup_due_at,
         copies_wanted: policy.copies,
-        copy_period: policy.copy_period(),
+        copy_period: own.copy_period(),
         auto_failover: policy.auto_failover,
         problems: problems.map(|finding| finding.at(&volume.name)).collect(),
     }
@@ -187,10 +192,29 @@ impl GroupPlan<'_> {
         } else if !state.error.is_empty() {
             Finding::warning(Check::Services, format!("old backups of volume {name} are not removed"))
                 .cause(&state.error)
+        } else if !policy.command.is_empty() && self.home().is_some_and(|home| !home.knows_generations()) {
+            Finding::warning(
+                Check::Services,
+                format!("volume {name} is backed up from snapshots, not with its command"),
+            )
+            .cause(format!("its node {} runs an older version of Skep", self.group.hostname))
         } else {
             return None;
         };
         Some(finding.fix(again))
+    }
+
+    fn behind_problem(&self, name: &str) -> Option<Finding> {
+        let ahead = copies_ahead(self.view, &self.group, name).into_iter();
+        let copy = ahead.max_by_key(|copy| copy.taken_at).filter(|_| self.group.active().is_none())?;
+        let (host, holder, age) =
+            (&self.group.hostname, self.hostname(copy.node), rounded(self.now.since(copy.taken_at)));
+        let finding = Finding::fault(Check::Services, format!("volume {name} is behind its copy on {holder}, so no task starts on it"))
+            .cause(format!("the copy is {age} old, and has writes that {host} lacks: was its disk rolled back?"))
+            .fix(format!(
+                "use the copy with \"skep volume failover {name}\", or the volume with \"skep volume keep {name}\"; the other is set aside"
+            ));
+        Some(finding)
     }
 
     fn copy_problem(&self, name: &str) -> Option<Finding> {
@@ -209,7 +233,7 @@ impl GroupPlan<'_> {
                     .advice(),
             );
         }
-        let (wanted, limit) = (policy.copies as usize, policy.copy_period().saturating_mul(2) + COPY_GRACE);
+        let (wanted, limit) = (policy.copies as usize, self.copy_period().saturating_mul(2) + COPY_GRACE);
         let is_fresh = |copy: &&skep_model::VolumeCopy| {
             self.now.since(copy.taken_at) <= limit && self.is_there(copy.node)
         };
@@ -219,9 +243,10 @@ impl GroupPlan<'_> {
         let is_first = self.group.copied_at == Timestamp::NEVER
             || (self.group.copies.len() >= wanted
                 && self.now.since(self.group.copied_at) <= limit
-                && self.group.order.is_some());
+                && (self.group.order.is_some() || self.group.extra_copy.is_some()));
         let cause = match failed {
             _ if fresh >= wanted || self.group.active().is_some() => return None,
+            _ if behind_copy(self.view, &self.group).is_some() => return None,
             Some(copy) if !self.is_there(copy.node) => format!("node {} is down", self.hostname(copy.node)),
             Some(copy) => copy.error.clone(),
             None if is_first && self.is_there(self.group.node) => return None,
@@ -254,6 +279,7 @@ impl GroupPlan<'_> {
         let host = &self.group.hostname;
         match self.group.step() {
             _ if !self.is_there(self.group.node) => format!("its node {host} is down"),
+            _ if behind_copy(self.view, &self.group).is_some() => "it is behind its copy".into(),
             Some(VolumeStep::Backup) => "a backup is still in progress".into(),
             _ => "a copy is still in progress".into(),
         }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{BackupPolicy, NodeId, Service, Task, VolumePolicy};
+use skep_model::{BackupPolicy, NodeId, Service, Task, Volume, VolumePolicy};
 use skep_store::View;
 
 use crate::volumes::{Slot, user_of};
@@ -39,13 +39,16 @@ impl<'v> Members<'v> {
                     }
                 }
                 members.used.insert(name.clone());
-                let policy = service.spec.volume_policy(service.id, record.slot, &name);
-                members.policies.extend(policy.map(|policy| (name.clone(), policy)));
+                members
+                    .policies
+                    .extend(policies_of(view, service, record).map(|policy| (name.clone(), policy)));
                 members.services.push(service);
             }
             let slot = view.volumes_named(&name, Some(node)).map(|record| record.slot).min();
             members.volumes.insert(name, slot.unwrap_or(1));
         }
+        // A volume's own backups come before those of any service.
+        members.policies.sort_by_key(|(_, policy)| policy.is_for_all_data());
         members.services.sort_by_key(|service| service.id);
         members.services.dedup_by_key(|service| service.id);
         members
@@ -70,6 +73,11 @@ impl<'v> Members<'v> {
         self.policies.iter().filter(|own| own.0 == volume).find_map(|own| own.1.backup.as_deref())
     }
 
+    /// Whether the user has chosen how often copies are made, or relies on it for automatic failover.
+    pub(super) fn insists_on_period(&self) -> bool {
+        self.policies.iter().any(|(_, policy)| policy.every.is_some() || policy.auto_failover)
+    }
+
     /// The policy for the whole group: the strictest value that any of its volumes has.
     pub(super) fn policy(&self) -> VolumePolicy {
         let all = || self.policies.iter().map(|own| own.1);
@@ -83,6 +91,21 @@ impl<'v> Members<'v> {
             ..VolumePolicy::default()
         }
     }
+}
+
+/// The service's policies that apply to the record's volume.
+pub(super) fn policies_of<'v>(
+    view: &View,
+    service: &'v Service,
+    record: &Volume,
+) -> impl Iterator<Item = &'v VolumePolicy> {
+    let own = service.spec.volume_policy(service.id, record.slot, &record.name);
+    own.into_iter().chain(service.spec.policy_for_all_data().filter(|_| !is_single_file(view, record)))
+}
+
+/// Whether the record stands for a file of the host. Only directories can be backed up.
+pub fn is_single_file(view: &View, record: &Volume) -> bool {
+    view.node(record.node).and_then(|node| node.volume(&record.name)).is_some_and(|volume| volume.is_file)
 }
 
 /// The tasks on the node that mount one of the volumes and have not ended.

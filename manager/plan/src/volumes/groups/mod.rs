@@ -1,6 +1,7 @@
 //! Plans what happens to the data of volumes.
 //!
-//! Volumes that are mounted together form a group, which has at most one order at a time. A node carries out the order and
+//! Volumes that are mounted together form a group, which has one order at a time; only copies go on during a backup.
+//! A node carries out the order and
 //! reports; the planner then gives the next one. Operations are chains of orders:
 //!
 //! ```text
@@ -16,21 +17,24 @@
 //! planner.rs       creates groups, and looks at each
 //! members.rs       which volumes, services and tasks belong to a group; regroup.rs: when that changes
 //! destination.rs   which nodes can take it
-//! routine.rs       scheduled copies and backups
+//! routine.rs       scheduled copies and backups; cost.rs: their freezes and their room
+//! holders.rs       compares the generations of volumes and copies
 //! begin.rs         starts operations; automatic.rs: those that nobody has to ask for
 //! operation.rs     takes them from step to step; completion.rs: the last write; leftovers.rs: what remains on other nodes
 //! holds.rs         keeps tasks off data that is being moved or replaced
 //! duties.rs        what each node is told
-//! health.rs        what users are told
+//! health.rs        what users are told; unsaved.rs: data that backups miss
 //! ```
 
 mod automatic;
 mod begin;
 mod completion;
+mod cost;
 mod destination;
 mod duties;
 mod group_plan;
 mod health;
+mod holders;
 mod holds;
 mod leftovers;
 mod members;
@@ -38,10 +42,15 @@ mod operation;
 mod planner;
 mod regroup;
 mod routine;
+mod unsaved;
 
 pub use begin::{Request, requested};
 pub use duties::duties;
 pub use health::{Protection, describe_operation, protection};
+pub(crate) use holders::newer_copy;
+pub use holders::reported_copies;
 pub(crate) use holds::{Holds, stays_for_move};
+pub use members::is_single_file;
 pub use planner::VolumeGroups;
 pub(crate) use planner::is_recoverable;
+pub use unsaved::unsaved_data;

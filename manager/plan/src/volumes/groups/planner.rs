@@ -9,7 +9,7 @@ use skep_store::{Scratch, View};
 
 use super::automatic::is_being_drained;
 use super::group_plan::GroupPlan;
-use super::members::Members;
+use super::members::{Members, policies_of};
 use crate::new_task::derived;
 use crate::reconciler::{Plan, Reconciler};
 use crate::volumes::{binds, user_of};
@@ -83,8 +83,7 @@ fn needs_group(view: &View, record: &Volume) -> bool {
     let (Some(node), Some(service)) = (view.node(record.node), view.service_named(&record.service)) else {
         return false;
     };
-    let is_wanted =
-        is_being_drained(node) || service.spec.volume_policy(service.id, record.slot, &record.name).is_some();
+    let is_wanted = is_being_drained(node) || policies_of(view, service, record).next().is_some();
     is_wanted
         && node.may_be_there()
         && node.has_volume(&record.name)
@@ -95,11 +94,16 @@ fn needs_group(view: &View, record: &Volume) -> bool {
 /// Whether the volume has a copy or a backup, which would outlast its node.
 pub(crate) fn is_recoverable(view: &View, group: &VolumeGroup, volume: &GroupVolume) -> bool {
     let mut holders = group.copies_of(&volume.name).filter_map(|copy| view.node(copy.node));
-    is_saved(view, volume) || holders.any(|node| binds(view, node))
+    is_restorable(view, volume) || holders.any(|node| binds(view, node))
 }
 
 pub(super) fn is_saved(view: &View, volume: &GroupVolume) -> bool {
     volume.backup.succeeded_at != Timestamp::NEVER && view.backup_target(&volume.backup.target).is_some()
+}
+
+/// Whether a task can start from its last backup. A dump needs a running database to load it.
+pub(super) fn is_restorable(view: &View, volume: &GroupVolume) -> bool {
+    is_saved(view, volume) && !volume.backup.is_dump
 }
 
 /// The entry for the data that slots are bound to, or else for what the node has under this name.
@@ -160,7 +164,7 @@ impl GroupPlan<'_> {
         let has_copy =
             |it: &GroupVolume| group.copies_of(&it.name).any(|copy| self.view.node(copy.node).is_some());
         let is_recoverable = group.volumes.iter().any(|it| has_copy(it) || self::is_saved(self.view, it));
-        let is_busy = group.order.is_some() || !group.leftovers.is_empty();
+        let is_busy = group.orders().next().is_some();
         let ended_at = group.operation.as_ref().map(|operation| operation.ended_at);
         is_busy
             || is_drained

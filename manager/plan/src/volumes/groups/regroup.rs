@@ -147,7 +147,9 @@ impl GroupPlan<'_> {
     /// Volumes that are no longer mounted together part, unless they would lose their copies by that.
     fn split(&mut self) {
         let first = self.members.used.iter().find(|name| self.group.volume(name).is_some());
-        let Some(first) = first.filter(|_| self.group.volumes.len() > 1 && self.group.order.is_none()) else {
+        let Some(first) = first.filter(|_| {
+            self.group.volumes.len() > 1 && self.group.order.is_none() && self.group.extra_copy.is_none()
+        }) else {
             return;
         };
         let together = Members::of(self.view, self.group.node, vec![first.clone()]).volumes;

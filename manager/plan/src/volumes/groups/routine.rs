@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use skep_model::{
-    BackupPlace, BackupPolicy, BackupTarget, GroupVolume, NodeId, NodeState, OrderReport, Retention,
-    TaskState, Ticks, Timestamp, VolumeCopy, VolumeOrder, VolumePolicy, VolumeStep, limits,
+    BackupPlace, BackupPolicy, BackupTarget, BoundVolume, GroupVolume, NodeId, NodeState, OrderReport,
+    Retention, TaskState, Ticks, Timestamp, VolumeCopy, VolumeOrder, VolumePolicy, VolumeStep, limits,
 };
 
 use super::group_plan::GroupPlan;
+use super::holders::{behind_copy, newer_copy};
 use super::members::tasks_using;
 use super::planner::is_saved;
 
@@ -23,37 +24,82 @@ const OWN_TARGET_PAUSE: Duration = Duration::from_secs(60);
 impl GroupPlan<'_> {
     /// Looks after a group without an operation.
     pub(super) fn routine(&mut self) {
-        if self.group.order.as_ref().is_some_and(|order| order.report.done) {
-            self.end_routine("");
-        } else if !self.is_there(self.group.node) {
+        let ended = [&mut self.group.order, &mut self.group.extra_copy]
+            .map(|it| it.take_if(|order| order.report.done));
+        for order in ended.into_iter().flatten() {
+            self.note_end(&order, "");
+        }
+        if behind_copy(self.view, &self.group).is_some() {
+            self.drop_open_copies();
+        }
+        if !self.is_there(self.group.node) {
             self.end_routine(&format!("its node {} is down", self.group.hostname));
         }
         let is_able =
             self.home().is_some_and(|it| it.status.state == NodeState::Ready && it.protects_volumes());
-        if self.group.order.is_some() || !is_able {
+        if self.group.extra_copy.is_some() || !is_able {
             return;
         }
         let policy = self.members.policy();
+        if self.group.order.is_some() {
+            return self.copy_during_backup(&policy);
+        }
         // The copies of a volume that is no longer mounted stay, as it does itself.
         if self.members.has_ended_copies() {
             (self.group.copies, self.group.merged) = Default::default();
         }
         // Whichever has been due for longer comes first, so that neither keeps the other waiting forever.
-        let copy = (policy.copies > 0 && !self.carried().is_empty()).then(|| self.next_copy(&policy));
         let backups = self.group.volumes.iter().filter_map(|volume| Some(self.next_backup(volume)?.0));
-        let due = copy.flatten().map(|at| (at, false)).into_iter().chain(backups.map(|at| (at, true))).min();
+        let due = self
+            .next_copy(&policy)
+            .map(|at| (at, false))
+            .into_iter()
+            .chain(backups.map(|at| (at, true)))
+            .min();
         match due {
             Some((at, _)) if at > self.now => self.wake(at),
             Some((_, true)) => self.order_backup(),
-            Some((_, false)) => self.order_copy(policy.copies as usize),
+            Some((_, false)) => self.group.order = self.order_copy(policy.copies as usize),
             None => {}
         }
     }
 
-    /// Ends the current copy or backup: with its report, or else with this error.
+    /// Such a copy may need a second snapshot, so it waits until the backup has lasted for a whole period.
+    fn copy_during_backup(&mut self, policy: &VolumePolicy) {
+        let is_able = self.home().is_some_and(|home| home.knows_generations());
+        let Some(backup) = self.group.order.as_ref().filter(|it| is_able && it.step == VolumeStep::Backup)
+        else {
+            return;
+        };
+        let Some(due_at) = self.next_copy(policy) else { return };
+        let due_at = due_at.max(backup.since.plus(self.copy_period()));
+        if due_at > self.now {
+            return self.wake(due_at);
+        }
+        let order = self.order_copy(policy.copies as usize);
+        self.group.extra_copy = order.map(|order| VolumeOrder { is_extra: true, ..order });
+    }
+
+    /// Stops the copies in progress, which does not count as their failure.
+    pub(super) fn drop_open_copies(&mut self) {
+        for order in [&mut self.group.order, &mut self.group.extra_copy] {
+            order.take_if(|order| order.step == VolumeStep::Copy && !order.report.done);
+        }
+    }
+
+    /// Ends the current copy and backup: each with its report, or else with this error.
     pub(super) fn end_routine(&mut self, error: &str) {
-        let Some(order) = self.group.order.take() else { return };
+        for order in [self.group.order.take(), self.group.extra_copy.take()].into_iter().flatten() {
+            self.note_end(&order, error);
+        }
+    }
+
+    fn note_end(&mut self, order: &VolumeOrder, error: &str) {
         let report = if order.report.done { order.report.clone() } else { OrderReport::ended(error) };
+        // A second snapshot takes room only for a while.
+        if let Some(cost) = report.cost.filter(|_| !order.is_extra) {
+            self.group.cost = cost;
+        }
         let lacks: Vec<String> =
             self.group.names().into_iter().filter(|name| !order.volumes.contains(name)).collect();
         for copy in self.group.copies.iter_mut().filter(|copy| order.to.contains(&copy.node)) {
@@ -65,6 +111,7 @@ impl GroupPlan<'_> {
             };
             if copy.error.is_empty() {
                 (copy.taken_at, copy.lacks) = (order.since, lacks.clone());
+                copy.generations.clone_from(&report.generations);
                 self.group.merged.retain(|part| {
                     !part.volumes.is_empty() && !part.volumes.iter().any(|it| order.volumes.contains(it))
                 });
@@ -78,6 +125,8 @@ impl GroupPlan<'_> {
             if volume.backup.failures == 0 {
                 let tagged = order.data.iter().find(|it| it.name == place.volume).map(|it| it.id.history);
                 (volume.backup.history, volume.backup.repository) = (tagged.unwrap_or(0), String::new());
+                volume.backup.is_dump = place.is_dump();
+                volume.backup.is_empty = report.empty.contains(&place.volume);
             }
             // The backup counts even if older ones could not be removed.
             if let Some(error) = report.failures.get(&place.repository) {
@@ -88,6 +137,9 @@ impl GroupPlan<'_> {
 
     /// When copies are to be made next. One that is missing does not wait for the period.
     fn next_copy(&self, policy: &VolumePolicy) -> Option<Timestamp> {
+        if policy.copies == 0 || self.carried().is_empty() || newer_copy(self.view, &self.group).is_some() {
+            return None;
+        }
         let is_good =
             |copy: &&VolumeCopy| self.view.node(copy.node).is_some_and(|node| self.keeps_copy(node));
         let good: Vec<&VolumeCopy> = self.group.copies.iter().filter(is_good).collect();
@@ -97,11 +149,11 @@ impl GroupPlan<'_> {
         let period = if good.len() < policy.copies as usize && self.destinations().iter().any(is_new) {
             COPY_SOON
         } else if good.iter().any(is_behind) {
-            limits::COPY_PERIOD_DEFAULT
+            self.retry_period()
         } else {
-            policy.copy_period()
+            self.copy_period()
         };
-        self.due(self.group.copied_at, |at| Some(at.plus(period.min(policy.copy_period()))))
+        self.due(self.group.copied_at, |at| Some(at.plus(period.min(self.copy_period()))))
     }
 
     /// When the schedule wants the volume's next backup.
@@ -153,10 +205,19 @@ impl GroupPlan<'_> {
         if last.since(self.now) > limits::CLOCK_SKEW_SHOWN { Some(self.now) } else { next(last) }
     }
 
+    fn has_running_task(&self) -> bool {
+        let users = tasks_using(self.view, self.group.node, &self.group.names());
+        users.iter().any(|task| task.status.state == TaskState::Running)
+    }
+
     /// When the volume is to be saved next, and where.
     fn next_backup(&self, volume: &GroupVolume) -> Option<(Timestamp, BackupPlace)> {
         let (state, policy) = (&volume.backup, self.members.backup(&volume.name));
         let (at, target) = if state.requested.is_empty() {
+            // Outdated data must not become the newest backup, unless a task goes on with it.
+            if newer_copy(self.view, &self.group).is_some() && !self.has_running_task() {
+                return None;
+            }
             let times = [self.scheduled(volume, policy?), self.due_in_new_target(volume, policy?)];
             let scheduled = times.into_iter().flatten().min()?;
             // A failure is a fault until a backup succeeds, so it is retried even if a user had asked for that backup. The next
@@ -171,7 +232,9 @@ impl GroupPlan<'_> {
             (self.now, &state.requested)
         };
         let mut records = self.view.volumes_named(&volume.name, Some(self.group.node));
+        let makes_dumps = self.home().is_some_and(|home| home.knows_generations());
         let place = BackupPlace {
+            command: policy.filter(|_| makes_dumps).map(|policy| policy.command.clone()).unwrap_or_default(),
             volume: volume.name.clone(),
             target: self.view.backup_target(target).filter(|target| !target.paused)?.name.clone(),
             repository: BackupTarget::repository(&volume.name, volume.slot),
@@ -213,15 +276,19 @@ impl GroupPlan<'_> {
         let mut order = self.order(VolumeStep::Backup, self.group.node);
         // Copies share the snapshot with backups. Whatever this one left out, they would have to mirror again.
         let has_copies = self.members.policy().copies > 0;
-        order.data.retain(|volume| {
+        let is_in_snapshot = |volume: &&BoundVolume| {
             let is_copied = has_copies && volume.directory.is_empty();
-            is_copied || backups.iter().any(|place| place.volume == volume.name)
+            is_copied || backups.iter().any(|place| place.volume == volume.name && !place.is_dump())
+        };
+        order.volumes = order.data.iter().filter(is_in_snapshot).map(|it| it.name.clone()).collect();
+        order.data.retain(|it| {
+            order.volumes.contains(&it.name) || backups.iter().any(|place| place.volume == it.name)
         });
-        order.volumes = order.data.iter().map(|it| it.name.clone()).collect();
         self.group.order = Some(VolumeOrder { backups, before, ..order });
     }
 
-    fn order_copy(&mut self, wanted: usize) {
+    /// Chooses the holders. Returns no order if none of them is there.
+    fn order_copy(&mut self, wanted: usize) -> Option<VolumeOrder> {
         let mut copies = std::mem::take(&mut self.group.copies);
         copies.retain(|copy| self.view.node(copy.node).is_some());
         let is_good = |copy: &VolumeCopy| self.view.node(copy.node).is_some_and(|node| self.keeps_copy(node));
@@ -232,20 +299,13 @@ impl GroupPlan<'_> {
             let is_new = |node: &_| !good.iter().chain(&others).any(|copy| copy.node == *node);
             let new: Vec<_> =
                 self.destinations().into_iter().filter(is_new).take(wanted - good.len()).collect();
-            good.extend(new.into_iter().map(|node| VolumeCopy {
-                node,
-                taken_at: Timestamp::NEVER,
-                error: String::new(),
-                lacks: Vec::new(),
-            }));
+            good.extend(new.into_iter().map(VolumeCopy::new));
         }
         let to: Vec<_> = good.iter().map(|copy| copy.node).filter(|node| self.is_there(*node)).collect();
         // A copy in a bad place is better than none, until there are enough others.
         let missing = wanted - good.iter().filter(|copy| copy.taken_at != Timestamp::NEVER).count();
         good.extend(others.into_iter().filter(|copy| copy.taken_at != Timestamp::NEVER).take(missing));
         (self.group.copies, self.group.copied_at) = (good, self.now);
-        if !to.is_empty() {
-            self.group.order = Some(VolumeOrder { to, ..self.order(VolumeStep::Copy, self.group.node) });
-        }
+        (!to.is_empty()).then(|| VolumeOrder { to, ..self.order(VolumeStep::Copy, self.group.node) })
     }
 }

@@ -68,11 +68,8 @@ pub(crate) async fn unlock(api: Api, params: Params) -> Result<Json<Vec<BackupRe
 
 /// `DELETE /backups/{id}`: removes one backup, and the data that only it had.
 pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> Result<Response, Refusal> {
-    let all = repositories(&api, &params, false).await?;
     let is_it = |backup: &Backup| has_id(backup, &id);
-    let found = all.into_iter().find(|repository| repository.backups.iter().any(is_it));
-    let BackupRepository { target, path, backups, .. } =
-        found.ok_or_else(|| Refusal::not_found(format!("backup {id} not found")))?;
+    let BackupRepository { target, path, backups, .. } = repository_with(&api, &params, &id).await?;
     let managing = api.managing()?;
     let view = managing.view();
     let target = find_backup_target(&view, &target)?;
@@ -85,7 +82,7 @@ pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> 
         .map_err(refused)?;
     // Another call may have removed the backup to which the record goes back.
     while !gone.is_empty() {
-        let correct = |state: &mut BackupState| state.removed(&origins(&gone), &origins(&left));
+        let correct = |state: &mut BackupState| go_back(state, &origins(&gone), &left);
         managing.control.correct_backups(&target.name, &path, correct).await?;
         let listed = read_backups(&api, target, &path).await?;
         (left, gone) = left.into_iter().partition(|backup| listed.contains(backup));
@@ -98,6 +95,31 @@ pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> 
     Ok(Json(serde_json::json!({ "Warning": warning })).into_response())
 }
 
+/// The repository that has the backup with this id.
+pub(super) async fn repository_with(
+    api: &Api,
+    params: &Params,
+    id: &str,
+) -> Result<BackupRepository, Refusal> {
+    let all = repositories(api, params, false).await?;
+    let unread = all
+        .iter()
+        .find(|it| !it.error.is_empty())
+        .map(|it| format!("; in target {}: {}", it.target, it.error));
+    let found = all.into_iter().find(|repository| repository.backups.iter().any(|backup| has_id(backup, id)));
+    found.ok_or_else(|| Refusal::not_found(format!("backup {id} not found{}", unread.unwrap_or_default())))
+}
+
+/// Corrects a record after backups have gone. The one that it goes back to may be of another kind.
+fn go_back(state: &mut BackupState, gone: &[(u64, Timestamp)], left: &[Backup]) {
+    state.removed(gone, &origins(left));
+    let last = left.iter().find(|backup| backup.origin().1 == state.succeeded_at);
+    if let Some(last) = last {
+        state.is_dump = last.dump;
+        state.is_empty &= last.files == 0;
+    }
+}
+
 /// Stops counting on the backups that a target does not have. It may be about to take the name of a removed one.
 pub(crate) async fn forget_absent_backups(api: &Api, target: &BackupTarget) -> Result<(), Refusal> {
     let managing = api.managing()?;
@@ -108,10 +130,9 @@ pub(crate) async fn forget_absent_backups(api: &Api, target: &BackupTarget) -> R
         let path = volume.repository();
         // A damaged repository must not keep anybody from restoring the others.
         let Ok(found) = read_backups(api, target, &path).await else { continue };
-        let found = origins(&found);
-        if volume.backup.missing_from(&found).is_some() {
+        if volume.backup.missing_from(&origins(&found)).is_some() {
             let absent = [(volume.backup.history, volume.backup.succeeded_at)];
-            let correct = |state: &mut BackupState| state.removed(&absent, &found);
+            let correct = |state: &mut BackupState| go_back(state, &absent, &found);
             managing.control.correct_backups(&target.name, &path, correct).await?;
         }
     }
@@ -232,6 +253,6 @@ fn origins(backups: &[Backup]) -> Vec<(u64, Timestamp)> {
     backups.iter().map(Backup::origin).collect()
 }
 
-fn key_of(target: &BackupTarget) -> Result<TargetKey, Refusal> {
+pub(super) fn key_of(target: &BackupTarget) -> Result<TargetKey, Refusal> {
     String::from_utf8_lossy(&target.key.0).parse().map_err(refused)
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::Json;
+use skep_manager::groups::is_single_file;
 use skep_manager::{is_host_path, user_of};
 use skep_model::{DataId, Node, TaskState, Volume};
 use skep_rest::SwarmVolume;
@@ -32,6 +33,7 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<SwarmVolum
     });
     let protected = |node, name: &str, volume| SwarmVolume {
         protection: protection::shown(&view, now, node, name),
+        dispensable: view.node(node).and_then(|node| node.volume(name)).is_some_and(|it| it.dispensable),
         ..volume
     };
     let mut all: Vec<_> =
@@ -103,9 +105,9 @@ fn shown(id: DataId) -> String {
 }
 
 fn is_pending(view: &View, record: &Volume) -> bool {
-    let service = view.service_named(&record.service);
-    let policy = service.and_then(|own| own.spec.volume_policy(own.id, record.slot, &record.name));
-    policy.is_some_and(|policy| policy.backup.is_some())
+    user_of(view, record)
+        .is_some_and(|own| own.spec.backup_policy(own.id, record.slot, &record.name).is_some())
+        && !is_single_file(view, record)
         && view
             .task(record.task)
             .is_some_and(|task| task.is_wanted() && task.status.state == TaskState::Running)
@@ -133,6 +135,6 @@ fn recorded(view: &View, record: &Volume) -> SwarmVolume {
         slot: record.slot,
         task_id: record.task.to_string(),
         warning: record.warning().unwrap_or_default(),
-        protection: None,
+        ..SwarmVolume::default()
     }
 }

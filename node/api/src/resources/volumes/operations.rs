@@ -52,6 +52,16 @@ pub(crate) async fn back_up(
     begin(&managing, home(&managing.view(), &name, &body)?, &name, Request::Backup(body.target)).await
 }
 
+/// `POST /swarm/volumes/{name}/keep`.
+pub(crate) async fn keep(
+    api: Api,
+    Path(name): Path<String>,
+    JsonBody(body): JsonBody<VolumeRequest>,
+) -> StartedOperation {
+    let managing = api.reading().await?;
+    begin(&managing, home(&managing.view(), &name, &body)?, &name, Request::Keep).await
+}
+
 /// `POST /swarm/volumes/{name}/cancel`.
 pub(crate) async fn cancel(
     api: Api,
@@ -79,22 +89,16 @@ pub(crate) async fn restore(
         .into_iter()
         .try_for_each(|own| validate_volume_name("name", own).map_err(Refusal::malformed))?;
     let (home, chosen) = (find(&view, &name, &body)?, node(&view, &body)?);
-    let node = match (home, chosen) {
-        _ if !body.new_name.is_empty() => {
-            if !matches!(find_volume(&view, into, None, None), Ok(None)) {
-                return Err(Refusal::malformed(format!(
-                    "the swarm has a volume {into} already: choose another name"
-                )));
-            }
-            let is_there = |id: &NodeId| view.node(*id).is_some_and(|node| node.may_be_there());
-            chosen.or(home.filter(is_there)).unwrap_or(managing.node)
-        }
-        (Some(home), Some(chosen)) if home != chosen => {
+    let node = if body.new_name.is_empty() {
+        home.or(chosen).unwrap_or(managing.node)
+    } else {
+        if !matches!(find_volume(&view, into, None, None), Ok(None)) {
             return Err(Refusal::malformed(format!(
-                "volume {name} is on another node: restore it there and move it, or use --as"
+                "the swarm has a volume {into} already: choose another name"
             )));
         }
-        _ => home.or(chosen).unwrap_or(managing.node),
+        let is_there = |id: &NodeId| view.node(*id).is_some_and(|node| node.may_be_there());
+        chosen.or(home.filter(is_there)).unwrap_or(managing.node)
     };
     if !body.path.is_empty() && body.new_name.is_empty() {
         return Err(Refusal::malformed("one path can only be restored into a new volume: use --as"));
@@ -108,7 +112,13 @@ pub(crate) async fn restore(
     if !view.cluster().is_some_and(|cluster| cluster.has_identities()) {
         (place.history, place.until) = (0, Timestamp::NEVER);
     }
-    let begun = begin(&managing, node, into, Request::Restore { place, at, others: body.others }).await?;
+    let begun = begin(
+        &managing,
+        node,
+        into,
+        Request::Restore { place: place.into(), at, others: body.others, to: chosen },
+    )
+    .await?;
     Ok(Json(VolumeOperation { message, ..begun.0 }))
 }
 
@@ -146,6 +156,13 @@ async fn source(
     let chosen = histories.choose(&backups, &body.at, api.env.now()).map_err(|reason| {
         Refusal::not_found(format!("volume {name} has {reason} in the target {}", target.name))
     })?;
+    if chosen.dump {
+        return Err(Refusal::malformed(format!(
+            "this backup of {name} is a dump, which only its database can load: pipe \"skep backup cat {:.8}\" into that. See \
+             \"Large databases\" in docs/database.md",
+            chosen.id
+        )));
+    }
     let repository = former.filter(|_| in_former.contains(&chosen)).unwrap_or(usual);
     let (history, until) = chosen.origin();
     let place =
@@ -212,6 +229,9 @@ fn node(view: &View, body: &VolumeRequest) -> Result<Option<NodeId>, Refusal> {
 
 /// The target that a service names for the volume; empty if none does.
 fn policy_target(view: &View, name: &str) -> String {
-    let mut policies = view.services().filter_map(|service| service.spec.volume_policy(service.id, 1, name));
-    policies.find_map(|policy| Some(policy.backup.as_ref()?.target.clone())).unwrap_or_default()
+    let users = view.services().filter(|service| {
+        service.spec.data_mounts(service.id, 1, &service.spec).iter().any(|it| it.name == name)
+    });
+    let mut policies = users.filter_map(|service| service.spec.backup_policy(service.id, 1, name));
+    policies.next().map(|policy| policy.target.clone()).unwrap_or_default()
 }

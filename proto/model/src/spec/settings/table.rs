@@ -314,6 +314,7 @@ settings! {
         keep: "keep", Text("Keep"), original,
             grant_if("backup.keep", |keep| keep.daily < grants::DAILY_BACKUPS_MIN), public;
         before: "before", Command("Before"), original, free, public;
+        command: "command", Command("Command"), since(10, "the command of a backup"), free, public;
     }
 }
 

@@ -72,11 +72,24 @@ impl ContainerExec {
         process: &ProcessConfig,
         limit: Duration,
     ) -> Result<ProgramResult, EngineError> {
-        let (mut output, written) = pipe().map_err(EngineError::file("make a pipe"))?;
+        self.run_with_output(container, process, limit, None).await
+    }
+
+    /// The same, perhaps with its own standard output. Such a program is killed when the future is dropped, as nobody wants the rest.
+    pub(crate) async fn run_with_output(
+        &self,
+        container: &str,
+        process: &ProcessConfig,
+        limit: Duration,
+        stdout: Option<OwnedFd>,
+    ) -> Result<ProgramResult, EngineError> {
+        let has_own_output = stdout.is_some();
+        let (mut output, written) = pipe(stdout).map_err(EngineError::file("make a pipe"))?;
         let (id, mut process) = (container.to_owned(), process.clone());
         add_ulimits(&mut process, &self.default_ulimits);
         let started = self.keeper.call(move |client| client.exec(&id, &process, Some(written))).await?;
         let exec = started.exec;
+        let mut abandoned = KillOnDrop { programs: self, exec: has_own_output.then_some(exec) };
         let mut over = pin!(self.keeper.call(move |client| client.wait_exec(exec, limit)));
         let (mut ended, mut buffer, mut open) = (ProgramResult::default(), [0; 4096], true);
         let outcome = loop {
@@ -99,6 +112,7 @@ impl ContainerExec {
             }
             Err(error) => return Err(error),
         }
+        abandoned.exec = None;
         let mut left = LEFT_MAX;
         // Read directly: the async runtime may not know yet that there is something to read.
         while let Ok(length @ 1..) = nix::unistd::read(output.as_fd(), &mut buffer) {
@@ -127,10 +141,30 @@ impl ContainerExec {
     }
 }
 
+struct KillOnDrop<'a> {
+    programs: &'a ContainerExec,
+    exec: Option<u64>,
+}
+
+impl Drop for KillOnDrop<'_> {
+    fn drop(&mut self) {
+        let Some(exec) = self.exec else { return };
+        let keeper = Arc::clone(&self.programs.keeper);
+        // It fails only if the program has ended by itself.
+        let kill =
+            async move { drop(keeper.call(move |client| client.kill_exec(exec, nix::libc::SIGKILL)).await) };
+        self.programs.env.spawn("killing a program", kill).detach();
+    }
+}
+
 /// Our end for reading, and the program's three standard streams.
-fn pipe() -> std::io::Result<(Receiver, [OwnedFd; 3])> {
+fn pipe(stdout: Option<OwnedFd>) -> std::io::Result<(Receiver, [OwnedFd; 3])> {
     let (reader, writer) = std::io::pipe()?;
     let nothing = std::fs::File::open("/dev/null")?;
-    let written = [nothing.into(), writer.try_clone()?.into(), writer.into()];
+    let stdout = match stdout {
+        Some(own) => own,
+        None => writer.try_clone()?.into(),
+    };
+    let written = [nothing.into(), stdout, writer.into()];
     Ok((Receiver::from_owned_fd(reader.into())?, written))
 }

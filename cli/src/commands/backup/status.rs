@@ -1,0 +1,127 @@
+//! `skep backup status`.
+
+use std::collections::BTreeMap;
+
+use clap::Args;
+use skep_client::{Client, Failure};
+use skep_rest::{BackupTarget, Node, SwarmVolume, from_rfc3339};
+
+use crate::output::{self, Listing, ListingFlags, Row, ago};
+use crate::progress::volume::swarm_volumes;
+
+/// Show each place with data, and how much of it would be lost if its node died now.
+#[derive(Debug, Args)]
+pub(crate) struct Status {
+    #[command(flatten)]
+    listing: ListingFlags,
+}
+
+impl Status {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let (volumes, nodes) = (swarm_volumes(client).await?, client.get::<Vec<Node>>("/nodes").await?);
+        let up: Vec<&str> = nodes
+            .iter()
+            .filter(|node| node.status.state != "down")
+            .map(|node| node.description.hostname.as_str())
+            .collect();
+        let columns = &[
+            ("VOLUME", "Name"),
+            ("PATH", "Path"),
+            ("USED BY", "UsedBy"),
+            ("NODE", "Node"),
+            ("SCHEDULE", "Schedule"),
+            ("RECOVERED FROM", "Source"),
+            ("WOULD LOSE", "Loss"),
+        ];
+        let rows = places(&volumes).into_iter().map(|(volume, users)| row(volume, &users, &up)).collect();
+        Listing { columns, rows, identity: "Name" }.print(&self.listing)?;
+        // Only administrators see the targets.
+        let targets: Vec<BackupTarget> = client.get("/backups/targets").await.unwrap_or_default();
+        for BackupTarget { name, url, .. } in targets.iter().filter(|target| target.url.starts_with('/')) {
+            output::warning(&format!(
+                "Backups in the target {name} outlast a node only if {url} is not on its disk."
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// Each volume with data once, with the slots that use it.
+pub(super) fn places(all: &[SwarmVolume]) -> Vec<(&SwarmVolume, Vec<String>)> {
+    let mut places = BTreeMap::new();
+    for volume in all.iter().filter(|volume| !volume.dispensable) {
+        let (_, users) =
+            places.entry((&volume.name, &volume.hostname, &volume.node_id)).or_insert((volume, Vec::new()));
+        if volume.in_use || volume.host_path {
+            users.push(if volume.slot == 0 {
+                volume.service.clone()
+            } else {
+                format!("{}.{}", volume.service, volume.slot)
+            });
+        }
+    }
+    places.into_values().collect()
+}
+
+/// The path on the host, or that of an anonymous volume in its container.
+pub(super) fn path_of(volume: &SwarmVolume) -> Option<&String> {
+    [&volume.directory, &volume.target].into_iter().find(|path| !path.is_empty())
+}
+
+/// `up` are the hosts whose copies could be used now.
+fn row(volume: &SwarmVolume, users: &[String], up: &[&str]) -> Row {
+    let protection = volume.protection.clone().unwrap_or_default();
+    let backup = &protection.backup;
+    let kind = match (backup.dump, backup.empty) {
+        (true, _) => "dump",
+        (false, true) => "empty backup",
+        (false, false) => "backup",
+    };
+    let mut sources = vec![(backup.last_success.clone(), format!("{kind} in {}", backup.target))];
+    let copies = protection.copies.iter().filter(|copy| up.contains(&copy.hostname.as_str()));
+    sources.extend(copies.map(|copy| (copy.time.clone(), format!("copy on {}", copy.hostname))));
+    sources.retain(|(time, _)| !time.is_empty());
+    let (time, source) = sources.into_iter().max_by_key(|(time, _)| from_rfc3339(time)).unwrap_or_default();
+    let loss = if time.is_empty() {
+        "everything".into()
+    } else {
+        ago(&time).trim_end_matches(" ago").to_lowercase()
+    };
+    vec![
+        ("Name", volume.name.clone()),
+        ("Path", path_of(volume).cloned().unwrap_or_default()),
+        ("UsedBy", users.join(", ")),
+        ("Node", volume.hostname.clone()),
+        ("Schedule", protection.schedule),
+        ("Source", source),
+        ("Loss", loss),
+        ("SavedAt", time),
+        ("FrozenMs", protection.frozen_ms.to_string()),
+    ]
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_rest::VolumeCopy;
+
+    use super::*;
+
+    #[test]
+    fn the_loss_counts_from_the_newest_backup_or_copy_that_can_be_reached() {
+        let field =
+            |volume: &SwarmVolume, up: &[&str], name| BTreeMap::from_iter(row(volume, &[], up))[name].clone();
+        let mut volume = SwarmVolume::default();
+        assert_eq!(field(&volume, &[], "Loss"), "everything");
+        let own = volume.protection.insert(Default::default());
+        (own.backup.last_success, own.backup.target) = ("2026-01-01T00:00:00Z".into(), "s3".into());
+        own.copies.push(VolumeCopy {
+            hostname: "b".into(),
+            time: "2026-01-01T00:00:00.5Z".into(),
+            error: String::new(),
+        });
+        assert_eq!(
+            [field(&volume, &["b"], "Source"), field(&volume, &[], "Source")],
+            ["copy on b", "backup in s3"]
+        );
+    }
+}

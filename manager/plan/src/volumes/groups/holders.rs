@@ -1,0 +1,171 @@
+//! What nodes say about their copies. It counts before what the managers remember, which may be from an old backup.
+
+use std::sync::Arc;
+
+use skep_model::{
+    Change, DataId, Generation, GroupVolume, HeldCopy, Node, NodeId, NodeState, TaskError, Timestamp,
+    VolumeCopy, VolumeDuties, VolumeGroup,
+};
+use skep_store::View;
+
+use super::members::Members;
+use crate::volumes::binds;
+
+/// Corrects the records of a node's copies. It belongs in the write that makes the node ready, so that no planner sees one without the other.
+pub fn reported_copies(view: &View, node: &Node) -> Vec<Change> {
+    if !node.knows_generations() {
+        return Vec::new();
+    }
+    let held = |id| node.held_copies().iter().find(|copy| copy.group == id);
+    let mut changes = Vec::new();
+    for known in view.volume_groups() {
+        let is_listed = known.all_copies().any(|copy| copy.node == node.id);
+        if (!is_listed && held(known.id).is_none()) || has_taken_over(node, known) {
+            continue;
+        }
+        let mut group = VolumeGroup::clone(known);
+        if !is_listed && held(group.id).is_some_and(|copy| is_worth_listing(view, known, copy)) {
+            group.copies.push(VolumeCopy::new(node.id));
+        }
+        let merged = group.merged.iter_mut().map(|part| (part.id, &mut part.copies));
+        for (id, copies) in merged.chain([(known.id, &mut group.copies)]) {
+            for record in copies.iter_mut().filter(|copy| copy.node == node.id) {
+                correct(record, held(id), &known.volumes);
+            }
+        }
+        if group != **known {
+            changes.push(Change::Update(group.into()));
+        }
+    }
+    changes
+}
+
+/// Whether the node has the group's volumes, or is about to. Its copy is used up for those.
+fn has_taken_over(node: &Node, group: &VolumeGroup) -> bool {
+    let has_successor =
+        |volume: &GroupVolume| node.volume(&volume.name).is_some_and(|it| it.id.supersedes(volume.data));
+    group.node == node.id
+        || group.active().is_some_and(|operation| operation.to == node.id)
+        || group.volumes.iter().any(has_successor)
+}
+
+/// Whether a copy that the managers did not know of may have the newest data of its group.
+fn is_worth_listing(view: &View, group: &VolumeGroup, copy: &HeldCopy) -> bool {
+    let may_be_newest = |held: &Generation| {
+        held.is_known()
+            && group.volumes.iter().any(|volume| is_current(*held, volume.data))
+            && !group.overruled.contains(held)
+            && expendable_up_to(view, Some(group.node), *held).is_none()
+    };
+    copy.generations.iter().any(may_be_newest)
+        && Members::of(view, group.node, group.names()).policy().copies > 0
+}
+
+fn correct(record: &mut VolumeCopy, held: Option<&HeldCopy>, volumes: &[GroupVolume]) {
+    let Some(held) = held else {
+        *record = VolumeCopy { error: record.error.clone(), ..VolumeCopy::new(record.node) };
+        return;
+    };
+    // Only the managers know the age of a copy that an older version has sent.
+    if held.taken_at == Timestamp::NEVER {
+        return;
+    }
+    let lacking =
+        volumes.iter().filter(|volume| !held.generations.iter().any(|it| is_current(*it, volume.data)));
+    record.lacks = lacking.map(|volume| volume.name.clone()).collect();
+    record.taken_at = held.taken_at;
+    record.generations.clone_from(&held.generations);
+}
+
+/// Whether a snapshot is of this data, or of what a later operation has put in its place.
+fn is_current(generation: Generation, data: DataId) -> bool {
+    generation.data == data || generation.data.supersedes(data)
+}
+
+/// The copies that have writes which the volume lacks, because its disk was rolled back.
+pub(super) fn copies_ahead<'g>(view: &View, group: &'g VolumeGroup, name: &'g str) -> Vec<&'g VolumeCopy> {
+    let home = view.node(group.node).filter(|home| home.status.state == NodeState::Ready);
+    let Some(volume) = home.and_then(|home| home.volume(name)).filter(|it| !it.lineage.runs.is_empty())
+    else {
+        return Vec::new();
+    };
+    let is_ahead = |held: &Generation| {
+        held.is_known()
+            && is_current(*held, volume.id)
+            && !volume.lineage.includes(*held)
+            && !group.overruled.contains(held)
+    };
+    let counts = |copy: &&VolumeCopy| view.node(copy.node).is_some_and(|holder| binds(view, holder));
+    group.copies_of(name).filter(|copy| copy.generations.iter().any(is_ahead)).filter(counts).collect()
+}
+
+/// Says so if one of the group's volumes is behind a copy.
+pub(super) fn behind_copy(view: &View, group: &VolumeGroup) -> Option<TaskError> {
+    group.volumes.iter().find_map(|volume| {
+        let newest = copies_ahead(view, group, &volume.name).into_iter().max_by_key(|copy| copy.taken_at)?;
+        Some(TaskError::VolumeBehindCopy {
+            volume: volume.name.clone(),
+            host: group.hostname.clone(),
+            holder: view.node(newest.node)?.description.hostname.clone(),
+        })
+    })
+}
+
+/// Why no task may start on the group's volumes: a copy is newer, or may be.
+pub(crate) fn newer_copy(view: &View, group: &VolumeGroup) -> Option<TaskError> {
+    behind_copy(view, group).or_else(|| {
+        let holder =
+            group.copies.iter().filter_map(|copy| view.node(copy.node)).find(|node| is_awaited(node))?;
+        // The only manager shares its disk with the volumes, so its records would have been rolled back too.
+        let is_only_manager = view.managers().map(|manager| manager.id).eq([group.node]);
+        let volume = group.volumes.first().filter(|_| is_only_manager)?.name.clone();
+        Some(TaskError::WaitingForCopyHolder { volume, holder: holder.description.hostname.clone() })
+    })
+}
+
+/// Whether the node has yet to tell this leader what it has. It is down soon if it does not.
+pub(super) fn is_awaited(node: &Node) -> bool {
+    node.status.state == NodeState::Unknown && !node.is_restarting() && node.knows_generations()
+}
+
+/// Tells a node which of its copies may go. Those that the groups need must be in the duties already.
+pub(super) fn judge_copies(view: &View, node: &Node, duties: &mut VolumeDuties) {
+    for copy in node.held_copies() {
+        let home = view.volume_group(copy.group).map(|group| group.node);
+        duties
+            .expendable
+            .extend(copy.generations.iter().filter_map(|held| expendable_up_to(view, home, *held)));
+        if duties.copies.contains(&copy.group) {
+            continue;
+        }
+        let is_undecided =
+            || copy.generations.iter().any(|held| view.nodes().any(|other| may_have(view, other, *held)));
+        if copy.may_give_way(&[], &duties.expendable) || !is_undecided() {
+            duties.unneeded.push(copy.clone());
+        }
+    }
+}
+
+/// Whether the node may turn out to have a descendant of the snapshot.
+fn may_have(view: &View, node: &Node, held: Generation) -> bool {
+    let volumes = node.description.data.iter().flat_map(|data| &data.volumes);
+    let mut related = volumes.filter(|volume| volume.id.history == held.data.history);
+    let is_away = node.status.state != NodeState::Ready;
+    is_awaited(node) || (binds(view, node) && related.any(|volume| is_away || volume.lineage.runs.is_empty()))
+}
+
+/// How much of the snapshot's run lives on in some volume, or was removed by a user. None if the snapshot itself is not part of that.
+/// `home` is the node that most likely has it.
+pub(super) fn expendable_up_to(view: &View, home: Option<NodeId>, held: Generation) -> Option<Generation> {
+    let on_node = |node: &Arc<Node>| {
+        let data = node.description.data.as_ref().filter(|_| node.status.state == NodeState::Ready)?;
+        if data.removed.iter().any(|removed| *removed == held.data || removed.supersedes(held.data)) {
+            return Some(held.whole_run());
+        }
+        data.volumes.iter().find_map(|volume| match held.is_known() {
+            true => volume.lineage.descendant_of(held),
+            false => (volume.id == held.data).then_some(held),
+        })
+    };
+    home.and_then(|home| view.node(home)).into_iter().chain(view.nodes()).find_map(on_node)
+}

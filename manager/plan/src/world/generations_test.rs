@@ -1,0 +1,161 @@
+//! Tests that the newest data wins, whatever the managers remember.
+
+use std::time::Duration;
+
+use skep_model::{
+    Change, Cluster, DataId, Generation, HeldCopy, Lineage, ManagerStatus, Node, NodeId, NodeState,
+    OrderReport, TaskState, VolumeDuties, VolumeGroup, VolumePolicy, VolumeStep,
+};
+
+use super::fixture::World;
+use super::groups_test::{copies, hourly};
+use crate::groups::{Request, duties, reported_copies};
+
+const MINUTE: Duration = Duration::from_secs(60);
+const DATA: DataId = DataId { history: 1, branch: 0 };
+
+fn generation(number: u64) -> Generation {
+    Generation { data: DATA, run: 1, number }
+}
+
+impl World {
+    /// The service runs on the first node, in the first run of its volumes.
+    pub(super) fn with_generations(volumes: &[&str], policy: VolumePolicy) -> Self {
+        let mut world = Self::running_on(volumes, Some(policy));
+        let cluster = Cluster {
+            format: Cluster::FORMAT_RELEASE_STATES,
+            ..Cluster::clone(world.view().cluster().unwrap())
+        };
+        world.write(vec![Change::Update(cluster.into())]);
+        for id in 1..=3 {
+            world.change_node(id, |node| node.description.data.as_mut().unwrap().knows_generations = true);
+        }
+        world.set_lineage(Lineage::default().with_open_run(DATA, 1));
+        world
+    }
+
+    /// The second node has generation 5.
+    fn copied(policy: VolumePolicy) -> Self {
+        let mut world = Self::with_generations(&["data"], policy);
+        world.order_ends_with(OrderReport { generations: vec![generation(5)], ..OrderReport::default() });
+        assert_eq!(world.holders(), [2]);
+        world
+    }
+
+    pub(super) fn order_ends_with(&mut self, report: OrderReport) {
+        let mut group = VolumeGroup::clone(&self.group());
+        group.extra_copy.as_mut().or(group.order.as_mut()).unwrap().report =
+            OrderReport { done: true, ..report };
+        self.write(vec![Change::Update(group.into())]);
+        self.settle();
+    }
+
+    fn set_lineage(&mut self, lineage: Lineage) {
+        self.change_node(1, |node| node.description.data.as_mut().unwrap().volumes[0].lineage = lineage);
+    }
+
+    /// The first node boots from a disk with this generation.
+    fn boots_with(&mut self, number: u64) {
+        self.set_lineage(Lineage { runs: vec![generation(number)] }.with_open_run(DATA, 2));
+        self.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
+        self.wait(MINUTE / 6);
+        self.work();
+    }
+
+    fn connects(&mut self, id: u128, held: Option<Generation>) {
+        let mut node = Node::clone(self.view().node(NodeId::new(id)).unwrap());
+        let copy =
+            held.map(|held| HeldCopy { group: self.group().id, taken_at: self.now, generations: vec![held] });
+        node.description.data.as_mut().unwrap().copies = Vec::from_iter(copy);
+        node.status.state = NodeState::Ready;
+        self.write([reported_copies(&self.view(), &node), vec![Change::Update(node.into())]].concat());
+        self.settle();
+    }
+
+    pub(super) fn duties_of(&self, node: u128) -> VolumeDuties {
+        duties(&self.view(), NodeId::new(node), |_, _| Default::default())
+    }
+}
+
+#[test]
+fn a_volume_that_is_behind_its_copy_waits_for_the_operator() {
+    for (request, home) in [(Request::Failover { to: None, force: false }, 2), (Request::Keep, 1)] {
+        let mut world = World::copied(VolumePolicy { copies: 1, max_loss: Some(2 * MINUTE), ..hourly() });
+        world.boots_with(4);
+        world.wait(90 * MINUTE);
+        assert!(
+            world.waits_for("skep volume keep data")
+                && world.volume_problems().contains("is behind its copy")
+        );
+        assert_eq!((world.running(), world.step()), (0, None));
+        assert!(world.request(Request::Move(None)).unwrap_err().contains("lacks writes"));
+        world.request(request).unwrap();
+        world.go_to(None);
+        world.work();
+        assert_eq!((world.running(), world.homes()), (1, vec![home]));
+    }
+}
+
+#[test]
+fn an_ordinary_reboot_waits_for_nothing() {
+    let mut world = World::copied(copies(1, false));
+    world.set_state(2, NodeState::Unknown);
+    world.boots_with(5);
+    assert_eq!(world.running(), 1);
+    assert!(world.request(Request::Keep).unwrap_err().contains("nothing to decide"));
+}
+
+#[test]
+fn the_only_manager_asks_the_holder_because_its_records_are_as_old_as_its_volume() {
+    for (held, running) in [(Some(5), 1), (Some(9), 0), (None, 1)] {
+        let mut world = World::copied(copies(1, false));
+        world.change_node(1, |node| node.manager = Some(ManagerStatus::default()));
+        world.set_state(2, NodeState::Unknown);
+        world.boots_with(5);
+        assert!(world.waits_for("has a newer copy"));
+        match held {
+            Some(number) => world.connects(2, Some(generation(number))),
+            None => world.set_state(2, NodeState::Down),
+        }
+        world.work();
+        assert_eq!(world.running(), running);
+    }
+}
+
+#[test]
+fn a_recovery_takes_a_copy_that_is_newer_than_the_managers_remember() {
+    for holder in [2, 3] {
+        let mut world = World::copied(VolumePolicy { copies: 1, ..hourly() });
+        world.wait(MINUTE / 2);
+        world.go_to(None);
+        assert!(world.group().volumes[0].backup.succeeded_at > world.group().copies[0].taken_at);
+        world.set_state(holder, NodeState::Unknown);
+        world.remove_node(1);
+        world.wait(MINUTE / 6);
+        assert_eq!(world.step(), None);
+        world.connects(holder, Some(generation(9)));
+        assert_eq!(world.step(), Some((VolumeStep::Promote, holder)));
+    }
+}
+
+#[test]
+fn a_copy_that_its_holder_no_longer_has_does_not_count() {
+    let mut world = World::copied(copies(1, false));
+    world.connects(2, None);
+    assert_eq!(world.holders(), [0; 0]);
+}
+
+#[test]
+fn a_surplus_copy_is_expendable_only_while_a_node_has_its_descendant() {
+    let mut world = World::copied(copies(1, false));
+    let may_be_deleted = |world: &World| {
+        let duties = world.duties_of(3);
+        duties.unneeded.first().map(|copy| copy.may_give_way(&[], &duties.expendable))
+    };
+    world.connects(3, Some(generation(3)));
+    assert_eq!(may_be_deleted(&world), Some(true));
+    world.set_state(1, NodeState::Down);
+    assert_eq!(may_be_deleted(&world), None);
+    world.remove_node(1);
+    assert_eq!(may_be_deleted(&world), Some(false));
+}
