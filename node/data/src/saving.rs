@@ -251,7 +251,8 @@ fn expire(
         return Ok(());
     }
     Err(format!(
-        "some have writes that the volume lacks: was its disk rolled back? Restore what you need, then run \"skep backup rm {spared}\""
+        "some have writes that the volume lacks: was its disk rolled back? Get what you need with \"skep volume restore --at ID --as NAME\", \
+         then run \"skep backup rm {spared}\""
     ))
 }
 

@@ -8,7 +8,7 @@ use skep_client::{Client, Failure, Nothing};
 use skep_model::limits;
 use skep_rest::{BackupStatus, BackupTarget, SwarmVolume, VolumeOperation, VolumeRequest};
 
-use super::status::{path_of, places};
+use super::status::{path_of, places, warn_of_unwritten};
 use crate::commands::volume::operation::path;
 use crate::progress::volume::{VOLUME_POLL, amount, swarm_volumes};
 use crate::progress::{ProgressDisplay, get_patiently};
@@ -46,6 +46,7 @@ impl Now {
         let (volumes, mut groups) = (self.settled_volumes(client).await?, BTreeSet::new());
         if self.volumes.is_empty() {
             warn_of_unscheduled(&volumes);
+            warn_of_unwritten(client, &volumes).await?;
         }
         for chosen in self.chosen(&volumes) {
             // One request saves all volumes of a group that have a schedule.

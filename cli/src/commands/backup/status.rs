@@ -1,10 +1,11 @@
 //! `skep backup status`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use skep_client::{Client, Failure};
-use skep_rest::{BackupTarget, Node, SwarmVolume, from_rfc3339};
+use skep_model::{MountRole, ServiceId, ServiceSpec, directory_volume};
+use skep_rest::{BackupTarget, Node, Service, SwarmVolume, from_rfc3339};
 
 use crate::output::{self, Listing, ListingFlags, Row, ago};
 use crate::progress::volume::swarm_volumes;
@@ -35,6 +36,7 @@ impl Status {
         ];
         let rows = places(&volumes).into_iter().map(|(volume, users)| row(volume, &users, &up)).collect();
         Listing { columns, rows, identity: "Name" }.print(&self.listing)?;
+        warn_of_unwritten(client, &volumes).await?;
         // Only administrators see the targets.
         let targets: Vec<BackupTarget> = client.get("/backups/targets").await.unwrap_or_default();
         for BackupTarget { name, url, .. } in targets.iter().filter(|target| target.url.starts_with('/')) {
@@ -46,10 +48,35 @@ impl Status {
     }
 }
 
+/// A directory of a project counts as data only once a task has written to it, whatever it held before.
+pub(super) async fn warn_of_unwritten(client: &Client, volumes: &[SwarmVolume]) -> Result<(), Failure> {
+    let services: Vec<Service> = client.get("/services").await?;
+    let specs = services.into_iter().filter_map(|service| ServiceSpec::try_from(service.spec).ok());
+    for spec in specs.filter(|spec| spec.policy_for_all_data().is_some()) {
+        for path in spec.writable_paths(ServiceId::new(0), 1, &spec, MountRole::ProjectPath) {
+            let name = directory_volume(&path);
+            if !volumes.iter().any(|volume| volume.name == name && volume.in_use) {
+                output::warning(&format!(
+                    "WARNING: {path} is not backed up until {} is seen to write to it, on a disk of its node",
+                    spec.name
+                ));
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Each volume with data once, with the slots that use it.
 pub(super) fn places(all: &[SwarmVolume]) -> Vec<(&SwarmVolume, Vec<String>)> {
     let mut places = BTreeMap::new();
-    for volume in all.iter().filter(|volume| !volume.dispensable) {
+    let used_directories: BTreeSet<_> = all
+        .iter()
+        .filter(|it| it.in_use && !it.directory.is_empty())
+        .map(|it| (&it.node_id, &it.directory))
+        .collect();
+    let is_former_name =
+        |it: &SwarmVolume| !it.in_use && used_directories.contains(&(&it.node_id, &it.directory));
+    for volume in all.iter().filter(|volume| !volume.dispensable && !is_former_name(volume)) {
         let (_, users) =
             places.entry((&volume.name, &volume.hostname, &volume.node_id)).or_insert((volume, Vec::new()));
         if volume.in_use || volume.host_path {
@@ -87,11 +114,15 @@ fn row(volume: &SwarmVolume, users: &[String], up: &[&str]) -> Row {
     } else {
         ago(&time).trim_end_matches(" ago").to_lowercase()
     };
+    let node = match volume.node_state.as_str() {
+        "ready" => volume.hostname.clone(),
+        state => format!("{} ({state})", volume.hostname),
+    };
     vec![
         ("Name", volume.name.clone()),
         ("Path", path_of(volume).cloned().unwrap_or_default()),
         ("UsedBy", users.join(", ")),
-        ("Node", volume.hostname.clone()),
+        ("Node", node),
         ("Schedule", protection.schedule),
         ("Source", source),
         ("Loss", loss),

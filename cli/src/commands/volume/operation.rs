@@ -63,6 +63,11 @@ impl OperationFlags {
         verb: &str,
         request: VolumeRequest,
     ) -> Result<(), Failure> {
+        if volume.contains('/') {
+            return Err(Failure::Invalid(format!(
+                "{volume} is a path: \"skep backup status\" shows the name of its volume"
+            )));
+        }
         let request =
             VolumeRequest { slot: self.slot, from: self.from.clone().unwrap_or_default(), ..request };
         let name = if request.new_name.is_empty() { volume } else { &request.new_name };

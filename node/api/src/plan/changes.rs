@@ -7,6 +7,7 @@ use skep_rest::{Setting, SettingChange};
 use skep_store::View;
 
 use super::settings::settings;
+use super::volumes::host_path;
 
 /// The settings that differ, dangerous ones first. `before` is none for a new service. The view says which volumes exist.
 pub(crate) fn changes(view: &View, before: Option<&ServiceSpec>, after: &ServiceSpec) -> Vec<SettingChange> {
@@ -96,11 +97,14 @@ fn keep(spec: &ServiceSpec, volume: &str) -> Option<Retention> {
 
 /// Where the data is that tasks see at this path.
 fn data(spec: &ServiceSpec, target: &str) -> Option<String> {
-    match &spec.task.container.mounts.iter().find(|mount| mount.target == target)?.kind {
-        MountKind::Bind { source, .. } => Some(format!("host path /{}", skep_model::clean_path(source))),
+    let mount = spec.task.container.mounts.iter().find(|mount| mount.target == target)?;
+    if let Some(path) = host_path(mount) {
+        return Some(format!("host path {path}"));
+    }
+    match &mount.kind {
         MountKind::Volume(volume) if !volume.name.is_empty() => {
             Some(format!("volume {}/{}", volume.name, volume.subpath).trim_end_matches('/').to_owned())
         }
-        MountKind::Volume(_) | MountKind::Tmpfs { .. } => None,
+        MountKind::Volume(_) | MountKind::Bind { .. } | MountKind::Tmpfs { .. } => None,
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use skep_manager::{data_prevents_overlap, fit_together, is_host_path, user_of};
 use skep_model::{
-    BindingRule, DOCKER_SOCKETS, KEEP_DATA_LABEL, MountKind, MountRole, Service, UpdateOrder, Volume,
+    BindingRule, DOCKER_SOCKETS, KEEP_DATA_LABEL, Mount, MountKind, MountRole, Service, UpdateOrder, Volume,
 };
 use skep_rest::PlanStep;
 use skep_store::View;
@@ -176,6 +176,17 @@ pub(super) fn separate(view: &View, service: &Service) -> Vec<String> {
     notes
 }
 
+/// The path of the host that a mount shows, whether it is written as a bind mount or as a volume.
+pub(super) fn host_path(mount: &Mount) -> Option<String> {
+    let path = match &mount.kind {
+        MountKind::Volume(volume) if volume.is_directory() => {
+            format!("{}/{}", volume.options.get("device")?, volume.subpath)
+        }
+        _ => mount.bind_source()?.to_owned(),
+    };
+    Some(format!("/{}", skep_model::clean_path(&path)))
+}
+
 /// The data that a change of a stack takes from its tasks, by the service's name. A named volume needs no word if its service
 /// is removed or scaled down: the name leads back to it.
 pub(crate) fn abandoned(before: &View, after: &View, counts: fn(&Volume) -> bool) -> Vec<(String, String)> {
@@ -192,7 +203,18 @@ pub(crate) fn abandoned(before: &View, after: &View, counts: fn(&Volume) -> bool
                 && after.service_named(&record.service).is_some()
                 && !is_mounted()
         };
+        let is_declared_as_volume = || {
+            let mounts = after
+                .service_named(&record.service)
+                .into_iter()
+                .flat_map(|it| &it.spec.task.container.mounts);
+            mounts
+                .filter(|it| it.bind_source().is_none())
+                .filter_map(host_path)
+                .any(|path| path == record.directory)
+        };
         counts(record)
+            && !is_declared_as_volume()
             && (user_of(before, record).is_some() || is_host_path(before, record) || is_awaited())
             && !is_host_path(after, record)
             && user_of(after, record).is_none_or(|it| it.pruned.is_some())

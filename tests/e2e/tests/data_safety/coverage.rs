@@ -21,9 +21,11 @@ mod tests {
         let host = cluster.host(0);
         host.import_busybox("bb:1");
         on(host, &format!("up {project}")).ok();
+        assert!(on(host, "backup status").err.contains("shop/data is not backed up until"));
         host.skep(&["service", "exec", "shop_db", "sh", "-c", "for d in a b c; do echo $d > /$d/file; done"])
             .ok();
         on(host, "service update -d --label-add keeps=backups shop_db").ok();
+        assert!(on(host, "volume restore ./data").failed().contains("backup status"));
         let status = |field: &str| on(host, &format!("backup status --format {{{{.{field}}}}}")).ok();
         until("all places have a schedule", || {
             (status("Schedule").matches("yearly").count() == 3).then_some(())
