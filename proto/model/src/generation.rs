@@ -104,17 +104,20 @@ impl Lineage {
     /// The last snapshot of the generation's run that the data descends from; none if it does not descend from this one.
     pub fn descendant_of(&self, generation: Generation) -> Option<Generation> {
         let oldest = self.runs.first().filter(|_| self.runs.len() >= Self::RUNS_MAX);
-        if oldest
-            .is_some_and(|it| it.data.history == generation.data.history && generation.number < it.number)
-        {
+        if oldest.is_some_and(|it| {
+            (it.data == generation.data || it.data.supersedes(generation.data))
+                && generation.number < it.number
+        }) {
             return Some(generation);
         }
         self.runs.iter().copied().find(|last| last.includes(generation))
     }
 
-    /// Whether this very data has had that snapshot, and was then rolled back without a restore or failover.
+    /// Whether the data was rolled back to before this snapshot, other than by a restore or failover.
     pub fn has_lost(&self, generation: Generation) -> bool {
-        generation.is_known() && self.newest(generation.data).is_known() && !self.includes(generation)
+        let is_current =
+            |last: &Generation| generation.data == last.data || generation.data.supersedes(last.data);
+        generation.is_known() && self.runs.last().is_some_and(is_current) && !self.includes(generation)
     }
 
     /// Files and copies depend on this form.
@@ -183,6 +186,8 @@ mod tests {
         let copied = after([1, 1, 1]).newest(DATA);
         assert!(after([1, 1, 1, 2, 3]).includes(copied));
         assert!(after([1, 2, 2, 2, 2]).has_lost(copied) && after([2; 5]).has_lost(copied));
+        let after_restore = Generation { data: DataId { branch: 9, ..DATA }, ..copied };
+        assert!(after([1, 1, 1, 2]).has_lost(after_restore));
     }
 
     #[test]

@@ -56,7 +56,8 @@ pub(crate) async fn survive(world: Arc<World>) {
         return world.violate(&wrong);
     }
     give(&world, |control| async move { control.remove_service(DATABASE).await.map(drop) }).await;
-    Client::new(&world, 0).run(world.events.elapsed() + Duration::from_secs(3)).await;
+    // The swarm must still do its ordinary work.
+    Client::new(&world, 0).run(world.events.elapsed() + Duration::from_secs(20)).await;
 }
 
 impl Survivor {
@@ -166,6 +167,8 @@ impl Survivor {
                 written = None;
                 continue;
             };
+            // A failover has replaced that data.
+            written.take_if(|first| !includes(&now, first));
             let first = &*written.get_or_insert(now);
             let machines = self.world.agents.machines();
             if machines
@@ -208,14 +211,10 @@ impl Survivor {
 
     async fn follow_advice(&self, keeps: bool) {
         let (Some(view), Some(home)) = (view(&self.world), self.home()) else { return };
-        // A volume that was set aside has another name.
-        let name =
-            view.slot_volume(DATABASE, 1, DATABASE).map(|record| record.name.clone()).unwrap_or_default();
         let ask = |request: Request| {
-            let name = name.clone();
             self.world.events.note(format_args!("disaster: the operator asks for {request:?}"));
             give(&self.world, move |control| async move {
-                control.work_on_volume(home, &name, request).await.map(drop)
+                control.work_on_volume(home, DATABASE, request).await.map(drop)
             })
         };
         let group = view.group_of(home, DATABASE);
@@ -235,12 +234,18 @@ impl Survivor {
         if problems.is_some_and(|all| all.iter().any(|problem| problem.failed.contains("is behind its copy")))
         {
             ask(if keeps { Request::Keep } else { Request::Failover { to: None, force: false } }).await;
-        } else if self
-            .errors()
-            .iter()
-            .any(|it| matches!(it, TaskError::VolumeMissing { .. } | TaskError::VolumeSetAside { .. }))
-        {
-            ask(if has_copy { Request::Failover { to: None, force: true } } else { Request::GiveUp }).await;
+            return;
+        }
+        match (self.errors().first(), self.world.agents.of_node(home)) {
+            (Some(TaskError::VolumeMissing { .. }), _) => {
+                ask(if has_copy { Request::Failover { to: None, force: true } } else { Request::GiveUp })
+                    .await;
+            }
+            (Some(TaskError::VolumeSetAside { name, .. }), Some(host)) => {
+                self.world.events.note(format_args!("disaster: the operator renames {name} back"));
+                self.machine(host).rename_volume(name, DATABASE);
+            }
+            _ => {}
         }
     }
 

@@ -106,10 +106,10 @@ fn an_ordinary_reboot_waits_for_nothing() {
 }
 
 #[test]
-fn the_only_manager_asks_the_holder_because_its_records_are_as_old_as_its_volume() {
+fn the_only_manager_asks_the_holder_because_its_records_may_be_old() {
     for (held, running) in [(Some(5), 1), (Some(9), 0), (None, 1)] {
         let mut world = World::copied(copies(1, false));
-        world.change_node(1, |node| node.manager = Some(ManagerStatus::default()));
+        world.change_node(3, |node| node.manager = Some(ManagerStatus::default()));
         world.set_state(2, NodeState::Unknown);
         world.boots_with(5);
         assert!(world.waits_for("has a newer copy"));

@@ -116,9 +116,9 @@ pub(crate) fn newer_copy(view: &View, group: &VolumeGroup) -> Option<TaskError> 
     behind_copy(view, group).or_else(|| {
         let holder =
             group.copies.iter().filter_map(|copy| view.node(copy.node)).find(|node| is_awaited(node))?;
-        // The only manager shares its disk with the volumes, so its records would have been rolled back too.
-        let is_only_manager = view.managers().map(|manager| manager.id).eq([group.node]);
-        let volume = group.volumes.first().filter(|_| is_only_manager)?.name.clone();
+        // A single manager may have been restored, or rolled back with the volumes, so its records prove nothing.
+        let has_one_manager = view.managers().count() == 1;
+        let volume = group.volumes.first().filter(|_| has_one_manager)?.name.clone();
         Some(TaskError::WaitingForCopyHolder { volume, holder: holder.description.hostname.clone() })
     })
 }
