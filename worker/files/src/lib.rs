@@ -6,6 +6,7 @@
 //!
 //! All calls block.
 
+mod alignment;
 mod cursor;
 mod durable;
 mod overlay;
@@ -17,6 +18,7 @@ mod xattrs;
 #[cfg(test)]
 mod trees_test;
 
+pub use alignment::{PAGE_BYTES, page_padding};
 pub use cursor::Cursor;
 #[cfg(target_os = "linux")]
 pub use durable::sync_file_system;

@@ -8,6 +8,7 @@ use std::os::unix::fs::FileExt;
 use fastcdc::v2020::{FastCDC, Normalization};
 use rustix::fs::{SeekFrom, seek};
 use rustix::io::Errno;
+use skep_files::page_padding;
 
 use crate::format::{Cipher, HOLE_MIN, Hole};
 
@@ -107,10 +108,12 @@ impl Chunks<'_> {
 
     fn fill(&mut self) -> io::Result<()> {
         let (buffer, kept) = (&mut self.chunker.buffer, self.buffered.len());
-        buffer.copy_within(self.buffered.clone(), 0);
-        let length = (self.hole.start - self.read).min((buffer.len() - kept) as u64);
-        self.buffered = 0..kept + length as usize;
-        self.file.read_exact_at(&mut buffer[kept..self.buffered.end], self.read)?;
+        let start = page_padding(&buffer[kept..], self.read);
+        buffer.copy_within(self.buffered.clone(), start);
+        let free = &mut buffer[start + kept..];
+        let length = (self.hole.start - self.read).min(free.len() as u64);
+        self.file.read_exact_at(&mut free[..length as usize], self.read)?;
+        self.buffered = start..start + kept + length as usize;
         self.read += length;
         Ok(())
     }

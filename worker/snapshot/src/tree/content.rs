@@ -7,6 +7,7 @@ use std::os::unix::fs::FileExt;
 
 use rustix::fs::{FallocateFlags, SeekFrom, fallocate, seek};
 use rustix::io::Errno;
+use skep_files::{PAGE_BYTES, page_padding};
 
 use super::Writers;
 use crate::Result;
@@ -58,9 +59,11 @@ pub(crate) fn cut(range: &Range<u64>, unit: u64) -> impl Iterator<Item = Range<u
 /// Reads a range into a buffer. What lies beyond the end, because the file has shrunk, reads as zeros.
 pub(crate) fn read<'a>(file: &File, range: &Range<u64>, buffer: &'a mut Vec<u8>) -> io::Result<&'a [u8]> {
     let (length, mut done) = ((range.end - range.start) as usize, 0);
-    if buffer.len() < length {
-        *buffer = vec![0; length];
+    if buffer.len() < length + PAGE_BYTES {
+        *buffer = vec![0; length + PAGE_BYTES];
     }
+    let start = page_padding(buffer, range.start);
+    let buffer = &mut buffer[start..];
     while done < length {
         match file.read_at(&mut buffer[done..length], range.start + done as u64) {
             Ok(0) => break,
