@@ -14,8 +14,9 @@ const THREADS: usize = 3;
 pub(crate) type Submit<'a, J> = &'a dyn Fn(J) -> Result<()>;
 
 /// Runs `feed` on this thread, and `work` on others for each job that it submits. Returns the first error of either.
-pub(crate) fn pipeline<J: Send, R>(
-    work: impl Fn(J) -> Result<()> + Sync,
+/// Each of those threads has its own `Buffers`.
+pub(crate) fn pipeline<Buffers: Default, J: Send, R>(
+    work: impl Fn(&mut Buffers, J) -> Result<()> + Sync,
     feed: impl FnOnce(Submit<'_, J>) -> Result<R>,
 ) -> Result<R> {
     let failure = OnceLock::new();
@@ -27,8 +28,9 @@ pub(crate) fn pipeline<J: Send, R>(
         for receiver in std::iter::repeat_n(Arc::new(Mutex::new(receiver)), THREADS) {
             let (work, check, note) = (&work, &check, &note);
             let run = move || {
+                let mut buffers = Buffers::default();
                 for job in std::iter::from_fn(|| receiver.lock().recv().ok()) {
-                    if let Err(error) = check().and_then(|()| work(job)) {
+                    if let Err(error) = check().and_then(|()| work(&mut buffers, job)) {
                         note(&error);
                     }
                 }
@@ -45,7 +47,7 @@ pub(crate) fn each<J: Send>(
     jobs: impl IntoIterator<Item = J>,
     work: impl Fn(J) -> Result<()> + Sync,
 ) -> Result<()> {
-    pipeline(work, |submit| jobs.into_iter().try_for_each(submit))
+    pipeline(|(): &mut (), job| work(job), |submit| jobs.into_iter().try_for_each(submit))
 }
 
 /// The results, in any order.

@@ -51,6 +51,8 @@ pub struct Upload {
     lock: Lock,
     record: SnapshotRecord,
     added_bytes: u64,
+    /// The backups of the same history that were there when it began.
+    pub earlier: Vec<Snapshot>,
 }
 
 impl Upload {
@@ -101,13 +103,14 @@ impl Repository {
         let backup_start = Time(Timestamp::now());
         let (lock, files) = (Lock::shared(self, progress)?, self.files(progress));
         let paths = vec![format!("/{}", about.name)];
-        let parent = Snapshots::load(files)?.whole.into_iter().rfind(|stored| {
-            stored.record.paths == paths && history_in(&stored.record.tags) == history_in(&about.tags)
-        });
+        let mut stored = Snapshots::load(files)?.whole;
+        stored.retain(|stored| history_in(&stored.record.tags) == history_in(&about.tags));
+        let earlier = stored.iter().map(StoredSnapshot::describe).collect();
+        let parent = stored.into_iter().rfind(|stored| stored.record.paths == paths);
         let index = Index::load(files)?;
         let packer = Packer::new(files);
         let walked = pipeline(
-            |batch| store(files, &packer, batch),
+            |compressor, batch| store(files, &packer, compressor, batch),
             |submit| {
                 read(
                     files,
@@ -136,7 +139,7 @@ impl Repository {
                 total_bytes_processed: walked.bytes,
             }),
         };
-        Ok(Upload { lock, record, added_bytes })
+        Ok(Upload { lock, record, added_bytes, earlier })
     }
 
     /// Makes an upload to this repository a backup.
@@ -144,7 +147,7 @@ impl Repository {
     /// # Errors
     /// If its lock was lost, or the snapshot cannot be stored.
     pub fn commit(&self, upload: Upload, progress: &Progress) -> Result<Saved> {
-        let Upload { lock, record, added_bytes } = upload;
+        let Upload { lock, record, added_bytes, .. } = upload;
         let files = self.files(progress);
         // Without the lock, a prune may have removed blobs that this backup counts on.
         lock.confirm(files)?;

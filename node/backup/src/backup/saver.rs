@@ -2,10 +2,10 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
-use std::mem::take;
+use std::sync::mpsc::{Receiver, Sender, channel};
 
 use crate::Result;
-use crate::format::{Blob, BlobKind, Hole, Id, compress, is_promising};
+use crate::format::{Blob, BlobKind, Compressor, Hole, Id};
 use crate::parallel::Submit;
 use crate::repository::{Files, Index, Packer};
 
@@ -13,46 +13,66 @@ use crate::repository::{Files, Index, Packer};
 const BATCH_BYTES: usize = 256 << 10;
 const BATCH_BLOBS: usize = 256;
 
-pub(super) struct NewBlob {
+struct NewBlob {
     kind: BlobKind,
     id: Id,
-    plain: Vec<u8>,
+    length: usize,
+}
+
+pub(super) struct Batch {
+    blobs: Vec<NewBlob>,
+    /// Their contents, one after the other.
+    bytes: Vec<u8>,
+    /// Takes the buffer back for the next batch.
+    recycler: Option<Sender<Vec<u8>>>,
 }
 
 pub(super) struct Saver<'a> {
     index: &'a Index,
-    submit: Submit<'a, Vec<NewBlob>>,
+    submit: Submit<'a, Batch>,
     new: BTreeSet<(Id, BlobKind)>,
-    batch: Vec<NewBlob>,
-    batch_bytes: usize,
+    batch: Batch,
+    recycled: Receiver<Vec<u8>>,
 }
 
 impl<'a> Saver<'a> {
-    pub(super) fn new(index: &'a Index, submit: Submit<'a, Vec<NewBlob>>) -> Self {
-        Self { index, submit, new: BTreeSet::new(), batch: Vec::new(), batch_bytes: 0 }
+    pub(super) fn new(index: &'a Index, submit: Submit<'a, Batch>) -> Self {
+        let (recycler, recycled) = channel();
+        let batch = Batch { blobs: Vec::new(), bytes: Vec::new(), recycler: Some(recycler) };
+        Self { index, submit, new: BTreeSet::new(), batch, recycled }
     }
 
     pub(super) fn save(&mut self, kind: BlobKind, plain: Cow<'_, [u8]>) -> Result<Id> {
-        self.save_as(kind, Id::of(&plain), || plain.into_owned())
+        self.save_as(kind, Id::of(&plain), || plain)
     }
 
     pub(super) fn save_hole(&mut self, hole: Hole) -> Result<Id> {
-        self.save_as(BlobKind::Data, hole.id(), || vec![0; hole.bytes() as usize])
+        self.save_as(BlobKind::Data, hole.id(), || vec![0; hole.bytes() as usize].into())
     }
 
     pub(super) fn flush(&mut self) -> Result<()> {
-        self.batch_bytes = 0;
-        (self.submit)(take(&mut self.batch))
+        let bytes = self.recycled.try_recv().unwrap_or_default();
+        let next = Batch { blobs: Vec::new(), bytes, recycler: self.batch.recycler.clone() };
+        (self.submit)(std::mem::replace(&mut self.batch, next))
     }
 
-    fn save_as(&mut self, kind: BlobKind, id: Id, plain: impl FnOnce() -> Vec<u8>) -> Result<Id> {
+    fn save_as<'p>(&mut self, kind: BlobKind, id: Id, plain: impl FnOnce() -> Cow<'p, [u8]>) -> Result<Id> {
         if self.index.has(kind, id) || !self.new.insert((id, kind)) {
             return Ok(id);
         }
         let plain = plain();
-        self.batch_bytes += plain.len();
-        self.batch.push(NewBlob { kind, id, plain });
-        if self.batch_bytes >= BATCH_BYTES || self.batch.len() >= BATCH_BLOBS {
+        let blob = NewBlob { kind, id, length: plain.len() };
+        match plain {
+            // A tree may be too large for a second copy.
+            Cow::Owned(bytes) if bytes.len() >= BATCH_BYTES => {
+                (self.submit)(Batch { blobs: vec![blob], bytes, recycler: None })?;
+            }
+            _ => {
+                self.batch.blobs.push(blob);
+                self.batch.bytes.extend_from_slice(&plain);
+            }
+        }
+        if self.batch.bytes.len() >= BATCH_BYTES || self.batch.blobs.len() >= BATCH_BLOBS {
             self.flush()?;
         }
         Ok(id)
@@ -60,15 +80,28 @@ impl<'a> Saver<'a> {
 }
 
 /// The other threads' side.
-pub(super) fn store(files: Files<'_>, packer: &Packer<'_>, batch: Vec<NewBlob>) -> Result<()> {
-    for NewBlob { kind, id, plain } in batch {
+pub(super) fn store(
+    files: Files<'_>,
+    packer: &Packer<'_>,
+    compressor: &mut Compressor,
+    batch: Batch,
+) -> Result<()> {
+    let Batch { blobs, mut bytes, recycler } = batch;
+    let mut start = 0;
+    for NewBlob { kind, id, length } in blobs {
         files.progress.check()?;
-        let (stored, uncompressed_length) = match is_promising(&plain).then(|| compress(&plain)).flatten() {
-            Some(packed) => (packed, { plain }.len() as u32),
-            None => (plain, 0),
+        let plain = &bytes[start..start + length];
+        start += length;
+        let (sealed, uncompressed_length) = match compressor.compress(plain) {
+            Some(packed) => (files.cipher.seal(&packed), length as u32),
+            None => (files.cipher.seal(plain), 0),
         };
-        let sealed = files.cipher.seal(&{ stored });
         packer.add(Blob { id, kind, offset: 0, length: 0, uncompressed_length }, sealed)?;
+    }
+    if let Some(recycler) = recycler {
+        bytes.clear();
+        // The walk may be over.
+        drop(recycler.send(bytes));
     }
     Ok(())
 }

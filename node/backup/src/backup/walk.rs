@@ -20,8 +20,8 @@ use crate::{Error, Progress, Result};
 
 /// A shorter file is read again for each of its hard links, which costs no memory.
 const REMEMBERED_MIN: u64 = 1 << 20;
-/// An id takes 67 bytes in a tree, and the rest of the path needs some room too.
-pub(super) const FILE_BLOBS_MAX: usize = TREES_MAX / 68;
+/// An id takes 67 bytes in a tree, and the rest of the file's entry needs some room too.
+pub(super) const FILE_BLOBS_MAX: usize = (TREES_MAX - 1024) / 67;
 
 pub(super) struct WalkResult {
     pub(super) tree: Id,

@@ -1,78 +1,84 @@
 //! zstd for blobs and files.
 
+use std::borrow::Cow;
 use std::io::Read;
-use std::panic::catch_unwind;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use ruzstd::decoding::StreamingDecoder;
-use ruzstd::encoding::{CompressionLevel, FrameCompressor, Matcher, Sequence};
+use zrip::{CompressContext, DecompressContext, FrameDecoder};
 
-use super::matcher::QuickMatcher;
+/// Higher ones save almost nothing on the files of a database.
+const LEVEL: i32 = 1;
+/// For less, the frame costs about what is saved.
+const INPUT_MIN: usize = 128;
+/// Only a tree or an index is larger. It may be too large for a second copy, or to keep a buffer for.
+const BUFFERED_MAX: usize = 4 << 20;
 
-/// For less, building the encoder's tables takes longer than all else that is done with a file.
-const INPUT_MIN: usize = 4 << 10;
-const SAMPLE_BYTES: usize = 16 << 10;
-/// About what a match takes when it is encoded.
-const MATCH_COST: usize = 3;
-
-/// Whether a sample from the middle has enough repetitions to pay for the time of compressing.
-pub(crate) fn is_promising(plain: &[u8]) -> bool {
-    if plain.len() < INPUT_MIN {
-        return false;
-    }
-    let length = plain.len().min(SAMPLE_BYTES);
-    let mut matcher = QuickMatcher::new(length);
-    matcher.commit_space(plain[(plain.len() - length) / 2..][..length].to_vec());
-    let mut cost = 0;
-    matcher.start_matching(|sequence| match sequence {
-        Sequence::Triple { literals, .. } => cost += literals.len() + MATCH_COST,
-        Sequence::Literals { literals } => cost += literals.len(),
-    });
-    cost < length * 2 / 3
+/// Keeps its buffers from blob to blob: to get new pages from the kernel takes as long as to fill them.
+#[derive(Default)]
+pub(crate) struct Compressor {
+    encoder: Option<CompressContext>,
+    checker: Decompressor,
 }
 
-/// None if the bytes are better stored as they are.
-///
-/// The encoder is young. So its result is used only if it decompresses to the same bytes, and a panic is survived.
+/// Likewise.
+#[derive(Default)]
+pub(crate) struct Decompressor(DecompressContext);
+
+impl Compressor {
+    /// None if the bytes are better stored as they are.
+    ///
+    /// The encoder is young. So its result is used only if it decompresses to the same bytes, and a panic is survived.
+    pub(crate) fn compress(&mut self, plain: &[u8]) -> Option<Vec<u8>> {
+        if plain.len() < INPUT_MIN {
+            return None;
+        }
+        without_panic(|| {
+            let mut encoder = self.encoder.take().or_else(|| CompressContext::new(LEVEL).ok())?;
+            // Whoever reads a blob checks its SHA-256.
+            encoder.set_content_checksum(false);
+            let packed = encoder.compress(plain).ok()?;
+            let is_good = packed.len() < plain.len() && self.checker.holds(&packed, plain);
+            let packed = is_good.then(|| packed.into_owned());
+            self.encoder = (plain.len() <= BUFFERED_MAX).then_some(encoder);
+            packed
+        })
+    }
+}
+
+impl Decompressor {
+    /// As [`decompress`].
+    pub(crate) fn decompress(&mut self, packed: &[u8], max_bytes: usize) -> Option<Cow<'_, [u8]>> {
+        if max_bytes > BUFFERED_MAX {
+            return decompress(packed, max_bytes).map(Cow::Owned);
+        }
+        without_panic(|| self.0.decompress_with_limit(packed, max_bytes).ok())
+    }
+
+    fn holds(&mut self, packed: &[u8], plain: &[u8]) -> bool {
+        if plain.len() <= BUFFERED_MAX {
+            return self.decompress(packed, plain.len()).is_some_and(|found| *found == *plain);
+        }
+        let (mut decoder, mut buffer) = (FrameDecoder::with_limit(packed, plain.len()), [0; 8 << 10]);
+        let is_same = plain.chunks(buffer.len()).all(|piece| {
+            let found = &mut buffer[..piece.len()];
+            decoder.read_exact(found).is_ok() && found == piece
+        });
+        is_same && decoder.read(&mut buffer).is_ok_and(|length| length == 0)
+    }
+}
+
+/// As [`Compressor::compress`].
 pub(crate) fn compress(plain: &[u8]) -> Option<Vec<u8>> {
-    if plain.len() < INPUT_MIN {
-        return None;
-    }
-    let checked = || Some(encode(plain)).filter(|packed| packed.len() < plain.len() && holds(packed, plain));
-    catch_unwind(checked).ok()?
+    Compressor::default().compress(plain)
 }
 
-/// Compares piece by piece, since a tree may be too large for a second copy.
-fn holds(packed: &[u8], plain: &[u8]) -> bool {
-    let Ok(mut decoder) = StreamingDecoder::new(packed) else { return false };
-    let mut buffer = [0; 8 << 10];
-    let is_same = plain.chunks(buffer.len()).all(|piece| {
-        let found = &mut buffer[..piece.len()];
-        decoder.read_exact(found).is_ok() && found == piece
-    });
-    is_same && decoder.read(&mut buffer).is_ok_and(|length| length == 0)
-}
-
-fn encode(plain: &[u8]) -> Vec<u8> {
-    let mut packed = Vec::new();
-    let matcher = QuickMatcher::new(plain.len());
-    let mut encoder = FrameCompressor::new_with_matcher(matcher, CompressionLevel::Fastest);
-    encoder.set_source(plain);
-    encoder.set_drain(&mut packed);
-    encoder.compress();
-    packed
-}
-
-/// None if the bytes are not a zstd frame, or if it holds more than `max_bytes`.
+/// None if the bytes are not zstd, or if they hold more than `max_bytes`.
 pub(crate) fn decompress(packed: &[u8], max_bytes: usize) -> Option<Vec<u8>> {
-    // The decoder fills its window before it gives anything out.
-    let window = max_bytes.max(16 << 20) as u64;
-    let decode = || {
-        let decoder = StreamingDecoder::new_with_max_window_size(packed, window).ok()?;
-        let mut plain = Vec::with_capacity(max_bytes.min(packed.len().saturating_mul(16)));
-        decoder.take(max_bytes as u64 + 1).read_to_end(&mut plain).ok()?;
-        (plain.len() <= max_bytes).then_some(plain)
-    };
-    catch_unwind(decode).ok()?
+    without_panic(|| zrip::decompress_with_limit(packed, max_bytes).ok())
+}
+
+fn without_panic<T>(work: impl FnOnce() -> Option<T>) -> Option<T> {
+    catch_unwind(AssertUnwindSafe(work)).ok()?
 }
 
 #[cfg(test)]
@@ -102,11 +108,28 @@ mod tests {
     }
 
     #[test]
-    fn the_encoder_copes_with_what_the_matcher_finds() {
-        let mut rng = SmallRng::seed_from_u64(1);
-        for round in 0..100 {
-            let plain = mixture(&mut rng);
-            assert!(decompress(&encode(&plain), plain.len()) == Some(plain), "{round}");
+    fn another_decoder_reads_what_is_written() {
+        let (mut rng, mut compressor, mut count) = (SmallRng::seed_from_u64(1), Compressor::default(), 0);
+        for round in 0..200 {
+            let (plain, mut found) = (mixture(&mut rng), Vec::new());
+            let Some(packed) = compressor.compress(&plain) else { continue };
+            ruzstd::decoding::StreamingDecoder::new(&packed[..]).unwrap().read_to_end(&mut found).unwrap();
+            assert!(found == plain, "{round}");
+            count += 1;
+        }
+        assert!(count > 180, "{count}");
+    }
+
+    /// Version 0.5.0 has used that encoder. Its frames do not state their length, and their window may be longer.
+    #[test]
+    fn the_frames_of_ruzstd_are_read() {
+        let (mut rng, mut decompressor) = (SmallRng::seed_from_u64(2), Decompressor::default());
+        for round in 0..30 {
+            let mut plain = mixture(&mut rng);
+            plain.truncate(60_000);
+            let packed =
+                ruzstd::encoding::compress_to_vec(&plain[..], ruzstd::encoding::CompressionLevel::Fastest);
+            assert!(decompressor.decompress(&packed, plain.len()).as_deref() == Some(&plain[..]), "{round}");
         }
     }
 
@@ -114,17 +137,21 @@ mod tests {
     fn noise_is_left_alone() {
         let mut noise = vec![0; 100_000];
         SmallRng::seed_from_u64(1).fill_bytes(&mut noise);
-        assert!(!is_promising(&noise) && compress(&noise).is_none());
+        assert!(compress(&noise).is_none());
         let text = b"the same words again, ".repeat(5000);
-        assert!(is_promising(&text) && compress(&text).unwrap().len() < 1000);
+        assert!(compress(&text).unwrap().len() < 1000);
     }
 
     #[test]
     fn more_than_the_limit_is_refused() {
-        let packed = compress(&vec![0; 1 << 20]).unwrap();
-        assert!(decompress(&packed, 1 << 20).is_some());
-        assert!(!holds(&packed, &[0; 100]) && !holds(&packed, &vec![1; 1 << 20]));
-        assert!(decompress(&packed, (1 << 20) - 1).is_none());
-        assert!(decompress(&packed[..packed.len() / 2], 1 << 20).is_none());
+        let mut decompressor = Decompressor::default();
+        for length in [1 << 20, 2 * BUFFERED_MAX] {
+            let packed = compress(&vec![0; length]).unwrap();
+            assert!(decompressor.decompress(&packed, length).is_some());
+            assert!(!decompressor.holds(&packed, &vec![0; length - 1]));
+            assert!(!decompressor.holds(&packed, &vec![1; length]));
+            assert!(decompressor.decompress(&packed, length - 1).is_none());
+            assert!(decompressor.decompress(&packed[..packed.len() / 2], length).is_none());
+        }
     }
 }

@@ -4,7 +4,6 @@ mod cipher;
 mod compression;
 mod holes;
 mod id;
-mod matcher;
 mod node;
 mod pack;
 mod quoting;
@@ -13,7 +12,7 @@ mod text;
 mod tree;
 
 pub(crate) use cipher::{Cipher, SEAL_BYTES, random};
-pub(crate) use compression::{compress, decompress, is_promising};
+pub(crate) use compression::{Compressor, Decompressor, compress, decompress};
 pub(crate) use holes::{HOLE_MIN, Hole};
 pub(crate) use id::{Hasher, Id};
 pub(crate) use node::{Attribute, Node, NodeKind};

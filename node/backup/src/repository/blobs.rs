@@ -1,8 +1,10 @@
 //! Reads blobs, with one request for those that lie close together.
 
+use std::borrow::Cow;
+
 use super::{Files, Folder, Index, IndexEntry};
 use crate::error::unless_damaged;
-use crate::format::{Blob, BlobKind, Cipher, Id, decompress};
+use crate::format::{Blob, BlobKind, Cipher, Decompressor, Id};
 use crate::{Error, Result};
 
 const RUN_BYTES: u64 = 8 << 20;
@@ -46,13 +48,32 @@ impl PackRange {
     pub(crate) fn open(&self, cipher: &Cipher, blob: &Blob) -> Option<Vec<u8>> {
         open(cipher, blob, self.sealed(blob))
     }
+
+    /// The same, for those who read many blobs.
+    pub(crate) fn open_with<'d>(
+        &self,
+        decompressor: &'d mut Decompressor,
+        cipher: &Cipher,
+        blob: &Blob,
+    ) -> Option<Cow<'d, [u8]>> {
+        open_with(decompressor, cipher, blob, self.sealed(blob))
+    }
 }
 
 /// The content of a blob; none if it is not what its entry says.
 pub(super) fn open(cipher: &Cipher, blob: &Blob, sealed: &[u8]) -> Option<Vec<u8>> {
-    let mut plain = cipher.open(sealed)?;
+    open_with(&mut Decompressor::default(), cipher, blob, sealed).map(Cow::into_owned)
+}
+
+fn open_with<'d>(
+    decompressor: &'d mut Decompressor,
+    cipher: &Cipher,
+    blob: &Blob,
+    sealed: &[u8],
+) -> Option<Cow<'d, [u8]>> {
+    let mut plain = Cow::from(cipher.open(sealed)?);
     if blob.uncompressed_length != 0 {
-        plain = decompress(&plain, blob.plain_bytes())?;
+        plain = decompressor.decompress(&plain, blob.plain_bytes())?;
     }
     (plain.len() == blob.plain_bytes() && Id::of(&plain) == blob.id).then_some(plain)
 }

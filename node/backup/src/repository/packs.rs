@@ -8,7 +8,7 @@ use super::index::{Pack, PackIndex};
 use super::{Files, Index, PackRange, runs};
 use crate::Result;
 use crate::error::unless_damaged;
-use crate::format::{Blob, HEADER_MAX, Hasher, PackRecord, parse_header};
+use crate::format::{Blob, Decompressor, HEADER_MAX, Hasher, PackRecord, parse_header};
 use crate::parallel::{each, map};
 
 /// Adds the blobs of the packs that no index file describes well, from their headers. So a lost index file loses nothing.
@@ -74,12 +74,15 @@ fn check_pack(
 ) -> Result<Option<Vec<usize>>> {
     let (pack, entries) = (&index.packs[at], by_place.entries(at));
     let (mut hasher, mut positions, mut lost) = (Hasher::new(), by_place.positions(at), Vec::new());
+    let mut decompressor = Decompressor::default();
     for part in runs(&entries) {
         let run = PackRange::read(files, index, part)?;
         hasher.add(&run.bytes);
         for (entry, position) in part.iter().zip(&mut positions) {
             files.progress.check()?;
-            lost.extend(run.open(files.cipher, &entry.blob).is_none().then_some(position));
+            lost.extend(
+                run.open_with(&mut decompressor, files.cipher, &entry.blob).is_none().then_some(position),
+            );
         }
     }
     let start = entries.last().map_or(0, |entry| entry.blob.end());

@@ -3,11 +3,14 @@
 use std::fs::File;
 use std::io;
 use std::mem::take;
+use std::num::NonZeroU64;
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 
+use rustix::fs::{Advice, fadvise};
+
 use super::attributes::set_on_open;
-use crate::format::{BlobKind, Hole, Node};
+use crate::format::{BlobKind, Decompressor, Hole, Node};
 use crate::parallel::Submit;
 use crate::repository::{Files, Index, IndexEntry, PackRange, read_blob, runs};
 use crate::{Error, Progress, Result};
@@ -16,6 +19,8 @@ const BATCH_BYTES: usize = 8 << 20;
 /// Each may keep a file open, and a few batches exist at once.
 const BATCH_PIECES: usize = 64;
 const PAGE: usize = 4096;
+/// Smaller files reach the disk faster together.
+const WRITEBACK_MIN: usize = 256 << 10;
 
 /// A file that is being filled. Who lets go of it last gives it its attributes.
 pub(super) struct Output {
@@ -77,7 +82,12 @@ impl<'a> Filler<'a> {
 }
 
 /// The other threads' side.
-pub(super) fn fill(files: Files<'_>, index: &Index, mut batch: Vec<BlobTarget>) -> Result<()> {
+pub(super) fn fill(
+    files: Files<'_>,
+    index: &Index,
+    decompressor: &mut Decompressor,
+    mut batch: Vec<BlobTarget>,
+) -> Result<()> {
     batch.sort_by_key(|piece| piece.entry.place());
     let entries: Vec<IndexEntry> = batch.iter().map(|piece| piece.entry).collect();
     let mut pieces = batch.into_iter();
@@ -85,17 +95,18 @@ pub(super) fn fill(files: Files<'_>, index: &Index, mut batch: Vec<BlobTarget>) 
         let run = PackRange::read(files, index, part)?;
         for BlobTarget { entry, output, offset } in pieces.by_ref().take(part.len()) {
             files.progress.check()?;
-            let plain = match run.open(files.cipher, &entry.blob) {
+            let plain = match run.open_with(decompressor, files.cipher, &entry.blob) {
                 Some(plain) => plain,
                 None => match read_blob(files, index, BlobKind::Data, entry.blob.id) {
                     Err(Error::Damaged(reason)) => return Err(output.damaged(&reason)),
-                    other => other?,
+                    other => other?.into(),
                 },
             };
             if plain.len() != entry.blob.plain_bytes() {
                 return Err(output.damaged("the index has a wrong length for a part of it"));
             }
             write_sparse(&output.file, &plain, offset).map_err(|error| output.failure(error))?;
+            start_writeback(&output.file, offset, plain.len());
             files.progress.advance(plain.len() as u64);
             release(output)?;
         }
@@ -132,4 +143,13 @@ fn write_sparse(file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
         at = end;
     }
     write(unwritten, at)
+}
+
+/// Lets the disk work meanwhile, and frees the pages that it has written. Gigabytes of them would hold up the syncs of a database
+/// that still runs, and push its files out of the cache.
+fn start_writeback(file: &File, offset: u64, length: usize) {
+    if length >= WRITEBACK_MIN {
+        // It is only advice, and the restore ends with a sync.
+        let _ = fadvise(file, 0, NonZeroU64::new(offset + length as u64), Advice::DontNeed);
+    }
 }

@@ -73,7 +73,7 @@ impl Repository {
         check_path(&mut trees, tree, only)?;
         let mut links = Links::new(&top);
         pipeline(
-            |batch| fill(files, &index, batch),
+            |decompressor, batch| fill(files, &index, decompressor, batch),
             |submit| {
                 Walker::new(trees, Filler::new(&index, submit, progress), &mut links, cursor).run(tree, only)
             },
