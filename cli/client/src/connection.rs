@@ -227,6 +227,7 @@ impl Client {
         }
         let doing = || format!("{method} {path}");
         let mut request = Request::builder().method(method.clone()).uri(path).header(header::HOST, "skep");
+        request = request.header(header::USER_AGENT, concat!("Skep-Client/", env!("CARGO_PKG_VERSION")));
         if let Some(kind) = kind {
             request = request.header(header::CONTENT_TYPE, kind);
         }

@@ -31,4 +31,4 @@ pub(crate) use retry::get as get_patiently;
 pub(crate) use revision::check_not_replaced;
 pub(crate) use root::root_rotated;
 pub(crate) use run::run_ended;
-pub(crate) use wait::{POLL_PERIOD, converge, gone};
+pub(crate) use wait::{INTERRUPTED, POLL_PERIOD, converge, gone};

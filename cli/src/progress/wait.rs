@@ -19,7 +19,7 @@ use crate::output;
 /// Time between two polls.
 pub(crate) const POLL_PERIOD: Duration = Duration::from_millis(150);
 /// The exit code after Ctrl-C, as in shells.
-const INTERRUPTED: u8 = 130;
+pub(crate) const INTERRUPTED: u8 = 130;
 /// How long a service that has just crashed must keep the same running tasks.
 const STEADY_AFTER_CRASH: Duration = Duration::from_secs(5);
 
@@ -246,6 +246,16 @@ pub(crate) async fn gone(client: &Client, tasks: &Filters, timeout: Duration) ->
         let left = tasks.iter().filter(|task| !has_ended(task)).count();
         if left == 0 {
             return Ok(());
+        }
+        // A removed service's id is never used again.
+        if let Some(wanted) = tasks.iter().find(|task| task.desired_state == "running")
+            && let Ok(service) =
+                client.get::<skep_rest::Service>(&format!("/services/{}", wanted.service_id)).await
+        {
+            return Err(Failure::Invalid(format!(
+                "service {} has been deployed again meanwhile, and keeps running",
+                service.spec.name
+            )));
         }
         if Instant::now() >= deadline {
             let things = if left == 1 { "1 task is".to_owned() } else { format!("{left} tasks are") };

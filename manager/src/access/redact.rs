@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Config, Content, Dismissal, HIDDEN, Object, OperatorSettings, Reason, Role, Service, ServiceRelease,
-    ServiceSpec, Stack, StackSpec, Task, TaskRecord, TaskStatus,
+    Config, Content, Dismissal, HIDDEN, Object, OperatorSettings, OrderReport, Reason, Role, Service,
+    ServiceRelease, ServiceSpec, Stack, StackSpec, Task, TaskRecord, TaskStatus, VolumeGroup,
 };
 
 /// Without environments and the contents of configs; for the role view also without lines of logs.
@@ -65,6 +65,7 @@ pub fn redacted(object: Object, role: Role) -> Object {
             Arc::make_mut(&mut own).error.replace_output(HIDDEN);
             Object::StackRevision(own)
         }
+        Object::VolumeGroup(own) if role < Role::Operate => quiet_backups(VolumeGroup::clone(&own)).into(),
         other => other,
     }
 }
@@ -86,6 +87,17 @@ fn without_output(service: &mut Service) {
         failure.log_tail.clear();
         failure.error.replace_output(HIDDEN);
     }
+}
+
+fn quiet_backups(mut group: VolumeGroup) -> VolumeGroup {
+    let reports = group.order.iter_mut().map(|order| &mut order.report);
+    let reported = reports.flat_map(|report| report.failures.values_mut().chain([&mut report.error]));
+    for error in reported.chain(group.volumes.iter_mut().map(|volume| &mut volume.backup.error)) {
+        let mut text = OrderReport::redactable(error);
+        text.replace_output(HIDDEN);
+        *error = text.to_string();
+    }
+    group
 }
 
 fn quiet_dismissal(mut dismissal: Option<Box<Dismissal>>) -> Option<Box<Dismissal>> {
@@ -125,5 +137,18 @@ mod tests {
         };
         let seen = |role| format!("{:?}", redacted(task.clone().into(), role)).matches("hunter2").count();
         assert_eq!([Role::View, Role::Operate].map(seen), [0, 3]);
+    }
+
+    #[test]
+    fn the_role_view_reads_no_output_of_a_backup_command() {
+        let mut group =
+            VolumeGroup::new(skep_model::VolumeGroupId::new(1), skep_model::NodeId::new(1), String::new());
+        for start in [OrderReport::BEFORE_FAILED, OrderReport::DUMP_FAILED, "no room for"] {
+            let mut volume = skep_model::GroupVolume::default();
+            volume.backup.error = format!("{start} db: hunter2");
+            group.volumes.push(volume);
+        }
+        let seen = |role| format!("{:?}", redacted(group.clone().into(), role)).matches("hunter2").count();
+        assert_eq!([Role::View, Role::Operate].map(seen), [1, 3]);
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use skep_model::{NodeId, Object, Task, TaskId, TaskState};
+use skep_model::{NodeId, Object, ServiceSpec, Task, TaskId, TaskState};
 use skep_store::Event;
 
 /// What a session has to look at.
@@ -81,8 +81,10 @@ impl AffectedNodes {
         if was != is {
             self.tell_everybody();
         }
+        // These change what counts as the data of running tasks.
+        let data_rules = |spec: &ServiceSpec| (spec.keeps_data(), spec.policy_for_all_data().is_some());
         if let [Some(Object::Service(old)), Some(Object::Service(new))] = both
-            && old.spec.keeps_data() != new.spec.keeps_data()
+            && data_rules(&old.spec) != data_rules(&new.spec)
         {
             self.tell_everybody();
         }

@@ -251,6 +251,7 @@ impl SentState {
         let changed_at = view
             .changed_at(Kind::Node)
             .max(view.changed_at(Kind::Cluster))
+            .max(view.changed_at(Kind::Service))
             .max(view.changed_at(Kind::ServiceRelease))
             .max(view.changed_at(Kind::VolumeGroup));
         if self.swarm.as_ref().is_some_and(|swarm| swarm.has_routes == view.has_routes())

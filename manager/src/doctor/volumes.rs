@@ -33,7 +33,8 @@ fn target(target: &BackupTarget) -> Option<Finding> {
     let name = &target.name;
     let finding = if target.paused {
         Finding::warning(Check::Managers, format!("nothing is saved to the backup target {name}"))
-            .cause("it is paused: by hand, because this swarm was restored from a backup, or because another swarm has used it")
+            .cause("it is paused: by hand, because this swarm was restored from a backup, because its only manager's data directory was \
+                 moved or copied, or because another swarm has used it")
             .fix(format!("if no other swarm writes to it, run \"skep backup target resume {name}\""))
             .advice()
     } else if target.swarm.failures > 0 {

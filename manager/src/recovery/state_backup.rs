@@ -33,6 +33,9 @@ pub enum BackupError {
     NoBackup,
     #[error("the backup is damaged: its checksum does not match its content; use another copy")]
     Damaged,
+    /// Most likely, a newer version has written it.
+    #[error("the backup is intact, but this version of Skep cannot read it: {0}")]
+    Unreadable(std::io::Error),
     /// The backup contains no swarm.
     #[error("the backup contains no swarm")]
     Empty,
@@ -194,7 +197,7 @@ fn read(backup: &[u8]) -> Result<Arc<Store>, BackupError> {
     }
     let store = Arc::new(Store::default());
     let mut reader = state;
-    read_state(&store, &mut reader).map_err(|_| BackupError::Damaged)?;
+    read_state(&store, &mut reader).map_err(BackupError::Unreadable)?;
     Ok(store)
 }
 

@@ -102,16 +102,16 @@ impl Histories {
         chosen.reduce(Result::or).unwrap_or_else(|| Err("no backup".into()))
     }
 
-    /// Warns if the chosen backup has other data than the volume, although that has a backup of its own. Also if it
-    /// is smaller than that of an earlier volume with this name: the present one may be the blank that took its place.
+    /// Warns if the chosen backup has other data than the volume, although that has a backup of its own. Also if an
+    /// earlier volume with this name has backups: the present one may be the blank that took its place.
     pub(crate) fn warning(&self, backups: &[Backup], chosen: &Backup) -> Option<String> {
         let is_own = |backup: &&Backup| self.own.contains(&backup.origin().0);
         if is_own(&chosen) {
             let is_earlier =
                 |it: &&Backup| !is_own(it) && !it.data_id.is_empty() && !self.others.contains(&it.origin().0);
-            let earlier = backups.iter().rfind(is_earlier).filter(|earlier| earlier.size > chosen.size)?;
+            let earlier = backups.iter().rfind(is_earlier)?;
             return Some(format!(
-                "an earlier volume with this name has a larger backup. To restore that one, use --at {:.SHORT_ID$}",
+                "an earlier volume with this name has backups too. To restore its last one, use --at {:.SHORT_ID$}",
                 earlier.id
             ));
         }
@@ -188,8 +188,7 @@ mod tests {
         }
         assert!(chosen(4, "").is_err());
         assert!(histories.warning(&all, &all[2]).unwrap().ends_with("--at 1.11.11."));
-        assert_eq!([0, 1].map(|index| histories.warning(&all, &all[index])), [None, None]);
-        let larger = Backup { size: 1, ..all[2].clone() };
-        assert!(histories.warning(&[larger], &all[0]).unwrap().ends_with("--at 2.02.02."));
+        assert_eq!(histories.warning(&all[..2], &all[0]), None);
+        assert!(histories.warning(&all[..3], &all[0]).unwrap().ends_with("--at 2.02.02."));
     }
 }

@@ -13,7 +13,7 @@ use tokio::net::unix::pipe::Receiver;
 use tokio::runtime::Handle;
 
 use crate::saving::Uploaded;
-use crate::worker::{DataWorker, bound};
+use crate::worker::{DataWorker, bound, command_of};
 
 /// How often a read that waits looks whether the backup was cancelled.
 const CANCEL_LOOK: Duration = Duration::from_millis(200);
@@ -38,8 +38,8 @@ impl DataWorker {
         let uploading = self.upload(order, place, &lineages, show, move |repository, about, progress| {
             repository.upload_dump(&mut Output { pipe: &pipe, runtime: &runtime, progress }, about, progress)
         });
-        let running =
-            self.data.dump(volume, &place.command, writer.into()).map_err(|error| error.to_string());
+        let command = command_of(place, &place.command);
+        let running = self.data.dump(&command, writer.into()).map_err(|error| error.to_string());
         // A process that the command has left behind may keep the pipe open.
         let both = self
             .links

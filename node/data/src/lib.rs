@@ -8,11 +8,13 @@
 //! sender.rs      sends volumes to another node; receiver.rs: the other side; pipe.rs: the stream between them
 //! repository.rs  a repository as a worker sees it, through the leader
 //! saving.rs      writes a backup, and reads one; dump.rs: from the output of a command
+//! expiry.rs      which old backups go, and which are set aside
 //! vault.rs       what a manager does with the keys
 //! swarm.rs       the backup of the swarm's state and images
 //! ```
 
 mod dump;
+mod expiry;
 mod pipe;
 mod receiver;
 mod repository;

@@ -1,18 +1,15 @@
 //! Writes the backup of a volume, and reads one.
 
-use std::cell::RefCell;
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::atomic::Ordering::Relaxed;
 
-use skep_backup::{
-    CancelGuard, Error, Progress, Pruned, Repository, Retention, Snapshot, SnapshotMetadata, Upload,
-};
+use skep_backup::{CancelGuard, Error, Progress, Repository, Snapshot, SnapshotMetadata, Upload};
 use skep_engine::Lineages;
 use skep_executor::ShowProgress;
 use skep_model::{BackupPlace, DataId, Generation, Lineage, OrderReport, Timestamp, VolumeOrder};
 use tokio::runtime::Handle;
 
+use crate::expiry::{commit_and_expire, retention};
 use crate::repository::RepositoryAccess;
 use crate::worker::{DataWorker, all_bound, watched};
 
@@ -162,10 +159,7 @@ impl DataWorker {
         let keep = place.keep.filter(|keep| *keep != skep_model::Retention::ALL);
         self.blocking(show, move |progress| {
             let upload = pending.upload.take().ok_or(Error::Cancelled)?;
-            let repository = &pending.repository;
-            let saved = repository.commit(upload, progress)?.snapshot;
-            let unpruned = keep.and_then(|keep| expire(&pending, &saved, &retention(keep), progress).err());
-            Ok((saved, unpruned))
+            commit_and_expire(&pending.repository, upload, &pending.lineage, keep.map(retention), progress)
         })
         .await
     }
@@ -224,38 +218,6 @@ fn directory(source: PathBuf) -> impl Fn(&Repository, &SnapshotMetadata, &Progre
     move |repository, about, progress| repository.upload(&source, about, progress)
 }
 
-/// Applies the retention to the history of a new backup. The error says why some old ones stay.
-fn expire(
-    pending: &PendingBackup,
-    saved: &Snapshot,
-    keep: &Retention,
-    progress: &Progress,
-) -> Result<(), String> {
-    let spared = RefCell::new(BTreeSet::new());
-    let counts = |old: &Snapshot| {
-        let generation = old.tag(Snapshot::GENERATION).and_then(Generation::from_text);
-        if generation.is_some_and(|generation| pending.lineage.has_lost(generation)) {
-            spared.borrow_mut().insert(format!("{:.8}", old.id));
-            return false;
-        }
-        old.history() == saved.history()
-    };
-    unless_locked(pending.repository.apply_retention(keep, &counts, progress)).map_err(
-        |error| match error {
-            Error::Refused(_) => format!("{error}. For an append-only target, set \"keep: all\""),
-            _ => error.to_string(),
-        },
-    )?;
-    let spared = Vec::from_iter(spared.take()).join(" ");
-    if spared.is_empty() {
-        return Ok(());
-    }
-    Err(format!(
-        "some have writes that the volume lacks: was its disk rolled back? Get what you need with \"skep volume restore --at ID --as NAME\", \
-         then run \"skep backup rm {spared}\""
-    ))
-}
-
 fn tags(order: &VolumeOrder, place: &BackupPlace, generation: Generation) -> Vec<String> {
     let data = order.data.iter().find(|own| own.name == place.volume && own.id.is_known());
     let all = [
@@ -282,19 +244,6 @@ fn ranked(place: &BackupPlace, mut snapshots: Vec<Snapshot>) -> Vec<Snapshot> {
     snapshots.retain(|snapshot| rank(snapshot).is_some());
     snapshots.sort_by_key(rank);
     snapshots
-}
-
-/// Somebody who reads the backups only puts pruning off until the next one.
-pub(crate) fn unless_locked(pruned: Result<Pruned, Error>) -> Result<(), Error> {
-    match pruned {
-        Ok(_) | Err(Error::Locked(_)) => Ok(()),
-        Err(error) => Err(error),
-    }
-}
-
-pub(crate) fn retention(keep: skep_model::Retention) -> Retention {
-    let skep_model::Retention { last, hourly, daily, weekly, monthly, yearly } = keep;
-    Retention { last, hourly, daily, weekly, monthly, yearly }
 }
 
 pub(crate) fn instant(time: Timestamp) -> jiff::Timestamp {

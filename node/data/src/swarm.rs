@@ -15,7 +15,7 @@ use skep_backup::{Error, Owner, Progress, Repository, Snapshot, SnapshotMetadata
 use skep_image::ImageStore;
 use skep_model::{BackupTarget, Retention};
 
-use crate::saving::{retention, unless_locked};
+use crate::expiry::{retention, unless_locked};
 
 const IMAGES_REPOSITORY: &str = "images";
 const STATE_FILE: &str = "state";

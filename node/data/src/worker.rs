@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use parking_lot::{Mutex, MutexGuard};
-use skep_engine::{EngineError, Images, Point, PointOptions, Progress, Sent, Source, Staging, VolumeData};
+use skep_engine::{
+    BackupCommand, EngineError, Images, Point, PointOptions, Progress, Sent, Source, Staging, VolumeData,
+};
 use skep_executor::{ShowProgress, VolumeWorker};
 use skep_identity::LiveIdentity;
 use skep_manager::Contacts;
@@ -235,8 +237,8 @@ impl DataWorker {
                 biased;
                 read = self.download(order, place, snapshot.id, staging.path().to_owned(), show) => read?,
                 () = self.until_full(&staging) => return Err(format!(
-                    "the disk of {} has no room for the backup: choose another node with --node, or make room, if need be by \
-                     removing the service and its volume first",
+                    "the disk of {} has no room for the backup: make room, or choose another node with --node. See \
+                     \"Restore a volume\" in docs/backups.md",
                     self.hostname
                 )),
             }
@@ -282,11 +284,15 @@ pub(crate) fn all_bound(order: &VolumeOrder) -> Vec<BoundVolume> {
     order.volumes.iter().map(|name| bound(order, name)).collect()
 }
 
-/// The commands before an order's snapshot, each with the volume that its container must mount.
-fn commands(order: &VolumeOrder) -> Vec<(Vec<String>, Option<String>)> {
-    let first = (order.before.clone(), order.backups.first().map(|place| place.volume.clone()));
-    let others = order.backups.iter().map(|place| (place.before.clone(), Some(place.volume.clone())));
-    std::iter::once(first).chain(others).collect()
+/// The commands before an order's snapshot. The order's own belongs to its first volume.
+fn commands(order: &VolumeOrder) -> Vec<BackupCommand> {
+    let first = order.backups.first().map(|place| command_of(place, &order.before));
+    let others = order.backups.iter().map(|place| command_of(place, &place.before));
+    first.into_iter().chain(others).filter(|command| !command.words.is_empty()).collect()
+}
+
+pub(crate) fn command_of(place: &BackupPlace, words: &[String]) -> BackupCommand {
+    BackupCommand { words: words.to_vec(), volume: place.volume.clone(), runs_in: place.runs_in.clone() }
 }
 
 /// Awaits the work, and calls `show` now and then meanwhile.

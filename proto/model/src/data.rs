@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::{HeldCopy, Lineage, TaskId};
+use crate::{Generation, HeldCopy, Lineage, TaskId};
 
 /// Identifies the data in a volume. A node draws it when it creates the volume, and stores it beside the data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,6 +24,8 @@ pub struct NodeData {
     pub volumes: Vec<NodeVolume>,
     /// The data that users have removed lately. Any other that is gone is missing.
     pub removed: Vec<DataId>,
+    /// The runs of that data. A copy with anything else has writes that nobody has removed.
+    pub removed_runs: Vec<Generation>,
     /// Whether the node and all managers know generations and dumps. Otherwise it reports no copies, whatever it has.
     pub knows_generations: bool,
     /// Its copies of other nodes' volumes. They may have been renewed since.
@@ -81,6 +83,8 @@ pub struct TaskData {
     pub keeps_anonymous: bool,
     /// The sources of bind mounts that become volumes once they are written ([`directory_volume`]).
     pub directories: Vec<String>,
+    /// Those of them that are to be backed up. They become volumes as soon as they have a file, whoever has written it.
+    pub saved_directories: Vec<String>,
     /// The targets at which it gets the copy of a project file, in place of any bind mount.
     pub copies: Vec<String>,
     /// Whether it is left running although it has never been healthy, if it has written to its volumes or directories by then.
@@ -99,7 +103,7 @@ impl TaskData {
     }
 }
 
-/// A task that was assigned before its service kept anonymous volumes and directories.
+/// A task that was assigned before its service kept anonymous volumes and directories, or backed them up.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct AdoptedTask {
@@ -131,6 +135,10 @@ impl DataId {
     pub fn supersedes(self, other: Self) -> bool {
         self.is_known() && self.history == other.history && self.branch > other.branch
     }
+
+    pub fn is_or_supersedes(self, other: Self) -> bool {
+        self == other || self.supersedes(other)
+    }
 }
 
 impl NodeData {
@@ -140,7 +148,7 @@ impl NodeData {
         for volume in &mut self.volumes {
             (volume.lineage, volume.is_file) = Default::default();
         }
-        Self { knows_generations: false, copies: Vec::new(), ..self }
+        Self { knows_generations: false, copies: Vec::new(), removed_runs: Vec::new(), ..self }
     }
 
     pub fn volume(&self, name: &str) -> Option<&NodeVolume> {

@@ -30,7 +30,7 @@ pub struct Lineage {
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct HeldCopy {
     pub group: VolumeGroupId,
-    /// Never if it is from a version without generations.
+    /// Never if it is from a version without generations, or cannot be read at present.
     pub taken_at: Timestamp,
     /// One for each volume.
     pub generations: Vec<Generation>,
@@ -104,20 +104,18 @@ impl Lineage {
     /// The last snapshot of the generation's run that the data descends from; none if it does not descend from this one.
     pub fn descendant_of(&self, generation: Generation) -> Option<Generation> {
         let oldest = self.runs.first().filter(|_| self.runs.len() >= Self::RUNS_MAX);
-        if oldest.is_some_and(|it| {
-            (it.data == generation.data || it.data.supersedes(generation.data))
-                && generation.number < it.number
-        }) {
+        if oldest.is_some_and(|it| it.data.is_or_supersedes(generation.data) && generation.number < it.number)
+        {
             return Some(generation);
         }
         self.runs.iter().copied().find(|last| last.includes(generation))
     }
 
-    /// Whether the data was rolled back to before this snapshot, other than by a restore or failover.
+    /// Whether the data lacks the writes of this snapshot, after a rollback or a failover to an older copy. A restore begins a
+    /// new lineage, which says nothing about the backups that its user has passed over.
     pub fn has_lost(&self, generation: Generation) -> bool {
-        let is_current =
-            |last: &Generation| generation.data == last.data || generation.data.supersedes(last.data);
-        generation.is_known() && self.runs.last().is_some_and(is_current) && !self.includes(generation)
+        let is_covered = self.runs.first().is_some_and(|first| generation.data.is_or_supersedes(first.data));
+        generation.is_known() && is_covered && !self.includes(generation)
     }
 
     /// Files and copies depend on this form.
@@ -218,5 +216,15 @@ mod tests {
     fn the_copy_of_an_older_version_is_renewed_but_not_just_deleted() {
         let copy = copy_of(after([]).newest(DATA));
         assert!(copy.may_give_way(&[(DATA, after([1]))], &[]) && !copy.may_give_way(&[], &[]));
+    }
+
+    #[test]
+    fn writes_stay_lost_after_a_move_but_a_restore_starts_anew() {
+        let (mut moved, mut restored) = (after([1, 2]), Lineage::default());
+        for lineage in [&mut moved, &mut restored] {
+            lineage.advance(DataId { branch: 9, ..DATA }, 3);
+        }
+        let [kept, lost] = [after([1]), after([1, 1])].map(|lineage| lineage.newest(DATA));
+        assert!(moved.has_lost(lost) && !moved.has_lost(kept) && !restored.has_lost(lost));
     }
 }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::{
-    AdoptedTask, BoundVolume, Content, DataId, Generation, HeldCopy, Labels, NodeId, PullPolicy, Retention,
-    Timestamp, VolumeGroupId,
+    AdoptedTask, BoundVolume, Content, DataId, Generation, HeldCopy, Labels, NodeId, PullPolicy, Redactable,
+    Retention, Timestamp, VolumeGroupId,
 };
 
 /// One step of work on a group of volumes. A node may carry it out any number of times.
@@ -89,6 +89,8 @@ pub struct BackupPlace {
     pub path: String,
     /// As in [`crate::BackupPolicy::command`].
     pub command: Vec<String>,
+    /// The services in whose tasks its commands may run. If empty, any container that mounts the volume will do.
+    pub runs_in: Vec<String>,
 }
 
 /// How far a node is with an order.
@@ -173,7 +175,7 @@ impl BackupPlace {
     pub fn rank(&self, data: DataId, time: Timestamp) -> Option<(Timestamp, bool)> {
         let is_own = data.history == self.history;
         let is_extra = match self.lost.is_known() {
-            true => data == self.lost || data.supersedes(self.lost),
+            true => data.is_or_supersedes(self.lost),
             // It is from the same snapshot as the backup that the user has chosen.
             false => time == self.until,
         };
@@ -221,6 +223,16 @@ impl VolumeStep {
 }
 
 impl OrderReport {
+    /// How the errors of a backup's commands begin. What the command has printed follows the first colon.
+    pub const BEFORE_FAILED: &str = "the command before the copy, in";
+    pub const DUMP_FAILED: &str = "the backup command, in";
+
+    /// One of its errors, which are stored as plain text.
+    pub fn redactable(error: &str) -> Redactable {
+        let has_output = error.starts_with(Self::BEFORE_FAILED) || error.starts_with(Self::DUMP_FAILED);
+        Redactable::new(error.to_owned(), error.find(": ").filter(|_| has_output).map(|colon| colon + 2))
+    }
+
     /// The report of an order that has ended, with an error unless that is empty.
     pub fn ended(error: impl Into<String>) -> Self {
         Self { done: true, error: error.into(), ..Self::default() }

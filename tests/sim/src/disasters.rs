@@ -233,7 +233,7 @@ impl Survivor {
         });
         if problems.is_some_and(|all| all.iter().any(|problem| problem.failed.contains("is behind its copy")))
         {
-            ask(if keeps { Request::Keep } else { Request::Failover { to: None, force: false } }).await;
+            ask(if keeps { Request::Keep } else { Request::Failover { to: None, force: true } }).await;
             return;
         }
         match (self.errors().first(), self.world.agents.of_node(home)) {

@@ -83,7 +83,8 @@ pub use skep_network::{
 };
 pub use tasks::EngineExecutor;
 pub use volume_data::{
-    Lineages, Point, PointOptions, Progress, SendRequest, Sent, Source, Staging, StoppedVolumes, VolumeData,
+    BackupCommand, Lineages, Point, PointOptions, Progress, SendRequest, Sent, Source, Staging,
+    StoppedVolumes, VolumeData,
 };
 pub use volumes::stored_mount::StoredMount;
 pub use volumes::{KEPT_FROM, Volume, Volumes};

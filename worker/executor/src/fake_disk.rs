@@ -86,6 +86,12 @@ impl Disk {
         self.host.map(|_| NodeData {
             volumes: volumes.collect(),
             removed: self.removed.clone(),
+            removed_runs: self
+                .removed
+                .iter()
+                .filter_map(|id| self.lineages.get(id))
+                .flat_map(|it| it.runs.clone())
+                .collect(),
             knows_generations: true,
             copies: self.reported_copies.clone(),
         })

@@ -60,7 +60,8 @@ pub struct FakeSnapshot {
     pub time: Timestamp,
     pub data: FakeData,
     generation: Generation,
-    is_manual: bool,
+    /// Whether it is manual, or was set aside.
+    is_spared: bool,
     /// Whether the retention has removed it.
     pub is_expired: bool,
 }
@@ -88,15 +89,15 @@ impl FakeArchive {
                 time: order.since,
                 data: data.clone(),
                 generation: lineage.newest(*id),
-                is_manual: keep.is_none(),
+                is_spared: keep.is_none(),
                 is_expired: false,
             });
             let Some(count) = keep.and_then(|keep| keep.to_string().parse().ok()) else { continue };
             let own =
                 all.iter_mut().filter(|old| old.repository == repository && old.id.history == id.history);
-            let mut counted = Vec::from_iter(
-                own.filter(|old| !old.is_manual && !old.is_expired && !lineage.has_lost(old.generation)),
-            );
+            let mut counted = Vec::from_iter(own);
+            counted.iter_mut().for_each(|old| old.is_spared |= lineage.has_lost(old.generation));
+            counted.retain(|old| !old.is_spared && !old.is_expired);
             counted.sort_by_key(|old| old.time);
             counted.into_iter().rev().skip(count).for_each(|old| old.is_expired = true);
         }

@@ -1,17 +1,20 @@
 //! `skep backup now`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use clap::Args;
 use skep_client::{Client, Failure, Nothing};
 use skep_model::limits;
 use skep_rest::{BackupStatus, BackupTarget, SwarmVolume, VolumeOperation, VolumeRequest};
 
-use super::status::{path_of, places, warn_of_unwritten};
+use super::status::{path_of, places, unwritten, warn_of_unwritten};
 use crate::commands::volume::operation::path;
 use crate::progress::volume::{VOLUME_POLL, amount, swarm_volumes};
 use crate::progress::{ProgressDisplay, get_patiently};
+
+/// How long a node usually takes to notice the first write to a place, and to report it.
+const FIRST_WRITE_WAIT: Duration = Duration::from_secs(4);
 
 /// Back up volumes now, then the swarm's state, and wait until all is stored and read back. These backups of volumes stay
 /// until you remove them.
@@ -43,10 +46,12 @@ fn is_chosen(own: &SwarmVolume, (name, slot, node): &Chosen) -> bool {
 impl Now {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let (mut errors, mut asked) = (Vec::new(), BTreeSet::new());
+        if self.volumes.is_empty() {
+            warn_of_unwritten(&still_unwritten(client).await?);
+        }
         let (volumes, mut groups) = (self.settled_volumes(client).await?, BTreeSet::new());
         if self.volumes.is_empty() {
             warn_of_unscheduled(&volumes);
-            warn_of_unwritten(client, &volumes).await?;
         }
         for chosen in self.chosen(&volumes) {
             // One request saves all volumes of a group that have a schedule.
@@ -166,6 +171,18 @@ impl Now {
             }
             tokio::time::sleep(VOLUME_POLL).await;
         }
+    }
+}
+
+/// What was written just before this command belongs in its backup.
+async fn still_unwritten(client: &Client) -> Result<Vec<SwarmVolume>, Failure> {
+    let deadline = Instant::now() + FIRST_WRITE_WAIT;
+    loop {
+        let places = unwritten(client).await?;
+        if places.is_empty() || Instant::now() >= deadline {
+            return Ok(places);
+        }
+        tokio::time::sleep(VOLUME_POLL).await;
     }
 }
 

@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use skep_client::{Client, Failure};
-use skep_model::{MountRole, ServiceId, ServiceSpec, directory_volume};
-use skep_rest::{BackupTarget, Node, Service, SwarmVolume, from_rfc3339};
+use skep_rest::{BackupTarget, Node, SwarmVolume, from_rfc3339};
 
 use crate::output::{self, Listing, ListingFlags, Row, ago};
 use crate::progress::volume::swarm_volumes;
@@ -36,7 +35,7 @@ impl Status {
         ];
         let rows = places(&volumes).into_iter().map(|(volume, users)| row(volume, &users, &up)).collect();
         Listing { columns, rows, identity: "Name" }.print(&self.listing)?;
-        warn_of_unwritten(client, &volumes).await?;
+        warn_of_unwritten(&unwritten(client).await?);
         // Only administrators see the targets.
         let targets: Vec<BackupTarget> = client.get("/backups/targets").await.unwrap_or_default();
         for BackupTarget { name, url, .. } in targets.iter().filter(|target| target.url.starts_with('/')) {
@@ -48,22 +47,25 @@ impl Status {
     }
 }
 
-/// A directory of a project counts as data only once a task has written to it, whatever it held before.
-pub(super) async fn warn_of_unwritten(client: &Client, volumes: &[SwarmVolume]) -> Result<(), Failure> {
-    let services: Vec<Service> = client.get("/services").await?;
-    let specs = services.into_iter().filter_map(|service| ServiceSpec::try_from(service.spec).ok());
-    for spec in specs.filter(|spec| spec.policy_for_all_data().is_some()) {
-        for path in spec.writable_paths(ServiceId::new(0), 1, &spec, MountRole::ProjectPath) {
-            let name = directory_volume(&path);
-            if !volumes.iter().any(|volume| volume.name == name && volume.in_use) {
-                output::warning(&format!(
-                    "WARNING: {path} is not backed up until {} is seen to write to it, on a disk of its node",
-                    spec.name
-                ));
-            }
-        }
+/// The places that will be backed up once their nodes have seen data in them.
+pub(super) async fn unwritten(client: &Client) -> Result<Vec<SwarmVolume>, Failure> {
+    match client.get("/swarm/unwritten-volumes").await {
+        // An older daemon has no such call.
+        Err(failure) if failure.is_not_found() => Ok(Vec::new()),
+        listed => listed,
     }
-    Ok(())
+}
+
+pub(super) fn warn_of_unwritten(places: &[SwarmVolume]) {
+    let warning = |SwarmVolume { directory, target, service, hostname, .. }: &SwarmVolume| match directory
+        .is_empty()
+    {
+        true => format!("{target} of {service} is not backed up until its task is seen to write there."),
+        false => format!(
+            "WARNING: {directory} is not backed up until it is a directory with files, on a disk of {hostname}"
+        ),
+    };
+    BTreeSet::from_iter(places.iter().map(warning)).iter().for_each(|text| output::warning(text));
 }
 
 /// Each volume with data once, with the slots that use it.

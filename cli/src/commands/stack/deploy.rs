@@ -104,11 +104,25 @@ impl Deploy {
 }
 
 /// An older daemon would drop the policies without a word.
-async fn check_daemon_protects_volumes(client: &Client) -> Result<(), Failure> {
-    match client.get::<serde_json::Value>("/backups/targets").await {
-        Err(Failure::Daemon { status: 404, .. }) => Err(Failure::Invalid(
-            "the x-skep key of volumes needs a daemon with Skep 0.4 or later: upgrade and restart it".into(),
-        )),
+async fn check_daemon_protects_volumes(client: &Client, spec: &StackSpec) -> Result<(), Failure> {
+    let policies = || spec.services.iter().flat_map(|service| &service.volume_policies);
+    let has_command =
+        policies().filter_map(|policy| policy.backup.as_ref()).any(|backup| !backup.command.is_empty());
+    // Each of these calls is as old as the setting.
+    let (call, need) = if has_command || policies().any(|policy| policy.is_for_all_data()) {
+        (
+            "/swarm/unwritten-volumes",
+            "a backup's command, or the backup of a service or stack, needs a newer daemon",
+        )
+    } else if policies().next().is_some() && !client.is_swarm() {
+        ("/backups/targets", "the x-skep key of volumes needs a daemon with Skep 0.4 or later")
+    } else {
+        return Ok(());
+    };
+    match client.get::<serde_json::Value>(call).await {
+        Err(Failure::Daemon { status: 404, .. }) => {
+            Err(Failure::Invalid(format!("{need}: upgrade and restart it")))
+        }
         _ => Ok(()),
     }
 }
@@ -143,9 +157,7 @@ async fn attempt(
 ) -> Result<(), Failure> {
     let Deployment { ref release, resolve_image, detach, quiet, timeout, announce, .. } = *deployment;
     let (mut spec, moves) = (deployment.spec.clone(), client.moves());
-    if !client.is_swarm() && spec.services.iter().any(|service| !service.volume_policies.is_empty()) {
-        check_daemon_protects_volumes(client).await?;
-    }
+    check_daemon_protects_volumes(client, &spec).await?;
     let reruns = Box::pin(project_files::resolve(client, deployment, &mut spec)).await?;
     let mut pins = images::build(client, deployment, &spec).await?;
     images::pin(client, &mut pins, &mut spec, resolve_image).await?;

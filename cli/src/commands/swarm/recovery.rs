@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use http_body_util::BodyExt;
 use skep_api::backup_catalog::{backups, choose};
-use skep_client::{Client, Failure, Nothing, body_from};
+use skep_client::{Client, Failure, Nothing, Query, body_from};
 use skep_data::{SavedSwarm, read_swarm};
-use skep_model::BackupTarget;
-use skep_rest::{BackupTargetCreate, Info, Node, SwarmVolume, from_rfc3339};
+use skep_model::{BackupTarget, DataId};
+use skep_rest::{Backup, BackupRepository, BackupTargetCreate, Info, Node, SwarmVolume, from_rfc3339};
 
 use super::restore_state::{restore_state, tell_of_paused_targets};
 use crate::commands::backup::direct::read_target;
@@ -64,10 +64,12 @@ impl Recovery {
         }
         let own = restore_state(client, &saved.state, &self.advertise).await?;
         // The URL and the credentials may have changed since.
-        add(client, saved.target.clone(), self.address, self.key, String::new()).await?;
+        let target = saved.target.clone();
+        add(client, target.clone(), self.address, self.key, String::new()).await?;
         drop(saved);
         tell_of_paused_targets(client).await?;
         if self.keep_nodes {
+            warn_of_newer_data(client, &target).await?;
             return output::line(
                 "The volumes of a node that is lost are recovered when you remove it: skep node rm --force HOST",
             );
@@ -104,6 +106,31 @@ impl Recovery {
         }
         Ok(chosen.id.clone())
     }
+}
+
+/// A node that was down during a failover does not know of it, and neither does a state from before it. Only the backups do.
+async fn warn_of_newer_data(client: &Client, target: &str) -> Result<(), Failure> {
+    let repositories: Vec<BackupRepository> =
+        client.get(Query::new("/backups").with("target", target).as_str()).await?;
+    let id = |text: &str| text.parse::<DataId>().unwrap_or_default();
+    let mut warnings = BTreeSet::new();
+    for SwarmVolume { name, hostname, data_id, .. } in
+        swarm_volumes(client).await?.iter().filter(|it| it.in_use)
+    {
+        let backups = repositories.iter().filter(|it| it.volume == *name).flat_map(|it| &it.backups);
+        let is_newer = |backup: &&Backup| id(&backup.data_id).supersedes(id(data_id));
+        let Some(newest) = backups.filter(is_newer).max_by_key(|backup| backup.origin().1) else { continue };
+        let command = match newest.dump {
+            true => format!("skep backup cat {:.8}", newest.id),
+            false => format!("skep volume restore --at {:.8} {name}", newest.id),
+        };
+        warnings.insert(format!(
+            "WARNING: volume {name} was moved, failed over or restored after this state, so {hostname} may start its task on OLD \
+             data. If the node with the newer data is lost, run \"{command}\""
+        ));
+    }
+    warnings.iter().for_each(|warning| output::warning(warning));
+    Ok(())
 }
 
 /// Waits until each volume that has a backup, or a copy on this host, is back, or cannot be. `before` are those of the old swarm.

@@ -32,9 +32,12 @@ impl Failover {
             ..VolumeRequest::default()
         };
         let warning = cut_off_warning(&swarm_volumes(client).await?, &self.volume);
-        self.flags.carry_out(client, &self.volume, "failover", request).await?;
-        warning.iter().for_each(|text| output::warning(text));
-        Ok(())
+        let done = self.flags.carry_out(client, &self.volume, "failover", request).await;
+        // It goes on after Ctrl-C.
+        if matches!(done, Ok(()) | Err(Failure::Ended(_))) {
+            warning.iter().for_each(|text| output::warning(text));
+        }
+        done
     }
 }
 

@@ -2,10 +2,11 @@
 
 use clap::Args;
 use skep_client::{Client, Failure, Query};
-use skep_rest::{VolumeOperation, VolumeRequest};
+use skep_rest::{SwarmVolume, VolumeOperation, VolumeRequest};
 
 use crate::output;
-use crate::progress::volume::operation_ended;
+use crate::progress::INTERRUPTED;
+use crate::progress::volume::{operation_ended, swarm_volumes, tasks_started};
 
 /// The flags of commands that begin an operation on a volume.
 #[derive(Debug, Args)]
@@ -55,7 +56,7 @@ pub(in crate::commands) fn path(volume: &str, verb: &str) -> String {
 }
 
 impl OperationFlags {
-    /// Begins the operation, waits for it, and says where the data from before is.
+    /// Begins the operation, waits for it and for its tasks, and says where the data from before is.
     pub(super) async fn carry_out(
         &self,
         client: &Client,
@@ -71,7 +72,7 @@ impl OperationFlags {
         let request =
             VolumeRequest { slot: self.slot, from: self.from.clone().unwrap_or_default(), ..request };
         let name = if request.new_name.is_empty() { volume } else { &request.new_name };
-        let before = crate::progress::volume::swarm_volumes(client).await?;
+        let before = swarm_volumes(client).await?;
         let begun: VolumeOperation = client.post(&path(volume, verb), &request).await?;
         if !begun.message.is_empty() {
             output::warning(&format!("WARNING: {}", begun.message));
@@ -79,19 +80,54 @@ impl OperationFlags {
         if self.detach {
             return output::line(name);
         }
-        let VolumeOperation { from, kept_suffix, .. } =
-            operation_ended(client, name, &begun.id, self.quiet).await?;
-        let old =
-            before.iter().find(|own| own.name == name && own.hostname == from && own.node_state != "removed");
-        match old.filter(|_| !self.quiet) {
-            None => Ok(()),
-            Some(old) if old.directory.is_empty() => output::line(format!(
-                "The previous data stays on {from}. To delete it: skep volume rm --node {from} {name}{kept_suffix}"
-            )),
-            Some(old) => {
-                let suffix = if old.node_state == "down" { "" } else { &kept_suffix };
-                output::line(format!("The previous data stays on {from}, in {}{suffix}.", old.directory))
+        let advice = format!("The {verb} continues in the background. To stop it: skep volume cancel {name}");
+        let operation =
+            unless_interrupted(operation_ended(client, name, &begun.id, self.quiet), &advice).await?;
+        let starting = async {
+            let after = swarm_volumes(client).await?;
+            let names = std::iter::once(name).chain(request.others.iter().map(String::as_str));
+            for name in names.filter(|_| !self.quiet) {
+                previous_data(name, &operation, &before, &after).map_or(Ok(()), output::line)?;
             }
-        }
+            tasks_started(client, &after, &operation).await
+        };
+        unless_interrupted(starting, "The data is in place, and its tasks are starting.").await
     }
+}
+
+/// Ends with this remark at Ctrl-C.
+async fn unless_interrupted<T>(
+    waiting: impl Future<Output = Result<T, Failure>>,
+    remark: &str,
+) -> Result<T, Failure> {
+    tokio::select! {
+        biased;
+        _ = tokio::signal::ctrl_c() => {
+            output::warning(remark);
+            Err(Failure::Ended(INTERRUPTED))
+        }
+        done = Box::pin(waiting) => done,
+    }
+}
+
+/// Says where the data is that an operation has replaced, if there was any. The lists are from before and after it.
+fn previous_data(
+    name: &str,
+    operation: &VolumeOperation,
+    before: &[SwarmVolume],
+    after: &[SwarmVolume],
+) -> Option<String> {
+    let VolumeOperation { from, kept_suffix, .. } = operation;
+    let old =
+        before.iter().find(|own| own.name == name && own.hostname == *from && own.node_state != "removed")?;
+    if !old.directory.is_empty() {
+        let is_replaced = after
+            .iter()
+            .any(|own| own.name == name && own.node_id == old.node_id && own.data_id != old.data_id);
+        let suffix = if is_replaced { kept_suffix } else { "" };
+        return Some(format!("The previous data stays on {from}, in {}{suffix}.", old.directory));
+    }
+    Some(format!(
+        "The previous data stays on {from}. To delete it: skep volume rm --node {from} {name}{kept_suffix}"
+    ))
 }

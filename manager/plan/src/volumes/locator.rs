@@ -38,7 +38,7 @@ impl LastSeen<'_> {
             return self.elsewhere(view, true).unwrap_or(VolumeLocator::AsBefore);
         };
         let named = node.volume(self.name).filter(|it| match self.id.is_known() {
-            true => it.id == self.id || it.id.supersedes(self.id),
+            true => it.id.is_or_supersedes(self.id),
             false => outdated(view, node, self.name).is_none(),
         });
         let data = node.description.data.as_ref().filter(|_| self.id.is_known());

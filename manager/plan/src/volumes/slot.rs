@@ -334,10 +334,12 @@ pub fn task_data(view: &View, task: &Task) -> TaskData {
     let borrows =
         slot.service != task.service && slot.current.follows_data() && slot.current.keeps_anonymous_volumes();
     let paths = |role| spec.writable_paths(slot.service, slot.number, slot.current, role);
+    let has_backups = slot.current.policy_for_all_data().is_some();
     TaskData {
         volumes: slot.records().map(bound).collect(),
         keeps_anonymous: slot.service == task.service && slot.current.keeps_anonymous_volumes(),
         directories: [paths(MountRole::ProjectPath), paths(MountRole::HostPath)].concat(),
+        saved_directories: if has_backups { paths(MountRole::ProjectPath) } else { Vec::new() },
         copies,
         waits_for_health_once_written: waits_for_health_with_data(view, task),
         lent_by: if borrows { slot.current.name.clone() } else { String::new() },

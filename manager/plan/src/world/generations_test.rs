@@ -88,7 +88,9 @@ fn a_volume_that_is_behind_its_copy_waits_for_the_operator() {
                 && world.volume_problems().contains("is behind its copy")
         );
         assert_eq!((world.running(), world.step()), (0, None));
-        assert!(world.request(Request::Move(None)).unwrap_err().contains("lacks writes"));
+        for refused in [Request::Move(None), Request::Backup(String::new())] {
+            assert!(world.request(refused).unwrap_err().contains("lacks writes"));
+        }
         world.request(request).unwrap();
         world.go_to(None);
         world.work();
@@ -158,4 +160,40 @@ fn a_surplus_copy_is_expendable_only_while_a_node_has_its_descendant() {
     assert_eq!(may_be_deleted(&world), None);
     world.remove_node(1);
     assert_eq!(may_be_deleted(&world), Some(false));
+}
+
+#[test]
+fn a_backup_that_was_ordered_before_a_rollback_fails() {
+    let mut world = World::copied(VolumePolicy { copies: 1, ..hourly() });
+    for _ in 0..2 {
+        world.request(Request::Backup(String::new())).unwrap();
+    }
+    world.boots_with(4);
+    let backup = world.group().volumes[0].backup.clone();
+    assert!(world.step().is_none() && backup.requested.is_empty() && backup.error.contains("lacks writes"));
+}
+
+#[test]
+fn a_failover_that_drops_the_writes_of_a_running_task_needs_force() {
+    let mut world = World::copied(copies(1, false));
+    world.boots_with(5);
+    world.connects(2, Some(generation(9)));
+    assert!(world.request(Request::Failover { to: None, force: false }).unwrap_err().contains("--force"));
+    world.request(Request::Failover { to: None, force: true }).unwrap();
+}
+
+#[test]
+fn a_removed_volume_takes_only_the_copies_with_it_that_it_descends_from() {
+    for (removed, is_deleted) in [(5, true), (4, false)] {
+        let mut world = World::copied(copies(1, false));
+        world.connects(2, Some(generation(5)));
+        world.change_node(1, |node| {
+            node.description.remove_volume("data");
+            let data = node.description.data.as_mut().unwrap();
+            (data.removed, data.removed_runs) = (vec![DATA], vec![generation(removed)]);
+        });
+        world.settle();
+        let duties = world.duties_of(2);
+        assert_eq!(duties.unneeded[0].may_give_way(&[], &duties.expendable), is_deleted);
+    }
 }

@@ -163,6 +163,7 @@ const SWARM: &[Route] = routes! {
     GET "/networks/{id}" => networks::calls::inspect, View Own Read "network inspect";
     DELETE "/networks/{id}" => networks::calls::remove, Deploy Own Change "network rm";
     GET "/swarm/volumes" => volumes::cluster::list, View Own Read "volume ls";
+    GET "/swarm/unwritten-volumes" => volumes::unwritten::list, View Own Read "volume ls";
     GET "/why/{*name}" => system::why::why, View Own Read "why";
     GET "/overview" => overview::follow, View Own Read "dashboard";
     GET "/overview/events" => overview::events, View Own Read "dashboard";

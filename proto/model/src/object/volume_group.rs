@@ -205,7 +205,7 @@ impl VolumeGroup {
     pub fn needs_format_10(&self) -> bool {
         let is_new = |order: &VolumeOrder| {
             order.report != order.report.clone().for_format_9()
-                || order.backups.iter().any(BackupPlace::is_dump)
+                || order.backups.iter().any(|place| place.is_dump() || !place.runs_in.is_empty())
         };
         self.extra_copy.is_some()
             || !self.overruled.is_empty()

@@ -58,8 +58,9 @@ reasons! {
     VolumeBeingRecovered { volume: String } = "volume-being-recovered"
         => ("waiting for volume {volume} to be recovered from a copy or a backup: see \"skep doctor\"");
     VolumeSetAside { volume: String, host: String, name: String } = "volume-set-aside"
-        => ("its volume {volume} was set aside on {host}: move {name} to another node and rename it, or start empty with \
-             \"skep volume rm --force --node {host} {name}\"");
+        => ("its volume {volume} was set aside on {host}, as {name}: rename that back, on another node if the name is taken. If \
+             there is newer data, run \"skep volume restore {volume}\", or rename a copy that \"skep doctor\" names to {volume} and \
+             then give {name} any other name. Or start empty with \"skep volume rm --force --node {host} {name}\"");
     VolumeMissing { volume: String, host: String } = "volume-missing"
         => ("the data of volume {volume} is missing on {host}: is its disk mounted? Use \"skep volume failover --force\" or \
              \"skep volume restore\", or give it up with \"skep volume rm --force --node {host} {volume}\"");

@@ -32,14 +32,14 @@ message!(VolumeOperation { id, kind, from, to, started_at, data_at, backups, aut
 message!(VolumeOrder {
     id, group, step, node, since, volumes, data, to, backups, before, freeze_limit, operation, data_at, suffix, is_extra,
 } nested { report });
-message!(BackupPlace { volume, target, repository, keep, before, is_first, history, until, path, command } defaulted { lost });
+message!(BackupPlace { volume, target, repository, keep, before, is_first, history, until, path, command, runs_in } defaulted { lost });
 message!(OrderReport { done, done_bytes, total_bytes, error, failures, data_at, generations, empty, cost });
 message!(VolumeDuties { orders, inbound, snapshots, copies, operations, adopted, expendable, unneeded });
 message!(InboundVolumes { group, from, volumes, paths, images });
 message!(NeededImage { name, pull, registry_login });
 message!(MergedGroup { id, volumes, copies });
 message!(DataId { history, branch });
-message!(NodeData { volumes, removed, knows_generations, copies });
+message!(NodeData { volumes, removed, removed_runs, knows_generations, copies });
 message!(Generation { run, number } defaulted { data });
 message!(Lineage { runs });
 message!(HeldCopy { group, taken_at, generations });
@@ -51,6 +51,7 @@ message!(TaskData {
     volumes,
     keeps_anonymous,
     directories,
+    saved_directories,
     copies,
     waits_for_health_once_written,
     lent_by,

@@ -45,6 +45,56 @@ mod tests {
     }
 
     #[test]
+    fn a_backup_covers_old_files_in_a_directory_and_a_volume_that_has_just_been_written() {
+        let (cluster, directory) = (Cluster::new(1, 0), tempfile::tempdir().unwrap());
+        let (host, top) = (cluster.host(0), directory.path().display());
+        fs::create_dir_all(format!("{top}/shop/photos")).unwrap();
+        fs::write(format!("{top}/shop/photos/old"), "").unwrap();
+        host.import_busybox("bb:1");
+        on(host, &format!("backup target add {top}/backups")).ok();
+        for policy in ["", "x-skep: {backup: yearly}\n"] {
+            let services = "services:\n  web: {image: 'bb:1', command: [sleep, '1000'], stop_signal: KILL, volumes: ['./photos:/a', /b], \
+                            deploy: {update_config: {monitor: 1s}}}\n";
+            fs::write(format!("{top}/shop/compose.yml"), [policy, services].concat()).unwrap();
+            on(host, &format!("up {top}/shop")).ok();
+        }
+        until("the directory counts", || on(host, "backup status -q").ok().contains("photos").then_some(()));
+        host.skep(&["service", "exec", "shop_web", "sh", "-c", "echo > /b/file"]).ok();
+        let warnings = on(host, "backup now").err;
+        let saved = || on(host, "backup status --format {{.Source}}").ok() == "backup in default\n".repeat(2);
+        assert!(saved() || warnings.contains("is not backed up until"), "{warnings}");
+        until("both are saved", || saved().then_some(()));
+    }
+
+    #[test]
+    fn the_command_of_a_backup_does_not_run_in_another_stack_that_shares_the_volume() {
+        let (journal, directory) = (Journal::start(Cluster::new(1, 0), 0, ""), tempfile::tempdir().unwrap());
+        let file = "services:\n  reader: {image: 'bb:1', command: [sleep, '1000'], stop_signal: KILL, hostname: guest, \
+                    volumes: ['data:/d:ro']}\nvolumes:\n  data: {name: shop_data, x-skep: {backup: {command: busybox hostname}}}\n";
+        let top = directory.path().display();
+        fs::write(format!("{top}/guest.yml"), file).unwrap();
+        journal.skep(&format!("backup target add {top}/backups")).ok();
+        journal.skep(&format!("stack deploy --detach=false -c {top}/guest.yml guest")).ok();
+        journal.skep("backup now").ok();
+        let ids = journal.skep("backup ls -q shop_data").ok();
+        assert_eq!(journal.skep(&format!("backup cat {}", ids.lines().last().unwrap())).ok(), "guest\n");
+    }
+
+    #[test]
+    fn a_target_that_has_moved_without_its_backups_is_reported() {
+        let (journal, directory) =
+            (Journal::start(Cluster::new(1, 0), 0, "backup: yearly"), tempfile::tempdir().unwrap());
+        let top = directory.path().display();
+        let key = journal.skep(&format!("backup target add {top}/old")).ok();
+        journal.skep("backup now").ok();
+        fs::create_dir(format!("{top}/new")).unwrap();
+        fs::copy(format!("{top}/old/skep-target.json"), format!("{top}/new/skep-target.json")).unwrap();
+        fs::write(format!("{top}/key"), key).unwrap();
+        journal.skep(&format!("backup target add --key-file {top}/key {top}/new")).ok();
+        assert!(journal.skep("doctor").out.contains("is not at the target's new address"));
+    }
+
+    #[test]
     fn only_the_whole_output_of_a_successful_command_becomes_a_backup() {
         let journal =
             Journal::start(Cluster::new(1, 0), 0, "backup: {schedule: yearly, command: sh /data/script}");

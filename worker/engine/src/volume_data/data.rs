@@ -18,6 +18,8 @@ use crate::error::EngineError;
 use crate::host::disk_space::DiskSpace;
 use crate::volumes::{ClosedGates, Gates, Volume, Volumes};
 
+pub(super) const SERVICE_LABEL: &str = "com.docker.swarm.service.name";
+
 pub(super) type Result<T> = std::result::Result<T, EngineError>;
 
 /// Copies, replaces and restores the data of this node's volumes.
@@ -222,9 +224,16 @@ impl VolumeData {
         })
     }
 
+    /// Empty if they cannot be read.
     pub(super) fn keys(&self, kind: CopyKind) -> Vec<String> {
-        let entries = std::fs::read_dir(self.directory(kind)).into_iter().flatten().flatten();
-        entries.filter_map(|entry| entry.file_name().into_string().ok()).collect()
+        self.read_keys(kind).unwrap_or_default()
+    }
+
+    pub(super) fn read_keys(&self, kind: CopyKind) -> std::io::Result<Vec<String>> {
+        match std::fs::read_dir(self.directory(kind)) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Vec::new()),
+            entries => entries?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect(),
+        }
     }
 
     /// Runs work on a thread, and cancels it if the future is dropped.
@@ -284,15 +293,6 @@ impl VolumeData {
         let mut users = self.table.all();
         users.retain(|container| names.iter().any(|name| container.may_mount(name)));
         users.sort_by_key(|container| (container.info.task.is_none(), container.info.created_ns));
-        users
-    }
-
-    /// Those of them in which a command can run.
-    pub(super) fn running_users(&self, names: &[String]) -> Vec<Arc<Container>> {
-        let mut users = self.users(names);
-        users.retain(|user| {
-            user.damage.is_none() && user.state.read(|state| state.phase == Phase::Running && !state.paused)
-        });
         users
     }
 }

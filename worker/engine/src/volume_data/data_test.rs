@@ -140,7 +140,14 @@ fn group() -> Vec<String> {
 
 pub(super) fn options(before: &[&str], freeze_limit: Duration) -> PointOptions {
     PointOptions {
-        before: before.iter().map(|word| (vec![(*word).to_owned()], None)).collect(),
+        before: before
+            .iter()
+            .map(|word| super::BackupCommand {
+                words: vec![(*word).to_owned()],
+                volume: "db".into(),
+                runs_in: Vec::new(),
+            })
+            .collect(),
         before_timeout: LONG,
         freeze_limit,
     }

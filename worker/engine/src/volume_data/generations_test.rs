@@ -83,3 +83,21 @@ async fn a_missing_volume_reports_no_lineage() {
     let report = node.restarted().await.data.volumes.report().get();
     assert_eq!(Vec::from_iter(report.data.volumes.iter().map(|it| it.lineage.runs.len())), [0, 1]);
 }
+
+#[tokio::test]
+async fn a_copy_that_cannot_be_read_is_reported_without_its_age_and_stays() {
+    let node = Node::new().await;
+    fs::create_dir_all(node.path(".replicas/k/state")).unwrap();
+    let unneeded = node.data.report_copies().await;
+    assert_eq!(unneeded[0].taken_at, skep_model::Timestamp::NEVER);
+    node.data.keep_copies(&VolumeDuties { unneeded, ..VolumeDuties::default() }).await;
+    assert!(node.path(".replicas/k").exists());
+}
+
+#[tokio::test]
+async fn a_node_remembers_the_last_snapshot_of_a_removed_volume() {
+    let node = with_group().await;
+    let lineages = node.data.next_generations(vec!["db".into()]).await.unwrap();
+    node.data.volumes.store.remove("db", Vec::new).unwrap();
+    assert_eq!(node.restarted().await.data.volumes.report().get().data.removed_runs, lineages["db"].1.runs);
+}

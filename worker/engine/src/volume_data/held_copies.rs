@@ -19,10 +19,17 @@ impl VolumeData {
         self.reported_copies.get()
     }
 
-    /// Blocks.
+    /// A copy that cannot be read is not absent: a recovery would then start from older data, or empty. Blocks.
     fn held_copies(&self) -> Vec<HeldCopy> {
-        let read = |key: &String| held_copy(&self.directory(CopyKind::Replicas).join(key)).ok().flatten();
-        let mut copies: Vec<HeldCopy> = self.keys(CopyKind::Replicas).iter().filter_map(read).collect();
+        let Ok(keys) = self.read_keys(CopyKind::Replicas) else { return self.reported_copies.get() };
+        let read = |key: &String| {
+            let directory = self.directory(CopyKind::Replicas).join(key);
+            held_copy(&directory).unwrap_or_else(|error| {
+                tracing::warn!(key, %error, "cannot read a copy of volumes");
+                Some(CopyNote::default().as_copy_of(group_of(&directory)))
+            })
+        };
+        let mut copies: Vec<HeldCopy> = keys.iter().filter_map(read).collect();
         copies.sort_by_key(|copy| copy.group);
         copies
     }
@@ -83,7 +90,10 @@ impl VolumeData {
 
 /// None if the directory has no complete copy.
 fn held_copy(directory: &Path) -> Result<Option<HeldCopy>> {
-    let group =
-        directory.file_name().and_then(|name| name.to_str()?.parse().ok()).unwrap_or(VolumeGroupId::new(0));
-    Ok(Replica::last_received(directory)?.map(|whole| CopyNote::decode(&whole.note).as_copy_of(group)))
+    Ok(Replica::last_received(directory)?
+        .map(|whole| CopyNote::decode(&whole.note).as_copy_of(group_of(directory))))
+}
+
+fn group_of(directory: &Path) -> VolumeGroupId {
+    directory.file_name().and_then(|name| name.to_str()?.parse().ok()).unwrap_or(VolumeGroupId::new(0))
 }

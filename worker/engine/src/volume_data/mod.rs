@@ -9,15 +9,15 @@
 //! stopped.rs    volumes that need none, because no container runs
 //! transfer.rs   sends a group, and receives it; copy_note.rs: what goes with the files
 //! held_copies.rs  reports the replicas, and decides when one may go
-//! dump.rs       the output of a command, in place of a point in time
+//! commands.rs   what runs before a point in time, or in its place
 //! promotion.rs  turns a replica into volumes
 //! slots.rs      the data that a task starts on
 //! staging.rs    restores into a volume, and sets one aside
 //! ```
 
+mod commands;
 mod copy_note;
 mod data;
-mod dump;
 mod held_copies;
 mod point;
 mod promotion;
@@ -34,6 +34,7 @@ mod generations_test;
 #[cfg(test)]
 mod identity_test;
 
+pub use commands::BackupCommand;
 pub use copy_note::Lineages;
 pub use data::VolumeData;
 pub use point::{Point, PointOptions};

@@ -4,14 +4,13 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-use skep_keeper::config::ProcessConfig;
 use skep_model::SnapshotCost;
 use skep_snapshot::{Mirror, Roots, Stop};
 
 use super::VolumeData;
+use super::commands::BackupCommand;
 use super::copy_note::Lineages;
 use super::data::{CopyKind, LockedCopy, Result};
-use super::writers::failure_of;
 use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 use crate::host::disk_space::DiskSpace;
@@ -20,9 +19,8 @@ use crate::volumes::ClosedGates;
 /// How a point in time is taken.
 #[derive(Clone, Debug)]
 pub struct PointOptions {
-    /// Commands that run first, each in one running container that mounts the given volume, or else any of them. Empty ones
-    /// are skipped.
-    pub before: Vec<(Vec<String>, Option<String>)>,
+    /// The commands that run first.
+    pub before: Vec<BackupCommand>,
     pub before_timeout: Duration,
     /// The longest time for which containers are frozen.
     pub freeze_limit: Duration,
@@ -65,9 +63,8 @@ impl VolumeData {
     ) -> Result<Point> {
         let turn = self.lock_copy(CopyKind::Mirrors, key).await?;
         let sources = self.roots(volumes)?;
-        for (command, volume) in &options.before {
-            let mounted = volume.as_ref().map_or(volumes, std::slice::from_ref);
-            self.run_before(mounted, command, options.before_timeout).await?;
+        for command in &options.before {
+            self.run_before(command, options.before_timeout).await?;
         }
         let refresh = move |_: &Self, stop: &Stop| {
             let mut mirror = Mirror::open(&turn.directory)?;
@@ -89,20 +86,6 @@ impl VolumeData {
             Ok(Point { turn: Arc::new(turn), roots, trees: mirror.path(""), taken_at, lineages, cost })
         })
         .await
-    }
-
-    async fn run_before(&self, volumes: &[String], command: &[String], limit: Duration) -> Result<()> {
-        let running = self.running_users(volumes).into_iter().next();
-        let Some(container) = running.filter(|_| !command.is_empty()) else { return Ok(()) };
-        let process = ProcessConfig { args: command.to_vec(), ..container.info.programs.base.clone() };
-        let (writers, id) = (Arc::clone(&self.writers), container.info.id.clone());
-        // In a task of its own, so that the command is killed at its limit even if this future is dropped.
-        let ran = tokio::spawn(async move { writers.run(&id, &process, limit, None).await });
-        let Some(failure) = failure_of(ran.await.map_err(|_| EngineError::Stopped)?, limit) else {
-            return Ok(());
-        };
-        let name = &container.info.name;
-        Err(EngineError::State(format!("the command before the copy, in {name}, {failure}")))
     }
 
     /// The last pass. Returns its moment, and for how long containers were frozen. Blocks.
@@ -157,7 +140,7 @@ fn too_long(names: &str, limit: Duration, mirror: &Mirror) -> EngineError {
         false => "put the node's data directory on XFS or btrfs, where changed files need not be read",
     };
     EngineError::FreezeLimit(format!(
-        "copying {names} would freeze its containers for more than {limit:?}: {remedy}, or give the backup a 'command' \
-         that writes a dump"
+        "copying {names} would freeze its containers for more than {limit:?}: {remedy}. A volume without copies can \
+         also be backed up with a 'command' that writes a dump"
     ))
 }

@@ -6,14 +6,12 @@ use std::path::{Path, PathBuf};
 use skep_model::{AdoptedTask, ContainerSpec, MountKind, TaskData};
 
 use super::VolumeData;
-use super::data::Result;
+use super::data::{Result, SERVICE_LABEL};
 use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::state::Phase;
 use crate::volumes::age::FileAge;
 use crate::volumes::stored_mount::StoredMount;
 use crate::volumes::{ANONYMOUS, CopySource, InitialContent, Owner, Volume, WritableCopy};
-
-const SERVICE_LABEL: &str = "com.docker.swarm.service.name";
 
 /// The versions of a task's writable copies, by their paths in the container.
 pub(crate) type CopySources = BTreeMap<String, CopySource>;
@@ -74,7 +72,11 @@ impl VolumeData {
                 );
             }
             for path in &task.data.directories {
-                data.volumes.store.watch_directory(path, container.info.created_ns);
+                data.volumes.store.watch_directory(
+                    path,
+                    container.info.created_ns,
+                    task.data.saved_directories.contains(path),
+                );
             }
             Ok(())
         })

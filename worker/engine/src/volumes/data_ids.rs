@@ -32,7 +32,10 @@ pub(crate) struct VolumeReport {
 pub(super) struct DataNotes {
     /// The ids that users have removed, and when; the newest last.
     pub(super) removed: Vec<(String, u64)>,
-    /// The directories that become volumes once they are written, and when their first and last containers were made.
+    /// The lineages of those that had snapshots, as text.
+    #[serde(default)]
+    pub(super) removed_lineages: BTreeMap<String, String>,
+    /// The directories that become volumes once they are written, from when on a file counts, and when their last container was made.
     pub(super) directories: BTreeMap<String, (u64, u64)>,
 }
 

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use parking_lot::MutexGuard;
-use skep_model::{BoundVolume, DataId, NodeData, NodeVolume, SlotPath};
+use skep_model::{BoundVolume, DataId, Lineage, NodeData, NodeVolume, SlotPath};
 
 use super::data_ids::{DataNotes, NOTES_KEY, REMOVED_FOR_NS, REMOVED_MAX, VolumeReport, read_id, write_id};
 use super::disks::{inode_of, is_on_disk, is_unmounted, other_disk};
@@ -106,7 +106,7 @@ impl VolumeStore {
             }
         }
         if is_reset {
-            self.note_removal(old.id);
+            self.note_removal(&old);
         }
         let disk =
             self.files_of(&old).filter(|_| !is_elsewhere).and_then(|files| other_disk(&files, self.root()));
@@ -142,17 +142,22 @@ impl VolumeStore {
     }
 
     /// Notes that a user removes this data. That is reported once no volume has it.
-    pub(super) fn note_removal(&self, id: DataId) {
-        if id.is_known() {
-            let id = id.to_string();
-            self.change_notes(|notes| {
-                notes.removed.retain(|(other, _)| *other != id);
-                notes.removed.push((id, self.env.now().as_nanos()));
-                if notes.removed.len() > REMOVED_MAX {
-                    notes.removed.remove(0);
-                }
-            });
+    pub(super) fn note_removal(&self, volume: &Volume) {
+        if !volume.id.is_known() {
+            return;
         }
+        let id = volume.id.to_string();
+        self.change_notes(|notes| {
+            if !volume.lineage.runs.is_empty() {
+                notes.removed_lineages.insert(id.clone(), volume.lineage.to_text());
+            }
+            notes.removed.retain(|(other, _)| *other != id);
+            notes.removed.push((id, self.env.now().as_nanos()));
+            if notes.removed.len() > REMOVED_MAX {
+                let (oldest, _) = notes.removed.remove(0);
+                notes.removed_lineages.remove(&oldest);
+            }
+        });
     }
 
     pub(super) fn change_notes(&self, change: impl FnOnce(&mut DataNotes)) {
@@ -179,12 +184,14 @@ impl VolumeStore {
         let oldest = self.env.now().as_nanos().saturating_sub(REMOVED_FOR_NS);
         let recent = notes.removed.iter().filter(|(_, at)| *at >= oldest);
         let ids = recent.filter_map(|(id, _)| id.parse::<DataId>().ok());
-        let removed = ids.filter(|id| volumes.iter().all(|volume| volume.id != *id)).collect();
+        let removed: Vec<DataId> = ids.filter(|id| volumes.iter().all(|volume| volume.id != *id)).collect();
+        let lineages = removed.iter().filter_map(|id| notes.removed_lineages.get(&id.to_string()));
+        let removed_runs = lineages.flat_map(|text| Lineage::from_text(text).runs).collect();
         let named = known.values().filter(|volume| !volume.is_anonymous());
         let names = named.map(|volume| volume.name.clone()).collect();
         self.report.set(VolumeReport {
             names,
-            data: NodeData { volumes, removed, knows_generations: true, copies: Vec::new() },
+            data: NodeData { volumes, removed, removed_runs, knows_generations: true, copies: Vec::new() },
         });
         self.has_unwritten
             .set(!notes.directories.is_empty() || known.values().any(|volume| volume.unwritten.is_some()));

@@ -107,7 +107,7 @@ impl VolumeStore {
                 self.check_mounted(&name)?;
             }
             if is_missing || self.check_mounted(&name).is_err() {
-                self.note_removal(volume.id);
+                self.note_removal(&volume);
                 volume = self.make(Volume { id: DataId::UNKNOWN, disk: None, ..volume })?;
             }
             fs::create_dir_all(&data).map_err(EngineError::file(format!("create {}", data.display())))?;
@@ -186,7 +186,7 @@ impl VolumeStore {
         let moved = fs::rename(&dir, &going);
         delete(if moved.is_ok() { &going } else { &dir })?;
         if !volume.is_anonymous() {
-            self.note_removal(volume.id);
+            self.note_removal(&volume);
         }
         self.lock().remove(name);
         if volume.is_reported() {

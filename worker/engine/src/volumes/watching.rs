@@ -53,15 +53,16 @@ impl VolumeStore {
         });
     }
 
-    /// Watches a directory for a container that was made at this time.
-    pub(crate) fn watch_directory(&self, path: &str, made_ns: u64) {
+    /// Watches a directory for a container that was made at this time. If it is to be saved, older files count too.
+    pub(crate) fn watch_directory(&self, path: &str, made_ns: u64, is_saved: bool) {
         let name = directory_volume(path);
         if self.get(&name).is_some() {
             self.locks.with(&name, || self.identify(&name));
         } else if is_on_disk(Path::new(path), self.root()) {
+            let since_ns = if is_saved && Path::new(path).is_dir() { 0 } else { made_ns };
             self.change_notes(|notes| {
-                let times = notes.directories.entry(path.to_owned()).or_insert((made_ns, made_ns));
-                *times = (times.0.min(made_ns), times.1.max(made_ns));
+                let times = notes.directories.entry(path.to_owned()).or_insert((since_ns, made_ns));
+                *times = (times.0.min(since_ns), times.1.max(made_ns));
             });
             self.publish();
         }

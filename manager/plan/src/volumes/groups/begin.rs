@@ -10,8 +10,8 @@ use skep_store::View;
 
 use super::group_plan::GroupPlan;
 use super::health::rounded;
-use super::holders::{behind_copy, copies_ahead};
-use super::members::tasks_using;
+use super::holders::{behind_copy, copies_ahead, unfit_for_backup};
+use super::members::{has_running_task, tasks_using};
 use super::planner::{is_restorable, new_group};
 use crate::volumes::home::is_missing;
 
@@ -225,6 +225,12 @@ impl GroupPlan<'_> {
         let ahead = self.group.volumes.iter().flat_map(|own| copies_ahead(self.view, &self.group, &own.name));
         let ahead = ahead.filter(|copy| to.is_none_or(|to| to == copy.node));
         let ahead = ahead.max_by_key(|copy| (copy.taken_at, self.is_there(copy.node))).map(|copy| copy.node);
+        if ahead.is_some() && !force && has_running_task(self.view, &self.group) {
+            return Err(format!(
+                "a task has gone on with volume {volume}, and the copy lacks what it has written since: add --force to use the copy \
+                 anyway, or run \"skep volume keep {volume}\""
+            ));
+        }
         let (to, force) = (to.or(ahead), force || ahead.is_some());
         if self.is_there(self.group.node) && !force {
             let host = &self.group.hostname;
@@ -308,6 +314,9 @@ impl GroupPlan<'_> {
 
     fn asked_to_back_up(&mut self, volume: &str, target: &str) -> Result<(), String> {
         self.check_present(volume)?;
+        if let Some(reason) = unfit_for_backup(self.view, &self.group) {
+            return Err(reason.to_string());
+        }
         let is_running =
             |name: &str| self.group.order.iter().flat_map(|it| &it.backups).any(|it| it.volume == name);
         let mut volumes = self.group.volumes.clone();

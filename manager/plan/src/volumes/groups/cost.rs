@@ -10,7 +10,6 @@ use super::health::rounded;
 
 /// The share of its time for which copies may freeze a task.
 const FROZEN_PERCENT_MAX: u32 = 2;
-const USE_XFS: &str = "put the node's data directory on XFS, or back up with a command: see \"Large databases\" in docs/database.md";
 
 impl GroupPlan<'_> {
     fn frozen_for(&self) -> Duration {
@@ -67,7 +66,7 @@ impl GroupPlan<'_> {
                 format!("snapshots of volume {name} need more than half of freeze_limit"),
             )
             .cause(format!("the last one froze its tasks for {frozen:.1?}, and they fail at {limit:?}"))
-            .fix(format!("raise freeze_limit, {USE_XFS}"))
+            .fix(format!("raise freeze_limit, {}", self.other_remedies()))
         })
     }
 
@@ -84,8 +83,17 @@ impl GroupPlan<'_> {
             .cause(format!(
                 "the last one took {used} and left {free}, and whatever the volume gains is needed twice"
             ))
-            .fix(format!("enlarge the disk, {USE_XFS}"))
+            .fix(format!("enlarge the disk, {}", self.other_remedies()))
         })
+    }
+
+    /// Copies need snapshots even if the backups are dumps.
+    fn other_remedies(&self) -> &'static str {
+        if self.members.policy().copies > 0 {
+            "or put the node's data directory on XFS"
+        } else {
+            "put the node's data directory on XFS, or back up with a command: see \"Large databases\" in docs/database.md"
+        }
     }
 
     fn gets_snapshots(&self, name: &str) -> bool {

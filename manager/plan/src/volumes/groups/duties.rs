@@ -1,13 +1,13 @@
 //! Collects what one node has to do for all groups.
 
 use skep_model::{
-    AdoptedTask, Content, HOME_LABEL, InboundVolumes, MountKind, NeededImage, NodeId, OperationKind,
-    OrderReport, Service, ServiceSpec, TaskState, VolumeCopy, VolumeDuties, VolumeGroup, VolumeGroupId,
-    VolumeOrder, VolumeStep,
+    AdoptedTask, Content, HOME_LABEL, InboundVolumes, MountKind, MountRole, NeededImage, NodeId,
+    OperationKind, OrderReport, Service, ServiceSpec, TaskState, VolumeCopy, VolumeDuties, VolumeGroup,
+    VolumeGroupId, VolumeOrder, VolumeStep, directory_volume,
 };
 use skep_store::View;
 
-use super::holders::{behind_copy, expendable_up_to, judge_copies};
+use super::holders::{behind_copy, expendable_up_to, judge_copies, unfit_for_backup};
 use super::members::{Members, tasks_using};
 use crate::release::version_after;
 use crate::volumes::task_data;
@@ -18,9 +18,11 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
     duties.copies.extend(inherited_copies(view, node));
     for group in view.volume_groups().filter(|group| group.nodes().any(|own| own == node)) {
         // The order may have been given before the node came back with an old disk.
-        let orders = group
-            .orders()
-            .filter(|order| order.step != VolumeStep::Copy || behind_copy(view, group).is_none());
+        let orders = group.orders().filter(|order| match order.step {
+            VolumeStep::Copy => behind_copy(view, group).is_none(),
+            VolumeStep::Backup => unfit_for_backup(view, group).is_none(),
+            _ => true,
+        });
         let open =
             orders.filter(|order| order.node == node && order.step != VolumeStep::Stop && !order.report.done);
         // Without the progress, so that the node's own reports are no news to it.
@@ -114,7 +116,7 @@ fn bind_sources(members: &Members<'_>) -> Vec<String> {
 }
 
 /// The node's tasks that were made before their service kept all the data that it keeps now: before it began to keep any, or
-/// by a version without homes, which watched fewer places.
+/// by a version without homes, which watched fewer places. A service also gets backups without new tasks.
 fn adopted(view: &View, node: NodeId) -> Vec<AdoptedTask> {
     let mut all = Vec::new();
     for (id, version, _) in view.specs_on_node(node) {
@@ -122,7 +124,16 @@ fn adopted(view: &View, node: NodeId) -> Vec<AdoptedTask> {
         let kept_less = |spec: &ServiceSpec| {
             !spec.keeps_data() || (spec.follows_data() && !spec.labels.contains_key(HOME_LABEL))
         };
-        if view.release(id, version).is_some_and(|release| kept_less(&release.spec)) {
+        let is_unreported =
+            |path: &String| view.node(node).is_some_and(|node| !node.has_volume(&directory_volume(path)));
+        let has_unsaved_directory = service.spec.policy_for_all_data().is_some()
+            && service
+                .spec
+                .writable_paths(id, 1, &service.spec, MountRole::ProjectPath)
+                .iter()
+                .any(is_unreported);
+        if has_unsaved_directory || view.release(id, version).is_some_and(|release| kept_less(&release.spec))
+        {
             let tasks =
                 view.node_tasks(node).filter(|task| (task.service, task.spec_version) == (id, version));
             all.extend(tasks.filter(|task| !task.status.state.is_ended()).map(|task| AdoptedTask {

@@ -94,7 +94,18 @@ pub fn describe_operation(view: &View, group: &VolumeGroup, operation: &VolumeOp
         (None, OperationKind::Failover) => {
             // The old task may have written while the failover waited for it.
             let age = rounded(operation.ended_at.since(operation.data_at));
-            format!("failed over from {from} to {to}, with a copy that was {age} old")
+            let lost = view.nodes().find(|node| node.description.hostname == *from && !node.may_be_there());
+            let down_at = lost.map(|node| node.status.since).filter(|at| *at <= operation.ended_at);
+            let loss = down_at.map(|at| {
+                format!(
+                    ", and lacks up to {} of writes from before {from} went down",
+                    rounded(at.since(operation.data_at))
+                )
+            });
+            format!(
+                "failed over from {from} to {to}, with a copy that was {age} old{}",
+                loss.unwrap_or_default()
+            )
         }
         (None, OperationKind::Restore) => format!("restored on {to}, from a backup that was {age} old"),
     }
@@ -190,8 +201,11 @@ impl GroupPlan<'_> {
             Finding::warning(Check::Services, format!("the backup of volume {name} is overdue; {last}"))
                 .cause(self.delay())
         } else if !state.error.is_empty() {
-            Finding::warning(Check::Services, format!("old backups of volume {name} are not removed"))
-                .cause(&state.error)
+            let finding =
+                Finding::warning(Check::Services, format!("old backups of volume {name} are not removed"));
+            return Some(
+                finding.cause(&state.error).fix("fix the cause; the next scheduled backup checks again"),
+            );
         } else if !policy.command.is_empty() && self.home().is_some_and(|home| !home.knows_generations()) {
             Finding::warning(
                 Check::Services,
@@ -209,7 +223,7 @@ impl GroupPlan<'_> {
         let copy = ahead.max_by_key(|copy| copy.taken_at).filter(|_| self.group.active().is_none())?;
         let (host, holder, age) =
             (&self.group.hostname, self.hostname(copy.node), rounded(self.now.since(copy.taken_at)));
-        let finding = Finding::fault(Check::Services, format!("volume {name} is behind its copy on {holder}, so no task starts on it"))
+        let finding = Finding::fault(Check::Services, format!("volume {name} is behind its copy on {holder}, so no new task starts on it"))
             .cause(format!("the copy is {age} old, and has writes that {host} lacks: was its disk rolled back?"))
             .fix(format!(
                 "use the copy with \"skep volume failover {name}\", or the volume with \"skep volume keep {name}\"; the other is set aside"

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, DataId, Generation, GroupVolume, HeldCopy, Node, NodeId, NodeState, TaskError, Timestamp,
-    VolumeCopy, VolumeDuties, VolumeGroup,
+    Change, Generation, GroupVolume, HeldCopy, Node, NodeId, NodeState, TaskError, Timestamp, VolumeCopy,
+    VolumeDuties, VolumeGroup,
 };
 use skep_store::View;
 
-use super::members::Members;
+use super::members::{Members, has_running_task};
 use crate::volumes::binds;
 
 /// Corrects the records of a node's copies. It belongs in the write that makes the node ready, so that no planner sees one without the other.
@@ -53,7 +53,7 @@ fn has_taken_over(node: &Node, group: &VolumeGroup) -> bool {
 fn is_worth_listing(view: &View, group: &VolumeGroup, copy: &HeldCopy) -> bool {
     let may_be_newest = |held: &Generation| {
         held.is_known()
-            && group.volumes.iter().any(|volume| is_current(*held, volume.data))
+            && group.volumes.iter().any(|volume| held.data.is_or_supersedes(volume.data))
             && !group.overruled.contains(held)
             && expendable_up_to(view, Some(group.node), *held).is_none()
     };
@@ -66,20 +66,16 @@ fn correct(record: &mut VolumeCopy, held: Option<&HeldCopy>, volumes: &[GroupVol
         *record = VolumeCopy { error: record.error.clone(), ..VolumeCopy::new(record.node) };
         return;
     };
-    // Only the managers know the age of a copy that an older version has sent.
+    // Only the managers know the age of a copy that an older version has sent, or that cannot be read at present.
     if held.taken_at == Timestamp::NEVER {
         return;
     }
-    let lacking =
-        volumes.iter().filter(|volume| !held.generations.iter().any(|it| is_current(*it, volume.data)));
+    let lacking = volumes
+        .iter()
+        .filter(|volume| !held.generations.iter().any(|it| it.data.is_or_supersedes(volume.data)));
     record.lacks = lacking.map(|volume| volume.name.clone()).collect();
     record.taken_at = held.taken_at;
     record.generations.clone_from(&held.generations);
-}
-
-/// Whether a snapshot is of this data, or of what a later operation has put in its place.
-fn is_current(generation: Generation, data: DataId) -> bool {
-    generation.data == data || generation.data.supersedes(data)
 }
 
 /// The copies that have writes which the volume lacks, because its disk was rolled back.
@@ -91,7 +87,7 @@ pub(super) fn copies_ahead<'g>(view: &View, group: &'g VolumeGroup, name: &'g st
     };
     let is_ahead = |held: &Generation| {
         held.is_known()
-            && is_current(*held, volume.id)
+            && held.data.is_or_supersedes(volume.id)
             && !volume.lineage.includes(*held)
             && !group.overruled.contains(held)
     };
@@ -109,6 +105,11 @@ pub(super) fn behind_copy(view: &View, group: &VolumeGroup) -> Option<TaskError>
             holder: view.node(newest.node)?.description.hostname.clone(),
         })
     })
+}
+
+/// Why the group's volumes must not be saved. Outdated data must not become the newest backup, unless a task goes on with it.
+pub(super) fn unfit_for_backup(view: &View, group: &VolumeGroup) -> Option<TaskError> {
+    behind_copy(view, group).filter(|_| !has_running_task(view, group))
 }
 
 /// Why no task may start on the group's volumes: a copy is newer, or may be.
@@ -159,13 +160,12 @@ fn may_have(view: &View, node: &Node, held: Generation) -> bool {
 pub(super) fn expendable_up_to(view: &View, home: Option<NodeId>, held: Generation) -> Option<Generation> {
     let on_node = |node: &Arc<Node>| {
         let data = node.description.data.as_ref().filter(|_| node.status.state == NodeState::Ready)?;
-        if data.removed.iter().any(|removed| *removed == held.data || removed.supersedes(held.data)) {
-            return Some(held.whole_run());
+        if !held.is_known() {
+            let is_removed = data.removed.iter().any(|removed| removed.is_or_supersedes(held.data));
+            return (is_removed || data.volumes.iter().any(|volume| volume.id == held.data)).then_some(held);
         }
-        data.volumes.iter().find_map(|volume| match held.is_known() {
-            true => volume.lineage.descendant_of(held),
-            false => (volume.id == held.data).then_some(held),
-        })
+        let removed = || data.removed_runs.iter().copied().find(|last| last.includes(held));
+        data.volumes.iter().find_map(|volume| volume.lineage.descendant_of(held)).or_else(removed)
     };
     home.and_then(|home| view.node(home)).into_iter().chain(view.nodes()).find_map(on_node)
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{BackupPolicy, NodeId, Service, Task, Volume, VolumePolicy};
+use skep_model::{BackupPolicy, NodeId, Service, Task, TaskState, Volume, VolumeGroup, VolumePolicy};
 use skep_store::View;
 
 use crate::volumes::{Slot, user_of};
@@ -73,6 +73,27 @@ impl<'v> Members<'v> {
         self.policies.iter().filter(|own| own.0 == volume).find_map(|own| own.1.backup.as_deref())
     }
 
+    /// The services in which the commands of the volume's backup may run: the service whose backup it is, or else its stack. To
+    /// share a volume gives no access to another stack's containers. Empty if there is no such limit.
+    pub(super) fn command_runners(&self, volume: &str) -> Vec<String> {
+        let Some(backup) = self.backup(volume).filter(|it| !it.before.is_empty() || !it.command.is_empty())
+        else {
+            return Vec::new();
+        };
+        let has_set_it = |service: &&&Arc<Service>| {
+            let mut backups =
+                service.spec.volume_policies.iter().filter_map(|policy| policy.backup.as_deref());
+            backups.any(|own| std::ptr::eq(own, backup))
+        };
+        let Some(author) = self.services.iter().find(has_set_it) else { return Vec::new() };
+        if author.spec.policy_for_all_data().and_then(|policy| policy.backup.as_deref()) == Some(backup) {
+            return vec![author.spec.name.clone()];
+        }
+        let Some(stack) = author.spec.stack() else { return Vec::new() };
+        let of_stack = self.services.iter().filter(|service| service.spec.stack() == Some(stack));
+        of_stack.map(|service| service.spec.name.clone()).collect()
+    }
+
     /// Whether the user has chosen how often copies are made, or relies on it for automatic failover.
     pub(super) fn insists_on_period(&self) -> bool {
         self.policies.iter().any(|(_, policy)| policy.every.is_some() || policy.auto_failover)
@@ -112,4 +133,8 @@ pub fn is_single_file(view: &View, record: &Volume) -> bool {
 pub(super) fn tasks_using<'v>(view: &'v View, node: NodeId, volumes: &[String]) -> Vec<&'v Arc<Task>> {
     let live = view.node_tasks(node).filter(|task| task.is_given() && !task.status.state.is_ended());
     live.filter(|task| Slot::names_of(view, task).iter().any(|name| volumes.contains(name))).collect()
+}
+
+pub(super) fn has_running_task(view: &View, group: &VolumeGroup) -> bool {
+    tasks_using(view, group.node, &group.names()).iter().any(|task| task.status.state == TaskState::Running)
 }

@@ -1,8 +1,7 @@
 //! Plans what happens to the data of volumes.
 //!
 //! Volumes that are mounted together form a group, which has one order at a time; only copies go on during a backup.
-//! A node carries out the order and
-//! reports; the planner then gives the next one. Operations are chains of orders:
+//! A node carries out the order and reports; the planner then gives the next one. Operations are chains of orders:
 //!
 //! ```text
 //! move       Presend, Stop, Send, Promote

@@ -8,8 +8,8 @@ use skep_model::{
 };
 
 use super::group_plan::GroupPlan;
-use super::holders::{behind_copy, newer_copy};
-use super::members::tasks_using;
+use super::holders::{behind_copy, newer_copy, unfit_for_backup};
+use super::members::{has_running_task, tasks_using};
 use super::planner::is_saved;
 
 /// The least time between two rounds of copies, when there is a new node for one.
@@ -31,6 +31,9 @@ impl GroupPlan<'_> {
         }
         if behind_copy(self.view, &self.group).is_some() {
             self.drop_open_copies();
+        }
+        if let Some(reason) = unfit_for_backup(self.view, &self.group) {
+            self.refuse_backups(&reason.to_string());
         }
         if !self.is_there(self.group.node) {
             self.end_routine(&format!("its node {} is down", self.group.hostname));
@@ -205,19 +208,22 @@ impl GroupPlan<'_> {
         if last.since(self.now) > limits::CLOCK_SKEW_SHOWN { Some(self.now) } else { next(last) }
     }
 
-    fn has_running_task(&self) -> bool {
-        let users = tasks_using(self.view, self.group.node, &self.group.names());
-        users.iter().any(|task| task.status.state == TaskState::Running)
+    /// Fails the backups that are running or were asked for.
+    fn refuse_backups(&mut self, reason: &str) {
+        self.end_routine(reason);
+        for volume in self.group.volumes.iter_mut().filter(|volume| !volume.backup.requested.is_empty()) {
+            let target = std::mem::take(&mut volume.backup.requested);
+            volume.backup.ended(&target, Timestamp::NEVER, reason, self.now);
+        }
     }
 
     /// When the volume is to be saved next, and where.
     fn next_backup(&self, volume: &GroupVolume) -> Option<(Timestamp, BackupPlace)> {
         let (state, policy) = (&volume.backup, self.members.backup(&volume.name));
+        if newer_copy(self.view, &self.group).is_some() && !has_running_task(self.view, &self.group) {
+            return None;
+        }
         let (at, target) = if state.requested.is_empty() {
-            // Outdated data must not become the newest backup, unless a task goes on with it.
-            if newer_copy(self.view, &self.group).is_some() && !self.has_running_task() {
-                return None;
-            }
             let times = [self.scheduled(volume, policy?), self.due_in_new_target(volume, policy?)];
             let scheduled = times.into_iter().flatten().min()?;
             // A failure is a fault until a backup succeeds, so it is retried even if a user had asked for that backup. The next
@@ -232,9 +238,10 @@ impl GroupPlan<'_> {
             (self.now, &state.requested)
         };
         let mut records = self.view.volumes_named(&volume.name, Some(self.group.node));
-        let makes_dumps = self.home().is_some_and(|home| home.knows_generations());
+        let is_upgraded = self.home().is_some_and(|home| home.knows_generations());
         let place = BackupPlace {
-            command: policy.filter(|_| makes_dumps).map(|policy| policy.command.clone()).unwrap_or_default(),
+            command: policy.filter(|_| is_upgraded).map(|policy| policy.command.clone()).unwrap_or_default(),
+            runs_in: if is_upgraded { self.members.command_runners(&volume.name) } else { Vec::new() },
             volume: volume.name.clone(),
             target: self.view.backup_target(target).filter(|target| !target.paused)?.name.clone(),
             repository: BackupTarget::repository(&volume.name, volume.slot),
@@ -252,6 +259,8 @@ impl GroupPlan<'_> {
     fn order_backup(&mut self) {
         let mut next: Vec<_> =
             self.group.volumes.iter().filter_map(|volume| self.next_backup(volume)).collect();
+        // A dump is not part of the snapshot.
+        next.retain(|(due_at, place)| *due_at <= self.now || !place.is_dump());
         next.sort_by_key(|(at, _)| *at);
         let mut backups: Vec<BackupPlace> = next.into_iter().map(|(_, place)| place).collect();
         let command =

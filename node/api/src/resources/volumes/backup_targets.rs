@@ -8,7 +8,7 @@ use skep_manager::{check_backup_target, find_backup_target};
 use skep_model::{BackupTarget, Content};
 use skep_rest::{BackupKey, BackupTargetCreate};
 
-use super::backups::{forget_absent_backups, in_target, refused};
+use super::backups::{forget_absent_backups, in_target, refused, report_unmoved_backups};
 use crate::context::api::Api;
 use crate::http::body::JsonBody;
 use crate::http::params::Params;
@@ -78,9 +78,11 @@ pub(crate) async fn add(
     target.paused = foreign || !damage.is_empty();
     target.key = Content(key.clone().into_bytes());
     let stored = async {
-        // A target that has only moved may not be complete yet. A lost volume must wait for it, and not start empty.
-        if !is_known {
-            forget_absent_backups(&api, &target).await?;
+        match known {
+            None => forget_absent_backups(&api, &target).await?,
+            // It may not be complete yet. A lost volume must wait for it, and not start empty.
+            Some(known) if known.url != target.url => report_unmoved_backups(&api, &target).await?,
+            Some(_) => {}
         }
         Ok::<_, Refusal>(managing.control.put_backup_target(target).await?)
     };

@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use skep_backup::{Address, CancelGuard, Error, Progress, Repository, Target, TargetKey};
 use skep_manager::find_backup_target;
-use skep_model::{BackupState, BackupTarget, Timestamp};
+use skep_model::{BackupState, BackupTarget, GroupVolume, Timestamp};
 use skep_rest::{Backup, BackupRepository};
 use skep_store::View;
 
@@ -122,21 +122,44 @@ fn go_back(state: &mut BackupState, gone: &[(u64, Timestamp)], left: &[Backup]) 
 
 /// Stops counting on the backups that a target does not have. It may be about to take the name of a removed one.
 pub(crate) async fn forget_absent_backups(api: &Api, target: &BackupTarget) -> Result<(), Refusal> {
-    let managing = api.managing()?;
-    let view = managing.view();
-    let volumes = view.volume_groups().flat_map(|group| &group.volumes);
-    let expected: Vec<_> = volumes.filter(|volume| volume.backup.target == target.name).cloned().collect();
-    for volume in expected {
-        let path = volume.repository();
-        // A damaged repository must not keep anybody from restoring the others.
-        let Ok(found) = read_backups(api, target, &path).await else { continue };
-        if volume.backup.missing_from(&origins(&found)).is_some() {
-            let absent = [(volume.backup.history, volume.backup.succeeded_at)];
-            let correct = |state: &mut BackupState| go_back(state, &absent, &found);
-            managing.control.correct_backups(&target.name, &path, correct).await?;
-        }
+    let control = api.managing()?.control;
+    for (volume, found) in absent_backups(api, target).await? {
+        let absent = [(volume.backup.history, volume.backup.succeeded_at)];
+        let correct = |state: &mut BackupState| go_back(state, &absent, &found);
+        control.correct_backups(&target.name, &volume.repository(), correct).await?;
     }
     Ok(())
+}
+
+/// Reports the backups that a target lacks at its new address, which has them made again.
+pub(super) async fn report_unmoved_backups(api: &Api, target: &BackupTarget) -> Result<(), Refusal> {
+    let control = api.managing()?.control;
+    for (volume, _) in absent_backups(api, target).await? {
+        let error = format!("its last backup is not at the target's new address, {}", target.url);
+        let failed =
+            |state: &mut BackupState| state.ended(&target.name, Timestamp::NEVER, &error, api.env.now());
+        control.correct_backups(&target.name, &volume.repository(), failed).await?;
+    }
+    Ok(())
+}
+
+/// The volumes whose last backup should be in the target and is not, each with the backups that are.
+async fn absent_backups(
+    api: &Api,
+    target: &BackupTarget,
+) -> Result<Vec<(GroupVolume, Vec<Backup>)>, Refusal> {
+    let view = api.managing()?.view();
+    let volumes = view.volume_groups().flat_map(|group| &group.volumes);
+    let expected: Vec<_> = volumes.filter(|volume| volume.backup.target == target.name).cloned().collect();
+    let mut absent = Vec::new();
+    for volume in expected {
+        // A damaged repository must not keep anybody from restoring the others.
+        let Ok(found) = read_backups(api, target, &volume.repository()).await else { continue };
+        if volume.backup.missing_from(&origins(&found)).is_some() {
+            absent.push((volume, found));
+        }
+    }
+    Ok(absent)
 }
 
 /// Changes a repository. Waits a while for others that use it.

@@ -7,3 +7,4 @@ pub(crate) mod dumps;
 pub(crate) mod local;
 pub(crate) mod names;
 pub(crate) mod operations;
+pub(crate) mod unwritten;

@@ -47,7 +47,7 @@ pub(crate) async fn remove(
         managing.control.work_on_volume(node, &name, Request::GiveUp).await?;
     } else {
         return Err(conflict(format!(
-            "the data of volume {name} is missing, or its node is down: add --force to give it up, with its copies"
+            "the data of volume {name} is missing, or its node is down: add --force to give it up"
         )));
     }
     Ok(StatusCode::NO_CONTENT)

@@ -180,6 +180,12 @@ fn histories(view: &View, name: &str, home: Option<NodeId>) -> Histories {
         let list = if Some(node) == home && volume == name { &mut all.own } else { &mut all.others };
         list.push(data.history);
     }
+    // A slot still mounts the name if its volume was set aside for one that is lost since.
+    if home.is_none() {
+        let set_aside =
+            view.volumes_mounted(name, None).filter(|record| record.name != name && record.data.is_known());
+        all.own.extend(set_aside.map(|record| record.data.history));
+    }
     all
 }
 
