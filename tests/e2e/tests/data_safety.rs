@@ -18,3 +18,4 @@ mod moves;
 mod names;
 #[cfg(test)]
 mod places;
+mod under_load;
