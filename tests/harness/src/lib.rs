@@ -55,6 +55,7 @@ mod leftovers;
 mod load;
 mod loss;
 mod namespace;
+mod offload;
 mod packaged;
 mod record;
 mod registry;

@@ -154,6 +154,8 @@ impl Namespaces {
         crate::loss::nft_inside(&self.client(), &rules);
         let forward = || std::fs::write("/proc/sys/net/ipv4/ip_forward", "1");
         Self::inside(&self.client(), forward).expect("the switch can route");
+        Self::inside(&self.host(), || crate::offload::finish_checksums("eth0"))
+            .expect("a setting of the link");
         (self.address, self.translated) = (public, true);
     }
 
