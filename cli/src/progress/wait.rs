@@ -252,7 +252,8 @@ pub(crate) async fn gone(client: &Client, tasks: &Filters, timeout: Duration) ->
             && let Ok(service) =
                 client.get::<skep_rest::Service>(&format!("/services/{}", wanted.service_id)).await
         {
-            return Err(Failure::Invalid(format!(
+            // Scripts know this case by the exit code of the timeout that would follow.
+            return Err(Failure::TimedOut(format!(
                 "service {} has been deployed again meanwhile, and keeps running",
                 service.spec.name
             )));
