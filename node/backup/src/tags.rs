@@ -15,12 +15,8 @@ impl Snapshot {
     pub const GENERATION: &str = "generation=";
     /// The tag of a backup that is the output of a command, and the name of its only file.
     pub const DUMP: &str = "dump";
-    /// The tag of a backup with writes that its volume has lost.
-    pub(crate) const SET_ASIDE: &str = "set-aside";
-
-    pub fn is_set_aside(&self) -> bool {
-        self.tags.iter().any(|tag| tag == Self::SET_ASIDE)
-    }
+    /// The start of a tag with a generation that the volume had lost, together with the rest of its run.
+    pub const LACKS: &str = "lacks=";
 
     pub fn is_dump(&self) -> bool {
         self.tags.iter().any(|tag| tag == Self::DUMP)

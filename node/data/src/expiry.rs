@@ -3,32 +3,61 @@
 use skep_backup::{Error, Progress, Pruned, Repository, Retention, Snapshot, Upload};
 use skep_model::{Generation, Lineage};
 
+/// Where the data of a new backup comes from.
+#[derive(Debug)]
+pub(crate) struct Ancestry {
+    pub(crate) lineage: Lineage,
+    /// The id of the backup that the volume was restored from, if it was.
+    pub(crate) restored_from: Option<String>,
+}
+
+fn generation_of(backup: &Snapshot) -> Option<Generation> {
+    backup.tag(Snapshot::GENERATION).and_then(Generation::from_text)
+}
+
+/// Whether the volume had lost this generation when the backup was made.
+fn lacks(backup: &Snapshot, generation: Generation) -> bool {
+    let tags = backup.tags.iter().filter_map(|tag| tag.strip_prefix(Snapshot::LACKS));
+    tags.filter_map(Generation::from_text).any(|first_lost| generation.includes(first_lost))
+}
+
+/// The backups with writes that the volume lacks. A restore ends its lineage, so each backup hands on what was lost before it.
+fn with_lost_writes(earlier: &[Snapshot], ancestry: &Ancestry) -> Vec<Snapshot> {
+    let Some(newest) = earlier.iter().max_by_key(|backup| backup.time) else { return Vec::new() };
+    let restored = earlier.iter().find(|backup| ancestry.restored_from.as_ref() == Some(&backup.id));
+    let is_lost = |old: &&Snapshot| {
+        let Some(generation) = generation_of(old) else { return false };
+        // The volume has all that the restored backup had.
+        let witness = restored.filter(|restored| old.time <= restored.time).unwrap_or(newest);
+        let is_ancestor = ancestry.lineage.includes(generation);
+        ancestry.lineage.has_lost(generation) || (!is_ancestor && lacks(witness, generation))
+    };
+    earlier.iter().filter(is_lost).cloned().collect()
+}
+
 /// Makes an upload a backup, and applies the retention to its history. Returns the backup, and why old ones stay, if so.
 pub(crate) fn commit_and_expire(
     repository: &Repository,
     mut upload: Upload,
-    lineage: &Lineage,
+    ancestry: &Ancestry,
     keep: Option<Retention>,
     progress: &Progress,
 ) -> Result<(Snapshot, Option<String>), Error> {
-    let is_lost = |old: &Snapshot| {
-        let generation = old.tag(Snapshot::GENERATION).and_then(Generation::from_text);
-        old.is_set_aside() || generation.is_some_and(|generation| lineage.has_lost(generation))
-    };
-    let mut lost = std::mem::take(&mut upload.earlier);
-    lost.retain(is_lost);
+    let lost = with_lost_writes(&upload.earlier, ancestry);
+    let mut first_of_runs = Vec::from_iter(lost.iter().filter_map(generation_of));
+    first_of_runs.sort();
+    first_of_runs.dedup_by_key(|generation| generation.whole_run());
+    for generation in first_of_runs {
+        upload.add_tag(format!("{}{}", Snapshot::LACKS, generation.to_text()));
+    }
     let saved = repository.commit(upload, progress)?.snapshot;
-    // Without a retention, the target may be append-only.
     let Some(keep) = keep else { return Ok((saved, advice(&lost))) };
 
-    let counts = |old: &Snapshot| old.history() == saved.history() && !is_lost(old);
-    let expired = repository.apply_retention(&keep, &counts, progress).and_then(|pruned| {
-        // The volume's lineage ends with its next restore, so the repository has to remember them.
-        for old in lost.iter_mut().filter(|old| !old.is_manual()) {
-            old.id = repository.set_aside(old, progress)?;
-        }
-        Ok(pruned)
-    });
+    // The volume's former node may have finished another backup during the upload.
+    let is_lost = |generation| lacks(&saved, generation) || ancestry.lineage.has_lost(generation);
+    let counts =
+        |old: &Snapshot| old.history() == saved.history() && !generation_of(old).is_some_and(is_lost);
+    let expired = repository.apply_retention(&keep, &counts, progress);
     let problem = match unless_locked(expired) {
         Ok(()) => advice(&lost),
         Err(error @ Error::Refused(_)) => {
@@ -74,14 +103,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_backup_with_lost_writes_is_reported_and_outlasts_the_retention_and_a_later_restore() {
+    fn a_backup_with_lost_writes_is_reported_and_stays_until_it_is_restored() {
         let (target, source, progress) =
             (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), &Progress::default());
         std::fs::write(target.path().join("skep-target.json"), "").unwrap();
         let storage = Arc::new(DirectoryStorage::new(target.path(), "db"));
         let repository =
             Repository::open_or_create(storage, &TargetKey::generate().repository("db")).unwrap();
-        let save = |(branch, run, number), keep| {
+        let save = |(branch, run, number), keep, restored_from| {
             let generation = Generation { data: DataId { history: 7, branch }, run, number };
             let tags = vec![format!("{}{}", Snapshot::GENERATION, generation.to_text())];
             let about = SnapshotMetadata {
@@ -91,16 +120,20 @@ mod tests {
                 tags,
             };
             let upload = repository.upload(source.path(), &about, progress).unwrap();
-            commit_and_expire(&repository, upload, &Lineage { runs: vec![generation] }, keep, progress)
-                .unwrap()
-                .1
+            let ancestry = Ancestry { lineage: Lineage { runs: vec![generation] }, restored_from };
+            let (saved, advice) = commit_and_expire(&repository, upload, &ancestry, keep, progress).unwrap();
+            (saved.id, advice)
         };
         let newest = Some(Retention { last: 1, ..Retention::default() });
-        assert_eq!([save((0, 1, 1), newest), save((0, 1, 2), newest)], [None, None]);
-        assert!(save((0, 2, 1), None).is_some());
-        let (after_rollback, after_restore) = (save((0, 2, 2), newest), save((9, 3, 1), newest));
-        let [lost, _] = <[Snapshot; 2]>::try_from(repository.snapshots().unwrap()).unwrap();
-        assert!(lost.tags[0].ends_with("1/2") && after_rollback == after_restore);
-        assert!(after_restore.unwrap().contains(&lost.id[..8]));
+        assert_eq!(save((0, 1, 1), newest, None).1, None);
+        let (lost, _) = save((0, 1, 2), newest, None);
+        let (manual, after_rollback) = save((0, 2, 1), None, None);
+        assert!(after_rollback.as_ref().unwrap().contains(&lost[..8]));
+        for number in [1, 2] {
+            assert_eq!(save((8, 3, number), newest, Some(manual.clone())).1, after_rollback);
+        }
+        assert_eq!(repository.snapshots().unwrap()[0].id, lost);
+        assert_eq!(save((9, 4, 1), newest, Some(lost)).1, None);
+        assert_eq!(repository.snapshots().unwrap().len(), 1);
     }
 }

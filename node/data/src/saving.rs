@@ -6,10 +6,10 @@ use std::sync::atomic::Ordering::Relaxed;
 use skep_backup::{CancelGuard, Error, Progress, Repository, Snapshot, SnapshotMetadata, Upload};
 use skep_engine::Lineages;
 use skep_executor::ShowProgress;
-use skep_model::{BackupPlace, DataId, Generation, Lineage, OrderReport, Timestamp, VolumeOrder};
+use skep_model::{BackupPlace, DataId, Generation, OrderReport, Timestamp, VolumeOrder};
 use tokio::runtime::Handle;
 
-use crate::expiry::{commit_and_expire, retention};
+use crate::expiry::{Ancestry, commit_and_expire, retention};
 use crate::repository::RepositoryAccess;
 use crate::worker::{DataWorker, all_bound, watched};
 
@@ -21,7 +21,7 @@ pub(crate) struct PendingBackup {
     repository: Repository,
     /// None once it is being committed.
     upload: Option<Upload>,
-    lineage: Lineage,
+    ancestry: Ancestry,
 }
 
 impl PendingBackup {
@@ -122,11 +122,12 @@ impl DataWorker {
             name: place.volume.clone(),
             tags: tags(order, place, lineage.newest(id)),
         };
+        let ancestry = Ancestry { lineage, restored_from: self.data.installed_from(&place.volume) };
         self.blocking(show, move |progress| {
             let (storage, key) = access.open()?;
             let repository = Repository::open_or_create(storage, &key)?;
             let upload = progress.once_unlocked(|| send(&repository, &about, progress))?;
-            Ok(PendingBackup { repository, upload: Some(upload), lineage })
+            Ok(PendingBackup { repository, upload: Some(upload), ancestry })
         })
         .await
     }
@@ -159,7 +160,7 @@ impl DataWorker {
         let keep = place.keep.filter(|keep| *keep != skep_model::Retention::ALL);
         self.blocking(show, move |progress| {
             let upload = pending.upload.take().ok_or(Error::Cancelled)?;
-            commit_and_expire(&pending.repository, upload, &pending.lineage, keep.map(retention), progress)
+            commit_and_expire(&pending.repository, upload, &pending.ancestry, keep.map(retention), progress)
         })
         .await
     }

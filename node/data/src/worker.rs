@@ -231,8 +231,9 @@ impl DataWorker {
         let chosen =
             if order.backups.iter().any(is_missing) { self.choose(order).await? } else { Vec::new() };
         for (place, snapshot) in order.backups.iter().zip(chosen).filter(|(place, _)| is_missing(place)) {
-            let staging =
+            let mut staging =
                 self.data.staging(&bound(order, &place.volume)).await.map_err(|error| error.to_string())?;
+            staging.backup.clone_from(&snapshot.id);
             tokio::select! {
                 biased;
                 read = self.download(order, place, snapshot.id, staging.path().to_owned(), show) => read?,

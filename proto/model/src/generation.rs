@@ -132,6 +132,9 @@ impl Lineage {
 impl HeldCopy {
     /// How [`Self::suffix`] begins.
     pub const SET_ASIDE: &str = "-before-resync-";
+    /// What a node reports if it cannot even list its copies. The managers then keep their records of them.
+    pub const UNLISTED: Self =
+        Self { group: VolumeGroupId::new(u128::MAX), taken_at: Timestamp::NEVER, generations: Vec::new() };
 
     /// Whether nothing is lost if the `offered` volumes take its place, or with none, if it is deleted. `expendable` is
     /// [`crate::VolumeDuties::expendable`].

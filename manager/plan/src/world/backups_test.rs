@@ -178,3 +178,29 @@ fn unsaved_data_is_named_only_beside_an_empty_backup() {
         assert_eq!(unsaved_data(&world.view()).iter().any(|it| it.failed.contains("data in real")), named);
     }
 }
+
+#[test]
+fn of_two_backups_for_a_shared_volume_the_one_with_a_command_applies_and_the_other_is_named() {
+    let mut policy = VolumePolicy { volume: VolumePolicy::ALL_DATA.into(), ..hourly() };
+    let mut world = World::with_generations(&["data"], policy.clone());
+    policy.backup.as_mut().unwrap().before = vec!["sync".into()];
+    world.deploy(ServiceSpec { name: "second".into(), volume_policies: vec![policy], ..db("data", 1) });
+    world.work();
+    world.wait(MINUTE);
+    let order = world.group().order.clone().unwrap();
+    assert!(order.before == ["sync"] && order.backups[0].runs_in == ["second"]);
+    assert!(world.volume_problems().contains("shares the volume with second"));
+}
+
+#[test]
+fn the_command_of_a_volume_may_run_in_a_global_service_of_its_stack() {
+    let (mut world, mut policy) = (World::with_generations(&["data"], hourly()), hourly());
+    policy.backup.as_mut().unwrap().before = vec!["sync".into()];
+    let mut spec = db("data", 1);
+    spec.labels.insert(skep_model::STACK_LABEL.into(), "shop".into());
+    world.deploy(ServiceSpec { volume_policies: vec![policy], ..spec.clone() });
+    world.deploy(ServiceSpec { name: "agent".into(), mode: skep_model::ServiceMode::Global, ..spec });
+    world.work();
+    world.wait(MINUTE);
+    assert!(world.group().order.as_ref().unwrap().backups[0].runs_in.contains(&"agent".into()));
+}

@@ -197,3 +197,33 @@ fn a_removed_volume_takes_only_the_copies_with_it_that_it_descends_from() {
         assert_eq!(duties.unneeded[0].may_give_way(&[], &duties.expendable), is_deleted);
     }
 }
+
+#[test]
+fn a_holder_that_cannot_list_its_copies_keeps_their_records() {
+    let world = World::copied(copies(1, false));
+    let mut holder = Node::clone(world.view().node(NodeId::new(2)).unwrap());
+    holder.description.data.as_mut().unwrap().copies = vec![HeldCopy::UNLISTED];
+    assert_eq!(reported_copies(&world.view(), &holder), []);
+}
+
+/// The state is from before a failover from the first node to the third, whose disk has been rolled back since.
+#[test]
+fn a_copy_on_the_former_home_counts_once_the_volume_is_found_elsewhere() {
+    let mut world = World::copied(copies(1, false));
+    world.wait(MINUTE / 6);
+    let moved = DataId { branch: world.now.as_nanos(), ..DATA };
+    let mut volume = world.view().node(NodeId::new(1)).unwrap().volume("data").unwrap().clone();
+    volume.id = moved;
+    volume.lineage = Lineage { runs: vec![generation(5)] }.with_open_run(moved, 3);
+    world.change_node(1, |node| node.description.remove_volume("data"));
+    world.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
+    world.connects(1, Some(Generation { data: moved, run: 2, number: 9 }));
+    world.wait(MINUTE / 6);
+    world.change_node(3, |node| {
+        node.description.volumes.push("data".into());
+        node.description.data.as_mut().unwrap().volumes.push(volume);
+    });
+    world.work();
+    assert_eq!((world.running(), world.homes()), (0, vec![3]));
+    assert!(world.waits_for("lacks writes"));
+}

@@ -56,6 +56,10 @@ pub struct Upload {
 }
 
 impl Upload {
+    pub fn add_tag(&mut self, tag: String) {
+        self.record.tags.push(tag);
+    }
+
     /// Of its files.
     pub fn size_bytes(&self) -> u64 {
         self.record.summary.as_ref().map_or(0, |summary| summary.total_bytes_processed)

@@ -34,22 +34,6 @@ impl Repository {
             .collect())
     }
 
-    /// Marks a snapshot as set aside, and returns its id. As in restic, a new tag changes that.
-    ///
-    /// # Errors
-    /// As for [`Self::forget`].
-    pub fn set_aside(&self, snapshot: &Snapshot, progress: &Progress) -> Result<String> {
-        if snapshot.is_set_aside() {
-            return Ok(snapshot.id.clone());
-        }
-        let (_lock, files) = (Lock::exclusive(self, progress)?, self.files(progress));
-        let old = Snapshots::resolve(files, &snapshot.id)?;
-        let mut record: SnapshotRecord = files.read_json(Folder::Snapshots, old)?;
-        record.tags.push(Snapshot::SET_ASIDE.into());
-        let new = files.write_json(Folder::Snapshots, &record)?;
-        files.delete(Folder::Snapshots, old).map(|()| new.to_string())
-    }
-
     /// Removes one snapshot, also a damaged one. Its data stays until [`Self::prune`].
     ///
     /// # Errors

@@ -101,3 +101,10 @@ async fn a_node_remembers_the_last_snapshot_of_a_removed_volume() {
     node.data.volumes.store.remove("db", Vec::new).unwrap();
     assert_eq!(node.restarted().await.data.volumes.report().get().data.removed_runs, lineages["db"].1.runs);
 }
+
+#[tokio::test]
+async fn copies_that_cannot_be_listed_are_not_reported_as_absent() {
+    let node = Node::new().await;
+    fs::write(node.path(".replicas"), "not a directory").unwrap();
+    assert_eq!(node.data.report_copies().await, [skep_model::HeldCopy::UNLISTED]);
+}

@@ -21,7 +21,13 @@ impl VolumeData {
 
     /// A copy that cannot be read is not absent: a recovery would then start from older data, or empty. Blocks.
     fn held_copies(&self) -> Vec<HeldCopy> {
-        let Ok(keys) = self.read_keys(CopyKind::Replicas) else { return self.reported_copies.get() };
+        let keys = match self.read_keys(CopyKind::Replicas) {
+            Ok(keys) => keys,
+            Err(error) => {
+                tracing::warn!(%error, "cannot list the copies of volumes");
+                return vec![HeldCopy::UNLISTED];
+            }
+        };
         let read = |key: &String| {
             let directory = self.directory(CopyKind::Replicas).join(key);
             held_copy(&directory).unwrap_or_else(|error| {

@@ -16,6 +16,8 @@ use crate::volumes::{Replacement, Swap, discard_staging};
 pub struct Staging {
     directory: PathBuf,
     data: PathBuf,
+    /// The id of the backup that it holds.
+    pub backup: String,
 }
 
 impl Staging {
@@ -61,7 +63,7 @@ impl VolumeData {
         self.make_room().await;
         self.blocking(move |data, _| {
             let directory = data.volumes.staging_path();
-            let mut staging = Staging { data: directory.join("_data"), directory };
+            let mut staging = Staging { data: directory.join("_data"), directory, backup: String::new() };
             let created = DirBuilder::new()
                 .mode(0o700)
                 .create(&staging.directory)
@@ -105,7 +107,7 @@ impl VolumeData {
                 id,
                 labels: None,
                 order: &order,
-                label: "",
+                label: &staging.backup,
                 aside_suffix,
             };
             Ok(data.volumes.install(new)?.aside)
@@ -116,6 +118,11 @@ impl VolumeData {
     /// Whether a volume's data was put there by this order of [`Self::install`] or [`Self::promote`].
     pub fn installed(&self, volume: &str, order: &str) -> bool {
         self.volumes.origin(volume).is_some_and(|origin| origin.order == order)
+    }
+
+    /// The id of the backup, or the label of the copy, that a volume's data came from.
+    pub fn installed_from(&self, volume: &str) -> Option<String> {
+        self.volumes.origin(volume).map(|origin| origin.label)
     }
 
     /// Makes a volume an unused one named `<volume><suffix>`, whose only label is [`crate::KEPT_FROM`]. If that name is

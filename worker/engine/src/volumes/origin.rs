@@ -17,7 +17,7 @@ pub(crate) struct Origin {
     pub(crate) volume: Volume,
     /// The id of the order that installed it.
     pub(crate) order: String,
-    /// The point in time of a promoted copy.
+    /// The point in time of a promoted copy, or the id of a restored backup.
     pub(crate) label: String,
     /// The new name of the volume that it replaced.
     pub(crate) aside: Option<String>,

@@ -44,6 +44,7 @@ pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &Gro
     let problems = [
         own.stuck(&volume.name).map(|it| about("placement", it)),
         own.backup_problem(volume, backup_due_at).map(|it| about("backup", it)),
+        own.conflict_problem(&volume.name).map(|it| about("conflict", it)),
         own.copy_problem(&volume.name).map(|it| about("copies", it).on(copies)),
         own.behind_problem(&volume.name).map(|it| about("behind", it)),
         own.period_problem(&volume.name).map(|it| about("period", it)),
@@ -216,6 +217,18 @@ impl GroupPlan<'_> {
             return None;
         };
         Some(finding.fix(again))
+    }
+
+    fn conflict_problem(&self, name: &str) -> Option<Finding> {
+        let (chosen, ignored) = self.members.conflicting_backups(name)?;
+        let (chosen, ignored) = (&chosen.spec.name, &ignored.spec.name);
+        let finding = Finding::warning(
+            Check::Services,
+            format!("the backup settings of {ignored} do not apply to volume {name}"),
+        )
+        .cause(format!("it shares the volume with {chosen}, whose settings are used"))
+        .fix(format!("give the volume one \"backup\" of its own, or remove that of {ignored}"));
+        Some(finding)
     }
 
     fn behind_problem(&self, name: &str) -> Option<Finding> {

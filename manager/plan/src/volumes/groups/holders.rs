@@ -13,7 +13,7 @@ use crate::volumes::binds;
 
 /// Corrects the records of a node's copies. It belongs in the write that makes the node ready, so that no planner sees one without the other.
 pub fn reported_copies(view: &View, node: &Node) -> Vec<Change> {
-    if !node.knows_generations() {
+    if !node.knows_generations() || node.held_copies().contains(&HeldCopy::UNLISTED) {
         return Vec::new();
     }
     let held = |id| node.held_copies().iter().find(|copy| copy.group == id);
@@ -38,6 +38,19 @@ pub fn reported_copies(view: &View, node: &Node) -> Vec<Change> {
         }
     }
     changes
+}
+
+/// Adds the copies that their holders reported while the group seemed to be elsewhere, as it does in a restored state.
+pub(super) fn add_unlisted_copies(view: &View, group: &mut VolumeGroup) {
+    for node in view.nodes() {
+        let Some(held) = node.held_copies().iter().find(|copy| copy.group == group.id) else { continue };
+        let is_listed = group.all_copies().any(|copy| copy.node == node.id);
+        if !is_listed && !has_taken_over(node, group) && is_worth_listing(view, group, held) {
+            let mut record = VolumeCopy::new(node.id);
+            correct(&mut record, Some(held), &group.volumes);
+            group.copies.push(record);
+        }
+    }
 }
 
 /// Whether the node has the group's volumes, or is about to. Its copy is used up for those.

@@ -19,8 +19,24 @@ pub(super) struct Members<'v> {
     /// The other nodes on which these slots have volumes.
     pub(super) elsewhere: BTreeSet<NodeId>,
     pub(super) services: Vec<&'v Arc<Service>>,
-    /// By the name of the volume.
-    policies: Vec<(String, &'v VolumePolicy)>,
+    policies: Vec<AppliedPolicy<'v>>,
+}
+
+/// What one service asks for one volume.
+#[derive(Debug)]
+struct AppliedPolicy<'v> {
+    volume: String,
+    service: &'v Service,
+    policy: &'v VolumePolicy,
+}
+
+impl AppliedPolicy<'_> {
+    fn has_commands(&self) -> bool {
+        self.policy
+            .backup
+            .as_ref()
+            .is_some_and(|backup| !backup.before.is_empty() || !backup.command.is_empty())
+    }
 }
 
 impl<'v> Members<'v> {
@@ -39,16 +55,18 @@ impl<'v> Members<'v> {
                     }
                 }
                 members.used.insert(name.clone());
-                members
-                    .policies
-                    .extend(policies_of(view, service, record).map(|policy| (name.clone(), policy)));
+                members.policies.extend(policies_of(view, service, record).map(|policy| AppliedPolicy {
+                    volume: name.clone(),
+                    service,
+                    policy,
+                }));
                 members.services.push(service);
             }
             let slot = view.volumes_named(&name, Some(node)).map(|record| record.slot).min();
             members.volumes.insert(name, slot.unwrap_or(1));
         }
-        // A volume's own backups come before those of any service.
-        members.policies.sort_by_key(|(_, policy)| policy.is_for_all_data());
+        // A volume's own backups come before those of any service. Then come those with commands, which the data may depend on.
+        members.policies.sort_by_key(|applied| (applied.policy.is_for_all_data(), !applied.has_commands()));
         members.services.sort_by_key(|service| service.id);
         members.services.dedup_by_key(|service| service.id);
         members
@@ -69,39 +87,56 @@ impl<'v> Members<'v> {
             })
     }
 
+    /// The policies that ask for backups of the volume. The first one applies.
+    fn backup_policies(&self, volume: &str) -> impl Iterator<Item = &AppliedPolicy<'v>> {
+        self.policies
+            .iter()
+            .filter(move |applied| applied.volume == volume && applied.policy.backup.is_some())
+    }
+
     pub(super) fn backup(&self, volume: &str) -> Option<&'v BackupPolicy> {
-        self.policies.iter().filter(|own| own.0 == volume).find_map(|own| own.1.backup.as_deref())
+        self.backup_policies(volume).next()?.policy.backup.as_deref()
+    }
+
+    /// The service whose backup applies to a shared volume, and one that asks for something else with the same right.
+    pub(super) fn conflicting_backups(&self, volume: &str) -> Option<(&'v Service, &'v Service)> {
+        let mut policies = self.backup_policies(volume);
+        let chosen = policies.next()?;
+        let runs_in_one_service = chosen.policy.is_for_all_data() && chosen.has_commands();
+        let ignored = policies.find(|other| {
+            other.service.id != chosen.service.id
+                && other.policy.is_for_all_data() == chosen.policy.is_for_all_data()
+                && (other.policy.backup != chosen.policy.backup || runs_in_one_service)
+        })?;
+        Some((chosen.service, ignored.service))
     }
 
     /// The services in which the commands of the volume's backup may run: the service whose backup it is, or else its stack. To
     /// share a volume gives no access to another stack's containers. Empty if there is no such limit.
-    pub(super) fn command_runners(&self, volume: &str) -> Vec<String> {
-        let Some(backup) = self.backup(volume).filter(|it| !it.before.is_empty() || !it.command.is_empty())
-        else {
+    pub(super) fn command_runners(&self, view: &View, node: NodeId, volume: &str) -> Vec<String> {
+        let Some(chosen) = self.backup_policies(volume).next().filter(|chosen| chosen.has_commands()) else {
             return Vec::new();
         };
-        let has_set_it = |service: &&&Arc<Service>| {
-            let mut backups =
-                service.spec.volume_policies.iter().filter_map(|policy| policy.backup.as_deref());
-            backups.any(|own| std::ptr::eq(own, backup))
-        };
-        let Some(author) = self.services.iter().find(has_set_it) else { return Vec::new() };
-        if author.spec.policy_for_all_data().and_then(|policy| policy.backup.as_deref()) == Some(backup) {
-            return vec![author.spec.name.clone()];
+        if chosen.policy.is_for_all_data() {
+            return vec![chosen.service.spec.name.clone()];
         }
-        let Some(stack) = author.spec.stack() else { return Vec::new() };
-        let of_stack = self.services.iter().filter(|service| service.spec.stack() == Some(stack));
-        of_stack.map(|service| service.spec.name.clone()).collect()
+        let Some(stack) = chosen.service.spec.stack() else { return Vec::new() };
+        // A global service is no member, because its tasks do not follow a volume.
+        let on_node = view.specs_on_node(node).filter_map(|(service, ..)| view.service(service));
+        let services =
+            self.services.iter().copied().chain(on_node.filter(|service| service.spec.mode.is_global()));
+        let of_stack = services.filter(|service| service.spec.stack() == Some(stack));
+        Vec::from_iter(BTreeSet::from_iter(of_stack.map(|service| service.spec.name.clone())))
     }
 
     /// Whether the user has chosen how often copies are made, or relies on it for automatic failover.
     pub(super) fn insists_on_period(&self) -> bool {
-        self.policies.iter().any(|(_, policy)| policy.every.is_some() || policy.auto_failover)
+        self.policies.iter().any(|applied| applied.policy.every.is_some() || applied.policy.auto_failover)
     }
 
     /// The policy for the whole group: the strictest value that any of its volumes has.
     pub(super) fn policy(&self) -> VolumePolicy {
-        let all = || self.policies.iter().map(|own| own.1);
+        let all = || self.policies.iter().map(|applied| applied.policy);
         let least = |read: fn(&VolumePolicy) -> Option<Duration>| all().filter_map(read).min();
         VolumePolicy {
             copies: all().map(|policy| policy.copies).max().unwrap_or(0),

@@ -8,6 +8,7 @@ use skep_model::{
 };
 
 use super::group_plan::GroupPlan;
+use super::holders::add_unlisted_copies;
 use super::members::Members;
 use crate::new_task::derived;
 use crate::volumes::fit_together;
@@ -23,6 +24,7 @@ impl GroupPlan<'_> {
         if before != (self.group.node, self.group.names()) {
             self.end_routine(CHANGED);
             self.find_members();
+            add_unlisted_copies(self.view, &mut self.group);
         }
         match self.home() {
             Some(home) if home.status.state == NodeState::Ready => {

@@ -1,5 +1,6 @@
 //! Orders copies and backups when they are due, and notes how they went.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use skep_model::{
@@ -241,7 +242,11 @@ impl GroupPlan<'_> {
         let is_upgraded = self.home().is_some_and(|home| home.knows_generations());
         let place = BackupPlace {
             command: policy.filter(|_| is_upgraded).map(|policy| policy.command.clone()).unwrap_or_default(),
-            runs_in: if is_upgraded { self.members.command_runners(&volume.name) } else { Vec::new() },
+            runs_in: if is_upgraded {
+                self.members.command_runners(self.view, self.group.node, &volume.name)
+            } else {
+                Vec::new()
+            },
             volume: volume.name.clone(),
             target: self.view.backup_target(target).filter(|target| !target.paused)?.name.clone(),
             repository: BackupTarget::repository(&volume.name, volume.slot),
@@ -268,10 +273,10 @@ impl GroupPlan<'_> {
         let before = backups.iter().map(command).find(|words| !words.is_empty()).unwrap_or_default().to_vec();
         let runs_all = self.home().is_some_and(|home| home.description.data.is_some());
         backups.retain(|place| runs_all || command(place).is_empty() || command(place) == before);
-        let mut commands = vec![&before[..]];
-        for place in &mut backups {
-            if !commands.contains(&command(place)) {
-                commands.push(command(place));
+        // Each command runs once for each service or stack that has it. The first is the order's own.
+        let mut commands = BTreeSet::new();
+        for place in backups.iter_mut().filter(|place| !command(place).is_empty()) {
+            if commands.insert((command(place), place.runs_in.clone())) && commands.len() > 1 {
                 place.before = command(place).to_vec();
             }
         }
