@@ -163,7 +163,11 @@ impl Survivor {
             self.follow_advice(keeps).await;
             let before = self.live_data();
             tokio::time::sleep(LOOK).await;
-            let Some((_, now)) = self.live_data().filter(|now| Some(now) != before.as_ref()) else {
+            // Other data on another host is no write.
+            let has_written = |(host, data): &(usize, FakeData)| {
+                before.as_ref().is_some_and(|(same, older)| host == same && data != older)
+            };
+            let Some((_, now)) = self.live_data().filter(has_written) else {
                 written = None;
                 continue;
             };

@@ -184,7 +184,8 @@ fn of_two_backups_for_a_shared_volume_the_one_with_a_command_applies_and_the_oth
     let mut policy = VolumePolicy { volume: VolumePolicy::ALL_DATA.into(), ..hourly() };
     let mut world = World::with_generations(&["data"], policy.clone());
     policy.backup.as_mut().unwrap().before = vec!["sync".into()];
-    world.deploy(ServiceSpec { name: "second".into(), volume_policies: vec![policy], ..db("data", 1) });
+    world
+        .deploy_as(78, ServiceSpec { name: "second".into(), volume_policies: vec![policy], ..db("data", 1) });
     world.work();
     world.wait(MINUTE);
     let order = world.group().order.clone().unwrap();
@@ -199,7 +200,7 @@ fn the_command_of_a_volume_may_run_in_a_global_service_of_its_stack() {
     let mut spec = db("data", 1);
     spec.labels.insert(skep_model::STACK_LABEL.into(), "shop".into());
     world.deploy(ServiceSpec { volume_policies: vec![policy], ..spec.clone() });
-    world.deploy(ServiceSpec { name: "agent".into(), mode: skep_model::ServiceMode::Global, ..spec });
+    world.deploy_as(78, ServiceSpec { name: "agent".into(), mode: skep_model::ServiceMode::Global, ..spec });
     world.work();
     world.wait(MINUTE);
     assert!(world.group().order.as_ref().unwrap().backups[0].runs_in.contains(&"agent".into()));

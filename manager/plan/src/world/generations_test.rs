@@ -215,7 +215,7 @@ fn a_copy_on_the_former_home_counts_once_the_volume_is_found_elsewhere() {
     let mut volume = world.view().node(NodeId::new(1)).unwrap().volume("data").unwrap().clone();
     volume.id = moved;
     volume.lineage = Lineage { runs: vec![generation(5)] }.with_open_run(moved, 3);
-    world.change_node(1, |node| node.description.remove_volume("data"));
+    world.change_node(1, |node| drop(node.description.remove_volume("data")));
     world.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
     world.connects(1, Some(Generation { data: moved, run: 2, number: 9 }));
     world.wait(MINUTE / 6);
@@ -224,6 +224,6 @@ fn a_copy_on_the_former_home_counts_once_the_volume_is_found_elsewhere() {
         node.description.data.as_mut().unwrap().volumes.push(volume);
     });
     world.work();
-    assert_eq!((world.running(), world.homes()), (0, vec![3]));
+    assert_eq!((world.running(), world.group().node), (0, NodeId::new(3)));
     assert!(world.waits_for("lacks writes"));
 }
