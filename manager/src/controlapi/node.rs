@@ -40,6 +40,9 @@ impl ControlApi {
                     quorum_guard::check(view, node.id)?;
                 }
                 let mut next = Node { spec: spec.clone(), ..Node::clone(node) };
+                if spec.role != node.spec.role {
+                    next.spec.labels.remove(Node::PROMOTABLE_LABEL);
+                }
                 next.status.given_up = gives_up(&node.status, &node.spec, &spec)
                     && view.cluster().is_some_and(|own| own.records_volumes());
                 Ok((Transaction { changes: vec![Change::Update(next.into())] }, ()))

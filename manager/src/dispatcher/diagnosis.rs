@@ -44,7 +44,13 @@ impl Dispatcher {
         let view = self.writer.view();
         self.checkups.retain(|node| view.node(node).is_some());
         let connected = self.sessions.nodes();
-        let checkup = Checkup { id: 0, repair, managers: view.manager_addresses(), routine: false };
+        let checkup = Checkup {
+            id: 0,
+            repair,
+            managers: view.manager_addresses(),
+            routine: false,
+            has_routes: view.has_routes(),
+        };
         let answers = self.checkups.ask(&self.env, &connected, checkup).await;
         // Use the current state for the result, because a node may have been removed in the meantime.
         let view = self.writer.view();

@@ -1,10 +1,24 @@
 //! Finds settings of the swarm that should not stay as they are.
 
-use skep_model::{Check, Finding, Node, Subnet};
+use skep_model::{Check, Finding, Node, NodeRole, Subnet};
 use skep_store::View;
 
 pub(super) fn findings(view: &View) -> impl Iterator<Item = Finding> {
-    [plain_traffic(view), unfinished_upgrade(view)].into_iter().flatten().map(|it| it.at("swarm").advice())
+    let findings = [few_managers(view), plain_traffic(view), unfinished_upgrade(view)];
+    findings.into_iter().flatten().map(|it| it.at("swarm").advice())
+}
+
+fn few_managers(view: &View) -> Option<Finding> {
+    let nodes = view.nodes().count();
+    let managers = view.nodes().filter(|node| node.spec.role == NodeRole::Manager).count();
+    let (title, fix) = match (managers, nodes) {
+        (1, 3..) => ("the swarm has only one manager", "promote two workers with \"skep node promote\""),
+        (2, 3..) => ("the swarm has only two managers", "promote a worker with \"skep node promote\""),
+        (2, _) => ("the swarm has only two managers", "add a third with \"skep node add\", or demote one"),
+        _ => return None,
+    };
+    let cause = "with fewer than three, nothing can be changed or rescheduled while a manager is down";
+    Some(Finding::warning(Check::Managers, title).cause(cause).fix(fix).about("quorum"))
 }
 
 fn plain_traffic(view: &View) -> Option<Finding> {

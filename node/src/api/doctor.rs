@@ -32,8 +32,12 @@ pub(crate) async fn check_here(node: &Node, check: HostCheck) -> Vec<Finding> {
     let mode = node.setup.engine.firewall;
     let mut found = match check {
         HostCheck::Basics => {
-            [skep_engine::check_basics(mode).await, skep_engine::check_confinement(&node.env).await].concat()
+            let mut found = skep_engine::check_basics(mode).await;
+            found.extend(skep_engine::check_confinement(&node.env).await);
+            found.extend(skep_engine::check_start_at_boot());
+            found
         }
+        HostCheck::ClientPort(port) => skep_engine::check_client_port(port).await,
         HostCheck::NodePorts(mut ports) => {
             if let Some(port) = ports.iter_mut().find(|port| **port == (Protocol::Udp, 0))
                 && let Some(engine) = node.state.member(|member| Arc::clone(&member.engine))

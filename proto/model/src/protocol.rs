@@ -6,5 +6,7 @@ pub const SERVER_NAME: &str = "swarm-manager";
 pub const API_PROTOCOL: &[u8] = b"http/1.1";
 /// The TCP port on which nodes send each other images.
 pub const IMAGE_PORT: u16 = 7946;
+/// The TCP ports on which nodes serve routes.
+pub const WEB_PORTS: [u16; 2] = [80, 443];
 /// With a number, the name of a directory in a build's archive that holds an additional context.
 pub const CONTEXT_PREFIX: &str = ".skep-context-";

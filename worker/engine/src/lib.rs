@@ -62,6 +62,7 @@ pub use containers::standalone::connect::StandaloneNetworks;
 pub use containers::standalone::create::StandaloneContainers;
 pub use containers::standalone::{AssignedAddresses, Attachments, LimitsUpdate};
 pub use containers::store::records::ContainerStore;
+pub use doctor::boot::check_start_at_boot;
 pub use doctor::checkup::{check_host, unreadable_images};
 pub use doctor::confinement::check_confinement;
 pub use engine::Engine;
@@ -78,8 +79,8 @@ pub use options::{ApiCalls, ApiListeners, EngineOptions};
 pub use skep_keeper::log::{LogLine, Stream as LogOrigin};
 pub use skep_keeper::{raise_open_files, restore_open_files};
 pub use skep_network::{
-    FirewallMode, UnreachableTasks, check_basics, check_node_ports, check_port, check_published_ports,
-    host_ranges, is_container_link,
+    FirewallMode, UnreachableTasks, check_basics, check_client_port, check_node_ports, check_port,
+    check_published_ports, host_ranges, is_container_link,
 };
 pub use tasks::EngineExecutor;
 pub use volume_data::{

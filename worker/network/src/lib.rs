@@ -97,7 +97,10 @@ mod tunnel_restart_test;
 #[cfg(test)]
 mod tunnel_test;
 
-pub use check::{check_basics, check_host, check_node_ports, check_port, check_published_ports, try_kernel};
+pub use check::{
+    check_basics, check_client_port, check_host, check_node_ports, check_port, check_published_ports,
+    check_web_ports, try_kernel, unlisted_web_ports,
+};
 #[doc(hidden)]
 pub use dns::fuzzing;
 pub use dns::{DNS_ARGUMENT, DnsServers, run_dns};

@@ -35,6 +35,8 @@ pub enum HostCheck {
     Basics,
     /// Whether the firewall lets other nodes reach these ports.
     NodePorts(Vec<(Protocol, u16)>),
+    /// Whether the firewall lets any client reach this TCP port.
+    ClientPort(u16),
     /// What the firewall does with these ports if they are published.
     PublishedPorts(Vec<(Protocol, u16)>),
     /// Whether a published TCP port accepts a connection.

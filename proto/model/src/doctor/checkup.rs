@@ -13,4 +13,6 @@ pub struct Checkup {
     /// Whether it is one of those that alerts repeat all day. The node then leaves out what is costly or would be
     /// noticed: it probes no paths, connects to no ports, runs no programs and times no writes.
     pub routine: bool,
+    /// Whether the swarm has routes, so that visitors need the web ports.
+    pub has_routes: bool,
 }

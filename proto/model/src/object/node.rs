@@ -39,6 +39,8 @@ impl Node {
     /// While any node has this label, the swarm keeps its data format, so that the older version can come back. It is a
     /// label because that version must be able to store it.
     pub const UPGRADE_LABEL: &str = "skep.upgrade";
+    /// Marks a node that `skep node add` has made a worker by default, and may promote later. A change of its role removes the label.
+    pub const PROMOTABLE_LABEL: &str = "skep.promotable";
 
     /// Whether its daemon has announced a restart, and is not back yet.
     pub fn is_restarting(&self) -> bool {

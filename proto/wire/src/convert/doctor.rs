@@ -19,7 +19,7 @@ words!(Check {
     Connections,
     Network,
 });
-message!(Checkup { id, repair, managers, routine });
+message!(Checkup { id, repair, managers, routine, has_routes });
 message!(Finding { severity, check, place, failed, cause, fix, topic, bearing, nodes, is_outage, is_notice });
 message!(PathReport {
     peer,

@@ -16,6 +16,7 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
+use crate::doctor::boot::check_start_at_boot;
 use crate::doctor::confinement::check_confinement;
 use crate::engine::Engine;
 use crate::host::disk_space::DiskSpace;
@@ -40,6 +41,7 @@ pub async fn check_host(
         tokio::join!(skep_network::check_host(&upstreams, firewall), check_disk(env, data_root, engine));
     found.extend(disk);
     found.extend(check_confinement(env).await);
+    found.extend(check_start_at_boot());
     found
 }
 
@@ -51,16 +53,20 @@ impl Engine {
             return NodeReport { findings: self.check_routinely().await, ..NodeReport::default() };
         }
         let mut findings = self.check_network(checkup.repair).await;
-        let (paths, network, disk, managers) = tokio::join!(
+        let web =
+            async { if checkup.has_routes { skep_network::check_web_ports().await } else { Vec::new() } };
+        let (web, paths, network, disk, managers) = tokio::join!(
+            web,
             self.host_network().measure_paths(),
             self.host_network().check(),
             check_disk(&self.env, &self.data_root, Some(self)),
             reach(&checkup.managers),
         );
-        findings.extend(network.into_iter().chain(disk));
+        findings.extend(network.into_iter().chain(web).chain(disk));
         findings.extend(self.check_volume_disks().await);
         findings.extend(self.downtime.finding(self.env.now()));
         findings.extend(check_confinement(&self.env).await);
+        findings.extend(check_start_at_boot());
         findings.extend(self.unreadable_containers().chain(unreadable_images(&self.images.store)));
         findings.extend(self.images.swarm.get().into_iter().flat_map(|images| images.findings()));
         findings.extend(self.host_network().check_sessions(&paths).await);

@@ -1,5 +1,6 @@
 //! Checks this host for `skep doctor`.
 
+pub(crate) mod boot;
 pub(crate) mod checkup;
 pub(crate) mod confinement;
 mod volume_disks;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use skep_model::protocol::WEB_PORTS;
 use skep_model::{Finding, Protocol};
 
 use super::{dns, firewall, firewall_ports, kernel, ports};
@@ -36,6 +37,25 @@ pub async fn check_basics(mode: FirewallMode) -> Vec<Finding> {
 /// Checks that the host's firewall lets other nodes reach these ports.
 pub async fn check_node_ports(ports: Vec<(Protocol, u16)>) -> Vec<Finding> {
     surveyed(move |survey| firewall::input(survey, &ports)).await
+}
+
+/// Checks that the host's firewall lets visitors reach the routes.
+pub async fn check_web_ports() -> Vec<Finding> {
+    surveyed(firewall_ports::of_routes).await
+}
+
+/// Checks that the host's firewall lets any client reach this TCP port.
+pub async fn check_client_port(port: u16) -> Vec<Finding> {
+    surveyed(move |survey| firewall_ports::of_clients(survey, port)).await
+}
+
+/// The ports of routes that are closed only because no rule names them. Blocks.
+pub fn unlisted_web_ports() -> Vec<u16> {
+    let survey = DetectedFirewalls::take();
+    WEB_PORTS
+        .into_iter()
+        .filter(|port| firewall_ports::is_closed_by_default(&survey, (Protocol::Tcp, *port)))
+        .collect()
 }
 
 /// Finds published ports that are closed, or open although the host's firewall does not list them.

@@ -1,5 +1,6 @@
 //! Compares ports that Skep uses with those that the host's firewall lists.
 
+use skep_model::protocol::WEB_PORTS;
 use skep_model::{Check, Finding, Protocol};
 
 use crate::family::Family;
@@ -42,6 +43,42 @@ pub(super) fn of_node(survey: &DetectedFirewalls, ports: &[Port]) -> Vec<Finding
         Some(Finding::warning(Check::Firewall, failed).cause(cause).fix(fix))
     };
     listings(survey, ports).filter_map(judge).chain(outgoing(survey, ports)).collect()
+}
+
+/// Finds ports of routes that a firewall keeps closed to visitors. A rule that admits only some of them is the operator's choice.
+pub(super) fn of_routes(survey: &DetectedFirewalls) -> Vec<Finding> {
+    let judge = |listed: FirewallPorts<'_>| {
+        let ports =
+            listed.pick(|listing| matches!(listing, Listing::Denied(_) | Listing::Unlisted { .. }))?;
+        let failed = format!(
+            "visitors cannot reach the routes on this host: {} blocks {}",
+            listed.firewall,
+            names(&ports)
+        );
+        let fix = format!("if your DNS records name this host, run there: {}", listed.allowing(&ports, None));
+        Some(Finding::warning(Check::Firewall, failed).cause("no rule of its firewall lets them in").fix(fix))
+    };
+    listings(survey, &WEB_PORTS.map(|port| (Protocol::Tcp, port))).filter_map(judge).collect()
+}
+
+/// Finds firewalls that may keep users and pipelines from the managers' port.
+pub(super) fn of_clients(survey: &DetectedFirewalls, port: u16) -> Vec<Finding> {
+    let judge = |listed: FirewallPorts<'_>| {
+        let ports = listed.pick(|listing| *listing != Listing::Allowed)?;
+        let whom = if listed.pick(Listing::is_closed).is_some() { "nobody" } else { "only some addresses" };
+        let failed = format!("{} lets {whom} reach port {}", listed.firewall, names(&ports));
+        let fix = listed.allowing(&ports, Some(CLIENTS));
+        Some(Finding::warning(Check::Firewall, failed).cause("the port is not public by default").fix(fix))
+    };
+    listings(survey, &[(Protocol::Tcp, port)]).filter_map(judge).collect()
+}
+
+/// Whether only the default of a firewall closes the port. To open it then widens no rule of the operator, in IPv4 or IPv6.
+pub(super) fn is_closed_by_default(survey: &DetectedFirewalls, port: Port) -> bool {
+    let mut filters = survey.filters.iter().filter_map(|(_, filter)| filter.as_ref().ok());
+    let is_unlisted = |listing: &Listing| matches!(listing, Listing::Unlisted { .. });
+    !filters.any(|filter| filter.has_rule_for(port))
+        && listings(survey, &[port]).any(|listed| listed.pick(is_unlisted).is_some())
 }
 
 /// Finds ports of other nodes that a firewall keeps this host from sending to.

@@ -39,24 +39,65 @@ impl Firewalld {
         Ok(())
     }
 
-    /// What the default zone says about each of these ports, by number or through one of its services.
+    /// What the zone of the default route says about each of these ports. Rich rules and other zones admit only some clients.
     pub(crate) fn listings(self, ports: &[(Protocol, u16)]) -> Result<Vec<Listing>> {
-        if call(SERVICE, "getDefaultZone", &[])? == [TRUSTED] {
+        let outer = outer_zone()?;
+        if outer == TRUSTED {
             return Ok(vec![Listing::Allowed; ports.len()]);
         }
-        // An empty name means the default zone.
-        let mut texts = call(ZONES, "getPorts", &[""])?;
-        for service in call(ZONES, "getServices", &[""])? {
-            texts.extend(call(SERVICE, "getServiceSettings2", &[&service])?);
+        let (public, active) = (ports_of_zone(&outer)?, call(ZONES, "getActiveZones", &[])?);
+        let (mut restricted, mut rich_rules) = (Vec::new(), call(ZONES, "getRichRules", &[&outer])?);
+        for zone in
+            call(ZONES, "getZones", &[])?.iter().filter(|zone| active.contains(zone) && **zone != outer)
+        {
+            restricted.extend(ports_of_zone(zone)?);
+            rich_rules.extend(call(ZONES, "getRichRules", &[zone])?);
         }
-        let rich = call(ZONES, "getRichRules", &[""])?;
-        // Zones that are bound to source addresses, such as those of the other nodes.
-        let for_some = call(ZONES, "getActiveZones", &[])?.iter().any(|text| text == "sources");
-        let listing = |port: &(Protocol, u16)| match has_port(&texts, *port) {
-            true => Listing::Allowed,
-            false => Listing::Unlisted { for_some: for_some || !rich.is_empty() },
+        for rule in &rich_rules {
+            restricted.extend(ports_of_rich_rule(rule)?);
+        }
+        // Zones and rules for source addresses, such as those of the other nodes, may accept all ports.
+        let for_some = active.iter().any(|text| text == "sources") || !rich_rules.is_empty();
+        let listing = |port: &(Protocol, u16)| {
+            if has_port(&public, *port) {
+                Listing::Allowed
+            } else if has_port(&restricted, *port) {
+                Listing::Restricted
+            } else {
+                Listing::Unlisted { for_some }
+            }
         };
         Ok(ports.iter().map(listing).collect())
+    }
+}
+
+/// The zone of the interface that has the default route.
+fn outer_zone() -> Result<String> {
+    let routes = std::fs::read_to_string("/proc/thread-self/net/route").unwrap_or_default();
+    let mut routes = routes.lines().filter_map(|line| line.split_once('\t'));
+    if let Some((link, _)) = routes.find(|(_, destination)| destination.starts_with("00000000"))
+        && let Some(zone) = call(ZONES, "getZoneOfInterface", &[link])?.pop()
+        && !zone.is_empty()
+    {
+        return Ok(zone);
+    }
+    Ok(call(SERVICE, "getDefaultZone", &[])?.concat())
+}
+
+/// Texts for [`has_port`], with the ports that a zone names by number or through a service.
+fn ports_of_zone(zone: &str) -> Result<Vec<String>> {
+    let mut texts = call(ZONES, "getPorts", &[zone])?;
+    for service in call(ZONES, "getServices", &[zone])? {
+        texts.extend(call(SERVICE, "getServiceSettings2", &[&service])?);
+    }
+    Ok(texts)
+}
+
+/// The same for a rule such as `rule family='ipv4' port port='80' protocol='tcp' accept`.
+fn ports_of_rich_rule(rule: &str) -> Result<Vec<String>> {
+    match rule.split_once(" service name='").and_then(|(_, rest)| rest.split_once('\'')) {
+        Some((service, _)) => call(SERVICE, "getServiceSettings2", &[service]),
+        None => Ok(rule.split('\'').skip(1).step_by(2).map(str::to_owned).collect()),
     }
 }
 
@@ -98,5 +139,12 @@ mod tests {
         assert!(has_port(&texts, (Protocol::Tcp, 80)) && has_port(&texts, (Protocol::Udp, 5010)));
         assert!(!has_port(&texts, (Protocol::Udp, 80)) && !has_port(&texts, (Protocol::Udp, 5011)));
         assert_eq!(strings("s \"\"\n"), [""]);
+    }
+
+    #[test]
+    fn the_port_of_a_rich_rule_is_found() {
+        let rule =
+            strings(r#"as 1 "rule source address=\"192.0.2.1\" port port=\"80\" protocol=\"tcp\" accept""#);
+        assert!(has_port(&ports_of_rich_rule(&rule[0]).unwrap(), (Protocol::Tcp, 80)));
     }
 }

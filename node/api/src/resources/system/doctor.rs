@@ -47,11 +47,14 @@ pub(crate) async fn repair(daemon_host: Uses<dyn DaemonHost>) -> Result<Json<Dia
 
 /// `GET /doctor/host`: the checks of this host that take less than a second. With `tcp=` or `udp=`, which can be
 /// repeated, it only checks whether the firewall lets other nodes reach these ports. `udp=data-path` stands for the
-/// swarm's data path port, which a worker's clients cannot ask for.
+/// swarm's data path port, which a worker's clients cannot ask for. `clients=` asks the same about users and pipelines.
 pub(crate) async fn host(
     daemon_host: Uses<dyn DaemonHost>,
     params: Params,
 ) -> Result<Json<Vec<Finding>>, Refusal> {
+    if let Some(port) = params.get("clients") {
+        return Ok(run(&*daemon_host, HostCheck::ClientPort(number(port)?)).await);
+    }
     let mut ports = Vec::new();
     for (key, protocol) in [("tcp", Protocol::Tcp), ("udp", Protocol::Udp)] {
         for port in params.all(key) {

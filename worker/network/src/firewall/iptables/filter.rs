@@ -116,6 +116,11 @@ impl Filter {
         self.listing_in(Builtin::Input, port)
     }
 
+    /// Whether some rule for incoming connections names this port.
+    pub(crate) fn has_rule_for(&self, port: (Protocol, u16)) -> bool {
+        self.decisions(Builtin::Input, &|rule| rule.covers(port)).iter().any(|decision| decision.for_port)
+    }
+
     /// Whether the rules keep the host from sending to this port of any other host.
     pub(crate) fn blocks_outgoing(&self, port: (Protocol, u16)) -> bool {
         self.listing_in(Builtin::Output, port).is_closed()

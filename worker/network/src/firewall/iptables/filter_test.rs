@@ -145,3 +145,15 @@ fn a_policy_for_outgoing_packets_blocks_the_ports_without_a_rule() {
     assert!(table.blocks_outgoing((Protocol::Udp, 4789)) && !table.blocks_outgoing((Protocol::Tcp, 2377)));
     assert!(!filter(&[":INPUT DROP [0:0]"]).blocks_outgoing((Protocol::Udp, 4789)));
 }
+
+#[test]
+fn a_profile_is_a_rule_for_its_ports_and_an_outgoing_rule_is_none() {
+    let table = filter(&[
+        ":INPUT DROP [0:0]",
+        r#"-A INPUT -s 192.0.2.0/24 -p tcp -m multiport --dports 80,81 -m comment --comment "\'dapp_WWW\'" -j ACCEPT"#,
+        "-A INPUT -i eth0 -p tcp -m tcp --dport 82 -j DROP",
+        "-A INPUT -s 192.0.2.9/32 -j ACCEPT",
+        "-A OUTPUT -p tcp -m tcp --dport 443 -j ACCEPT",
+    ]);
+    assert_eq!([80, 82, 443].map(|port| table.has_rule_for((Protocol::Tcp, port))), [true, true, false]);
+}
