@@ -6,10 +6,10 @@ use std::sync::Once;
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser};
 use skep_client::contexts::DaemonSelection;
-use skep_client::{Failure, TlsFlags};
+use skep_client::{Failure, Scope, TlsFlags};
 
 use crate::commands::Command;
-use crate::{exit_code, help, hints, missing, output, project_flags};
+use crate::{exit_code, help, hints, missing, output, project_flags, scope};
 
 /// Runs containers on one host or on a cluster of hosts, from your compose files.
 #[derive(Debug, Parser)]
@@ -36,6 +36,8 @@ pub(crate) struct Cli {
     command: Command,
     #[arg(skip)]
     only_reads: bool,
+    #[arg(skip = Scope::Host)]
+    scope: Scope,
 }
 
 /// Runs the command that this process's arguments name, and prints why it failed if it does.
@@ -57,9 +59,13 @@ pub fn run() -> ExitCode {
 fn parse() -> Result<Cli, ExitCode> {
     let program = Cli::command();
     let line = project_flags::after_command(std::env::args_os().collect(), &program);
-    let parsed = program
-        .try_get_matches_from(line)
-        .and_then(|matches| Ok(Cli { only_reads: only_reads(&matches), ..Cli::from_arg_matches(&matches)? }));
+    let parsed = program.try_get_matches_from(line).and_then(|matches| {
+        Ok(Cli {
+            only_reads: only_reads(&matches),
+            scope: scope::of(&matches),
+            ..Cli::from_arg_matches(&matches)?
+        })
+    });
     parsed.map_err(|error| {
         let code = match error.kind() {
             ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => ExitCode::SUCCESS,
@@ -112,7 +118,8 @@ impl Cli {
             Command::Daemon(daemon) => daemon.run(choice.typed_host.or(choice.host), debug),
             Command::Local(local) => local.run(&choice),
             command => {
-                let client = choice.client(&self.tls, debug)?;
+                let client =
+                    choice.client(&self.tls, debug)?.with_other_managers(self.scope, output::warning)?;
                 let client =
                     if self.only_reads { client.with_stale_reads(warn_of_staleness) } else { client };
                 #[cfg(feature = "daemon")]
@@ -121,9 +128,11 @@ impl Cli {
                 }
                 let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
                 let runtime = runtime.map_err(|error| Failure::operation("cannot start", error))?;
-                let Err(failure) = runtime.block_on(Box::pin(command.run(&client))) else { return Ok(()) };
-                let failure =
-                    client.verdict(hints::with_other_hosts(runtime.block_on(client.explained(failure))));
+                let outcome = runtime.block_on(Box::pin(command.run(&client)));
+                // The contexts may be read-only, as in a pipeline.
+                let _ = client.remember_managers();
+                let Err(failure) = outcome else { return Ok(()) };
+                let failure = client.verdict(runtime.block_on(client.explained(failure)));
                 Err(runtime.block_on(hints::with_similar_names(&client, hints::with_flag(failure, &words()))))
             }
         }

@@ -25,6 +25,7 @@ mod missing;
 mod output;
 mod progress;
 mod project_flags;
+mod scope;
 #[cfg(test)]
 #[cfg(feature = "daemon")]
 mod surface;

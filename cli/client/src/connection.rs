@@ -17,9 +17,11 @@ use skep_rest::{API_VERSION, AuthConfig, DEFAULT_HOST, ErrorCode, ErrorMessage};
 
 use crate::body::Body;
 use crate::connections::{Connections, SendError, cause};
+use crate::contexts::ChosenBy;
 use crate::endpoint::Endpoint;
 use crate::failure::Failure;
 use crate::logs::LogReader;
+use crate::ssh_managers::SshManagers;
 use crate::tls_material::TlsMaterial;
 
 /// Client of one daemon.
@@ -27,6 +29,8 @@ use crate::tls_material::TlsMaterial;
 pub struct Client {
     host: String,
     pub(crate) connections: Connections,
+    pub(crate) ssh_managers: Option<Arc<SshManagers>>,
+    pub(crate) chosen_by: ChosenBy,
     debug: bool,
     /// The registry login sent with every call, as an `X-Registry-Auth` header value.
     login: Option<String>,
@@ -57,6 +61,8 @@ impl Client {
         Self {
             host,
             connections: Connections::new(endpoint),
+            ssh_managers: None,
+            chosen_by: ChosenBy::Address,
             debug,
             login: None,
             secrets: None,
@@ -93,6 +99,10 @@ impl Client {
 
     pub fn host(&self) -> &str {
         &self.host
+    }
+
+    pub fn chosen_by(&self) -> &ChosenBy {
+        &self.chosen_by
     }
 
     /// Whether the daemon is reached through a socket of this host.
@@ -155,7 +165,7 @@ impl Client {
         let path = versioned(path);
         let failed = |error: &dyn std::fmt::Display| Failure::operation(format!("POST {path}"), error);
         // Not a used one: it is never free for others again.
-        let opened = Box::pin(self.connections.open()).await;
+        let opened = Box::pin(self.route(&Method::POST, &path).await?.open()).await;
         let mut sender = opened.map_err(|error| self.unanswered(error, &format!("POST {path}")))?;
         let request = Request::builder().method(Method::POST).uri(&path).header(header::HOST, "skep");
         let request = request.header(header::CONNECTION, "Upgrade").header(header::UPGRADE, "tcp");
@@ -198,7 +208,7 @@ impl Client {
         let body =
             body.map(|bytes| Full::new(bytes).map_err(|never| match never {}).boxed()).unwrap_or_default();
         let response = self.call(method.clone(), &versioned(path), body, kind).await?;
-        let cut_off = |error: hyper::Error| match self.is_swarm() {
+        let cut_off = |error: hyper::Error| match self.can_fail_over() {
             true => self.unanswered(SendError::Broken(error.to_string()), &format!("{method} {path}")),
             false => self.broken(path, error),
         };
@@ -245,7 +255,7 @@ impl Client {
         }
         let request = request.body(body).map_err(|error| Failure::operation(doing(), error))?;
         // Boxed, because every command holds this future.
-        let answer = Box::pin(self.connections.send(request)).await;
+        let answer = Box::pin(self.route(&method, path).await?.send(request)).await;
         if matches!(&answer, Err(SendError::Broken(reason)) if !reason.contains("fatal alert")) {
             self.lost_answer(&method, path);
         }
@@ -266,8 +276,18 @@ impl Client {
         Err(failure)
     }
 
+    async fn route(&self, method: &Method, path: &str) -> Result<&Connections, Failure> {
+        match &self.ssh_managers {
+            Some(managers) => Box::pin(managers.route(method, path)).await,
+            None => Ok(&self.connections),
+        }
+    }
+
     fn unanswered(&self, error: SendError, doing: &str) -> Failure {
-        let host = self.host.clone();
+        if let Some(managers) = &self.ssh_managers {
+            managers.note_failed_call();
+        }
+        let host = self.host_in_use().to_owned();
         let is_local = self.is_local();
         match error {
             SendError::Unreachable(error) if is_local => match error.kind() {

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 
 use crate::body::Body;
 use crate::endpoint::Endpoint;
+use crate::failure::SOCKET_DENIED;
 use crate::hung_daemon::LastHang;
 
 /// How often other work may run before a connection counts as busy. Its own task must notice that the last answer
@@ -69,8 +70,21 @@ impl Connections {
         }
         let mut sender = self.open().await?;
         let moves = self.moves();
-        let answer = sender.send_request(request).await.map_err(|error| SendError::Broken(cause(&error)))?;
-        Ok(self.keep(PooledConnection { sender, moves }, answer))
+        let reason = match sender.send_request(request).await {
+            Ok(answer) => return Ok(self.keep(PooledConnection { sender, moves }, answer)),
+            Err(error) => cause(&error),
+        };
+        // The user is told to join a group, and only a new login would have that.
+        if let Endpoint::Ssh(ssh) = &self.endpoint
+            && reason.contains(SOCKET_DENIED)
+        {
+            ssh.stop_sharing().await;
+        }
+        Err(SendError::Broken(reason))
+    }
+
+    pub(crate) fn has_open(&self) -> bool {
+        self.used.lock().iter().any(|used| !used.sender.is_closed())
     }
 
     /// How often the client has left a manager for another.

@@ -5,6 +5,9 @@ use thiserror::Error;
 
 use crate::socket_advice;
 
+/// How [`Failure::Denied`] begins. Over ssh, only its text arrives.
+pub(crate) const SOCKET_DENIED: &str = "Permission denied on the Skep daemon's socket";
+
 /// Why a command failed.
 #[derive(Debug, Error)]
 pub enum Failure {
@@ -15,7 +18,7 @@ pub enum Failure {
     )]
     NotRunning { host: String },
     /// The user may not use the socket.
-    #[error("Permission denied on the Skep daemon's socket at {host}: {}", socket_advice::how_to_be_let_in())]
+    #[error("{SOCKET_DENIED} at {host}: {}", socket_advice::how_to_be_let_in())]
     Denied { host: String },
     /// A daemon on another host cannot be reached, or no longer.
     #[error("the connection to {host} failed: {reason}")]

@@ -5,6 +5,7 @@
 //! connections.rs  opens connections, and uses them again
 //! endpoint.rs     the daemon's address: a socket, ssh (ssh.rs) or a port with TLS (tls.rs)
 //! managers.rs     or the managers of a swarm; swarm.rs: what commands do differently with those
+//! ssh_managers.rs the managers that stand in for the host of a context
 //! liveness.rs     ends the connections to a daemon that has stopped answering; hung_daemon.rs: when a single one has
 //! shell.rs        runs scripts on a host over ssh
 //! contexts/        daemons with names, and which one a command is for
@@ -31,6 +32,7 @@ mod query;
 mod shell;
 mod socket_advice;
 mod ssh;
+mod ssh_managers;
 mod ssh_stream;
 mod swarm;
 mod text_file;
@@ -48,6 +50,7 @@ pub use logs::{Channel, Frames, LogReader};
 pub use managers::SCHEME as SWARM_SCHEME;
 pub use query::Query;
 pub use shell::{Printed, Shell, Sudo};
+pub use ssh_managers::Scope;
 pub use swarm::with_port;
 pub use text_file::read_text;
 pub use tls_material::{TlsFlags, TlsMaterial};

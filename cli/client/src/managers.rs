@@ -38,6 +38,8 @@ const HEAD_START: Duration = Duration::from_secs(2);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
 /// Time between two rounds over all managers.
 const PAUSE: Duration = Duration::from_millis(300);
+const NO_WAY_IN: &str = "\nIf the managers are up, a firewall may be in the way, or these addresses are private. The swarm's admin can let this \
+                         computer in with \"skep node add --allow-clients ADDRESS\", or make a token or invitation with --address.";
 
 type Stream = TlsStream<TcpStream>;
 
@@ -59,6 +61,16 @@ struct ManagerList {
     liveness: BTreeMap<String, Weak<Liveness>>,
 }
 
+impl ManagerList {
+    fn add(&mut self, addresses: &[String]) {
+        for address in addresses {
+            if !self.addresses.contains(address) {
+                self.addresses.push(address.clone());
+            }
+        }
+    }
+}
+
 /// Why a manager was of no use.
 enum ConnectFailure {
     /// The swarm does not accept the credential.
@@ -76,6 +88,11 @@ impl Managers {
         let config = access.tls().map_err(|error| Failure::operation("cannot set up TLS", error))?;
         let state = Mutex::new(ManagerList { addresses: access.managers.clone(), ..ManagerList::default() });
         Ok(Self { access, invitation, config, state })
+    }
+
+    /// Adds addresses that are tried last.
+    pub(crate) fn add(&self, addresses: &[String]) {
+        self.state.lock().add(addresses);
     }
 
     /// The address of the manager in use.
@@ -117,9 +134,10 @@ impl Managers {
                 }
             }
             if !may_pass || Instant::now() >= deadline {
+                let advice = if may_pass { "" } else { NO_WAY_IN };
                 return Err(io::Error::new(
                     io::ErrorKind::NotConnected,
-                    format!("no manager can be used:{}", reasons.concat()),
+                    format!("no manager can be used:{}{advice}", reasons.concat()),
                 ));
             }
             sleep(PAUSE).await;
@@ -155,9 +173,7 @@ impl Managers {
         state.moves += u64::from(state.me.is_some() && state.addresses.first() != Some(&address));
         state.addresses.retain(|other| *other != address);
         state.addresses.insert(0, address);
-        let new: Vec<String> =
-            me.managers.iter().filter(|it| !state.addresses.contains(it)).cloned().collect();
-        state.addresses.extend(new);
+        state.add(&me.managers);
         state.me = Some(me);
     }
 

@@ -16,6 +16,8 @@ use crate::ssh_stream::until_ended;
 
 /// Runs the first line of its input. `read` takes no byte beyond it.
 const READER: &str = r#"sh -c 'IFS= read -r line; eval "$(printf %b "$line")"'"#;
+/// A script prints this first. What comes before it is from the user's login, such as a greeting in `.bashrc`.
+const OUTPUT_BEGINS: &str = "skep-script-begins";
 
 /// A POSIX shell on another host.
 #[derive(Clone, Debug)]
@@ -66,6 +68,11 @@ impl Shell {
         format!("ssh://{}", self.destination)
     }
 
+    /// The name or address that ssh connects to.
+    pub async fn host_name(&self) -> Option<String> {
+        self.ssh.host_name().await
+    }
+
     #[must_use]
     pub fn with_sudo(self, sudo: Sudo) -> Self {
         Self { sudo: Some(sudo), ..self }
@@ -88,7 +95,7 @@ impl Shell {
             }
             None => None,
         };
-        let session = self.ssh.running(self.script(text, variables));
+        let session = self.ssh.running(self.script(&format!("printf {OUTPUT_BEGINS}\n{text}"), variables));
         let mut ssh = session.start().await.map_err(|error| failed(error.to_string()))?;
         let (pipe, output, messages) = (ssh.stdin.take(), ssh.stdout.take(), ssh.stderr.take());
         let mut out = Vec::new();
@@ -111,7 +118,9 @@ impl Shell {
         let (((), ended), err) = until_ended(async { tokio::join!(send, receive) }, messages).await;
         match ended.map_err(|error| failed(error.to_string()))? {
             status if status.success() => {
-                Ok(Printed { out: String::from_utf8_lossy(&out).into_owned(), err })
+                let all = String::from_utf8_lossy(&out);
+                let not_run = || failed(format!("its login runs no commands: {}", all.trim()));
+                Ok(Printed { out: all.split_once(OUTPUT_BEGINS).ok_or_else(not_run)?.1.to_owned(), err })
             }
             status if err.is_empty() => Err(failed(format!("ssh ended without a message ({status})"))),
             _ => Err(failed(err)),

@@ -22,6 +22,8 @@ use crate::ssh_stream::{SshStream, failed, until_ended};
 const KEPT_SECONDS: u32 = 60;
 /// How long ssh may take to connect, in seconds. It is Docker's limit.
 const CONNECT_SECONDS: u32 = 30;
+/// The same for a session, which connects by itself if the shared connection fails. The host has been silent for a while then.
+const RECONNECT_SECONDS: u32 = 10;
 /// With these, ssh gives up after 15 s on a host that has fallen silent, and soon notices one that has rebooted.
 const KEEP_ALIVE: [&str; 4] = ["-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=3"];
 
@@ -84,6 +86,15 @@ impl Ssh {
         SshStream::new(self.start().await?)
     }
 
+    /// The host's real name, by the user's configuration of ssh. It connects to nothing.
+    pub(crate) async fn host_name(&self) -> Option<String> {
+        let printed = self.command_with(&["-G"]).stdin(Stdio::null()).output().await.ok()?.stdout;
+        String::from_utf8_lossy(&printed)
+            .lines()
+            .find_map(|line| line.strip_prefix("hostname "))
+            .map(str::to_owned)
+    }
+
     /// Lets the next session log in anew. Those that are open go on.
     pub(crate) async fn stop_sharing(&self) {
         let mut command = self.command_with(&["-O", "stop"]);
@@ -98,7 +109,8 @@ impl Ssh {
             Some(_) => self.open_shared().await?,
             None => *self.ready.get_or_try_init(|| self.open_shared()).await?,
         }
-        let mut command = self.command();
+        let mut command =
+            self.command(if self.shared.is_some() { RECONNECT_SECONDS } else { CONNECT_SECONDS });
         command.args(self.remote_words()).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         command.kill_on_drop(true);
         if self.shared.is_some() {
@@ -119,8 +131,10 @@ impl Ssh {
         if std::os::unix::net::UnixStream::connect(shared).is_ok() {
             return Ok(());
         }
-        let mut command = self.command();
+        let mut command = self.command(CONNECT_SECONDS);
         command.arg("true").stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
+        // Another manager may answer first.
+        command.kill_on_drop(true);
         let mut ssh = command.spawn().map_err(not_started)?;
         let messages = ssh.stderr.take();
         // Read what it says while it runs, because it may say more than fits into the pipe.
@@ -129,13 +143,14 @@ impl Ssh {
         if ended?.success() { Ok(()) } else { Err(failed(&reported)) }
     }
 
-    fn command(&self) -> Command {
-        self.command_with(&KEEP_ALIVE)
+    fn command(&self, connect_seconds: u32) -> Command {
+        let timeout = format!("ConnectTimeout={connect_seconds}");
+        self.command_with(&[&["-o", &timeout][..], &KEEP_ALIVE].concat())
     }
 
     fn command_with(&self, options: &[&str]) -> Command {
         let mut command = Command::new("ssh");
-        command.arg("-T").arg("-o").arg(format!("ConnectTimeout={CONNECT_SECONDS}")).args(options);
+        command.arg("-T").args(options);
         if let Some(shared) = &self.shared {
             let mut path = OsString::from("ControlPath=");
             path.push(shared);
@@ -196,7 +211,7 @@ mod tests {
 
     fn words(place: &str) -> Option<String> {
         let ssh = Ssh { shared: None, ..Ssh::parse(place)? };
-        let command = ssh.command();
+        let command = ssh.command(CONNECT_SECONDS);
         let words = command.as_std().get_args().map(|word| word.to_string_lossy().into_owned());
         let words: Vec<String> = words.skip(3 + KEEP_ALIVE.len()).chain(ssh.remote_words()).collect();
         Some(words.join(" "))

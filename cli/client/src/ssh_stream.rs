@@ -10,6 +10,10 @@ use futures::future::BoxFuture;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
 use tokio::process::{Child, ChildStderr, ChildStdin, ChildStdout};
 
+/// How the daemon's first answer begins. What comes before it is from the user's login, such as a greeting in `.bashrc`.
+const ANSWER_BEGINS: &[u8] = b"HTTP/1.1 ";
+const GREETING_BYTES_MAX: usize = 64 * 1024;
+
 /// A session of ssh. The process ends when this is dropped.
 pub(crate) struct SshStream {
     /// `None` after our side has said that it sends nothing more.
@@ -18,6 +22,8 @@ pub(crate) struct SshStream {
     /// Resolves to what ssh said, once it has ended.
     reported: BoxFuture<'static, String>,
     answered: bool,
+    /// What was read in search of the first answer, and is not handed on yet.
+    unread: Vec<u8>,
 }
 
 impl SshStream {
@@ -26,7 +32,33 @@ impl SshStream {
         let (input, output) = (ssh.stdin.take(), ssh.stdout.take().ok_or_else(missing)?);
         let messages = ssh.stderr.take();
         let reported = async move { until_ended(async { ssh.wait().await }, messages).await.1 };
-        Ok(Self { input, output, reported: reported.boxed(), answered: false })
+        Ok(Self { input, output, reported: reported.boxed(), answered: false, unread: Vec::new() })
+    }
+
+    fn poll_first_answer(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        while !self.answered {
+            let mut bytes = [0; 4096];
+            let mut piece = ReadBuf::new(&mut bytes);
+            ready!(Pin::new(&mut self.output).poll_read(context, &mut piece))?;
+            if piece.filled().is_empty() {
+                // It ended before the daemon said anything: only ssh's own messages say why.
+                let reported = ready!(self.reported.as_mut().poll(context));
+                (self.answered, self.unread) = (true, Vec::new());
+                return Poll::Ready(Err(failed(&reported)));
+            }
+            self.unread.extend_from_slice(piece.filled());
+            if let Some(start) =
+                self.unread.windows(ANSWER_BEGINS.len()).position(|bytes| bytes == ANSWER_BEGINS)
+            {
+                self.unread.drain(..start);
+                self.answered = true;
+            } else if self.unread.len() > GREETING_BYTES_MAX {
+                return Poll::Ready(Err(io::Error::other(
+                    "the login prints more than 64 KiB: see the user's .bashrc",
+                )));
+            }
+        }
+        Poll::Ready(Ok(()))
     }
 }
 
@@ -39,18 +71,13 @@ impl AsyncRead for SshStream {
         if buffer.remaining() == 0 {
             return Poll::Ready(Ok(()));
         }
-        let before = buffer.filled().len();
-        ready!(Pin::new(&mut self.output).poll_read(context, buffer))?;
-        if buffer.filled().len() > before {
-            self.answered = true;
+        ready!(self.poll_first_answer(context))?;
+        if self.unread.is_empty() {
+            return Pin::new(&mut self.output).poll_read(context, buffer);
         }
-        if self.answered {
-            return Poll::Ready(Ok(()));
-        }
-        // It ended before the daemon said anything: only ssh's own messages say why.
-        let reported = ready!(self.reported.as_mut().poll(context));
-        self.answered = true;
-        Poll::Ready(Err(failed(&reported)))
+        let length = self.unread.len().min(buffer.remaining());
+        buffer.put_slice(self.unread.drain(..length).as_slice());
+        Poll::Ready(Ok(()))
     }
 }
 
@@ -120,4 +147,20 @@ pub(crate) fn failed(reported: &str) -> io::Error {
         }
         reported => reported.to_owned(),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn what_a_login_prints_is_skipped() {
+        let mut shell = tokio::process::Command::new("sh");
+        shell
+            .args(["-c", "printf 'Welcome HT'; sleep 0.1; printf 'TP/1.1 200'"])
+            .stdout(std::process::Stdio::piped());
+        let mut answer = String::new();
+        SshStream::new(shell.spawn().unwrap()).unwrap().read_to_string(&mut answer).await.unwrap();
+        assert_eq!(answer, "HTTP/1.1 200");
+    }
 }

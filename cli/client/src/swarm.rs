@@ -1,4 +1,4 @@
-//! What a client does differently when it talks to a swarm with a token or a user's key.
+//! What a client does differently when it talks to any manager of a swarm: with a token, a user's key, or over ssh.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,11 +8,11 @@ use skep_model::deadlines;
 use skep_model::limits::CLUSTER_PORT_DEFAULT;
 use tokio::time::Instant;
 
-use crate::Client;
 use crate::address::host_and_port;
 use crate::endpoint::Endpoint;
 use crate::failure::Failure;
 use crate::managers::{Managers, SCHEME};
+use crate::{Client, Scope};
 
 /// Time before a request is sent again.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -60,9 +60,19 @@ impl Client {
         self.connections.endpoint.managers().map(|managers| managers.current()).unwrap_or_default()
     }
 
+    /// Whether it goes on with another manager when one is lost.
+    pub fn can_fail_over(&self) -> bool {
+        self.is_swarm() || self.ssh_managers.as_ref().is_some_and(|managers| managers.scope == Scope::Swarm)
+    }
+
+    /// [`Self::host`], or the address of the manager that stands in for that.
+    pub fn host_in_use(&self) -> &str {
+        self.ssh_managers.as_ref().and_then(|managers| managers.stand_in()).unwrap_or(self.host())
+    }
+
     /// How often it has left a manager for another.
     pub fn moves(&self) -> u64 {
-        self.connections.moves()
+        self.ssh_managers.as_ref().map_or_else(|| self.connections.moves(), |managers| managers.moves())
     }
 
     /// Whether the caller has less than all rights. Commands then leave out their extras that look at the host, which
@@ -130,6 +140,12 @@ impl Client {
 
     /// Whether another manager may do what has failed like this.
     pub fn may_go_on(&self, failure: &Failure) -> bool {
+        // Over ssh, a manager without a quorum is believed at once.
+        if let Some(managers) = &self.ssh_managers {
+            return self.can_fail_over()
+                && managers.is_found()
+                && matches!(failure, Failure::Unreachable { .. });
+        }
         self.is_swarm()
             && matches!(failure, Failure::Unreachable { .. } | Failure::Daemon { status: 503, .. })
     }

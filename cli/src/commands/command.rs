@@ -81,7 +81,7 @@ pub(crate) enum Command {
     Alert(alert::Command),
     /// Explain the state of a task, service or stack.
     Why(why::Why),
-    /// Show disk usage, prune data, and drain or restart this node.
+    /// Show disk usage, prune data, and install, drain or restart this node.
     #[command(subcommand)]
     System(system::Command),
     #[command(flatten)]
@@ -116,7 +116,7 @@ impl Command {
     /// Whether it changes this host directly, instead of calling the daemon that the command line names.
     #[cfg(feature = "daemon")]
     pub(crate) fn acts_on_this_host(&self) -> bool {
-        matches!(self, Self::System(system::Command::Purge(_)))
+        matches!(self, Self::System(system::Command::Purge(_) | system::Command::Install(_)))
     }
 
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {

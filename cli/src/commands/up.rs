@@ -1,5 +1,6 @@
 //! `skep up`.
 
+use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -336,14 +337,7 @@ async fn manage(client: &Client, quiet: bool) -> Result<(), Failure> {
     let swarm = client.get::<Info>("/info").await?.swarm;
     match swarm.local_node_state.as_str() {
         "inactive" => {
-            let init = SwarmInit { availability: "active".into(), ..SwarmInit::default() };
-            let started = client.post::<String>("/swarm/init", &init).await;
-            if started.as_ref().is_err_and(|failure| failure.to_string().contains("--advertise-addr")) {
-                output::warning(
-                    "Run \"skep swarm init --advertise-addr ADDRESS\" once, and then \"skep up\" again.",
-                );
-            }
-            let node = started?;
+            let node = init_swarm(client).await?;
             tell(quiet, &format!("Started a swarm with this node ({node}) as its manager"))
         }
         "active" if swarm.control_available => Ok(()),
@@ -353,6 +347,33 @@ async fn manage(client: &Client, quiet: bool) -> Result<(), Failure> {
             if swarm.error.is_empty() { "try again in a moment" } else { &swarm.error }
         ))),
     }
+}
+
+/// Returns the id of its node. Unlike `swarm init`, it does not make the user choose between this computer's addresses.
+async fn init_swarm(client: &Client) -> Result<String, Failure> {
+    let mut init = SwarmInit { availability: "active".into(), ..SwarmInit::default() };
+    let ambiguous = match client.post("/swarm/init", &init).await {
+        Err(failure) if failure.to_string().contains("--advertise-addr") => failure,
+        started => return started,
+    };
+    if client.is_local()
+        && let Ok(address) = address_of_default_route()
+    {
+        output::warning(&format!(
+            "This host has several addresses. The swarm uses {address}, that of its default route."
+        ));
+        init.advertise_addr = address.to_string();
+        return client.post("/swarm/init", &init).await;
+    }
+    output::warning("Run \"skep swarm init --advertise-addr ADDRESS\" once, and then \"skep up\" again.");
+    Err(ambiguous)
+}
+
+/// To connect a UDP socket sends nothing. The address is reserved for documentation, so no other route leads there.
+fn address_of_default_route() -> std::io::Result<IpAddr> {
+    let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
+    socket.connect((Ipv4Addr::new(192, 0, 2, 1), 9))?;
+    Ok(socket.local_addr()?.ip())
 }
 
 fn tell(quiet: bool, text: &str) -> Result<(), Failure> {

@@ -107,7 +107,14 @@ pub(super) const EXAMPLES: &[(&str, &[&str])] = &[
     ("swarm restore", &["swarm restore swarm.backup"]),
     ("swarm leave", &["swarm leave"]),
     ("swarm upgrade", &["swarm upgrade", "swarm upgrade --binary skep_1.2.0_amd64.deb --ssh root@host1"]),
-    ("node add", &["node add root@host1 root@host2 root@host3", "node add --name staging ann@host4"]),
+    (
+        "node add",
+        &[
+            "node add root@host1 root@host2 root@host3",
+            "node add --name staging ann@host4",
+            "node add --allow-clients 198.51.100.0/24",
+        ],
+    ),
     ("node reboot", &["node reboot --all", "node reboot host2"]),
     ("node ls", &["node ls --filter role=manager"]),
     ("node ps", &["node ps host2"]),

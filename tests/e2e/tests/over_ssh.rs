@@ -6,6 +6,8 @@
 #[cfg(test)]
 mod adding;
 #[cfg(test)]
+mod second_day;
+#[cfg(test)]
 mod site;
 #[cfg(test)]
 mod upgrading;

@@ -24,6 +24,12 @@ pub struct Context {
     /// How ssh reaches the hosts that `skep node add` has added, by node id.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub nodes: BTreeMap<String, String>,
+    /// The id of the swarm of these nodes.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub swarm_id: String,
+    /// The managers as the swarm last named them: their node ids, or with a user's key their addresses.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub managers: Vec<String>,
 }
 
 impl Context {
@@ -45,7 +51,11 @@ impl Context {
             return Client::with_tls(Some(&self.host), &self.tls, debug);
         };
         let damaged = |error| Failure::Invalid(format!("the key of this context cannot be used: {error}"));
-        Client::for_swarm(key.parse().map_err(damaged)?, None, Some(&self.host), debug)
+        let client = Client::for_swarm(key.parse().map_err(damaged)?, None, Some(&self.host), debug)?;
+        if let Some(managers) = client.connections.endpoint.managers() {
+            managers.add(&self.managers);
+        }
+        Ok(client)
     }
 }
 

@@ -2,16 +2,18 @@
 //!
 //! ```text
 //! context.rs    one context
+//! managers.rs   keeps its list of managers, and puts that to use
 //! store.rs      the file with all contexts of a user
 //! selection.rs  which daemon a command line is for
 //! ```
 
 mod context;
+mod managers;
 mod selection;
 mod store;
 
 pub use context::{Context, UserKey};
-pub use selection::DaemonSelection;
+pub use selection::{ChosenBy, DaemonSelection};
 pub use store::Contexts;
 
 /// The name of the context that always exists: the daemon of `SKEP_HOST`, or of this host.

@@ -10,6 +10,16 @@ use crate::{Client, SWARM_SCHEME, TlsFlags};
 
 const TOKEN_VARIABLE: &str = "SKEP_TOKEN";
 
+/// How the daemon of a client was chosen.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ChosenBy {
+    /// Nothing names one, so it is that of this computer.
+    Default,
+    /// By an address, a token, or the name of the default context.
+    Address,
+    Context(String),
+}
+
 /// What a user says about the daemon to connect to. What is typed wins over the environment, and a host wins over a
 /// context, as in Docker. A token wins over the rest of the environment.
 #[derive(Clone, Debug, Default)]
@@ -79,22 +89,29 @@ impl DaemonSelection {
         if let Some(UserKey(token)) = self.token.as_ref().filter(|_| !is_overruled) {
             return Client::for_swarm(read_token(token)?, None, managers.map(String::as_str), debug);
         }
-        let mut context = match host {
-            Some(host) => Context::of_environment(Some(host.clone())),
+        let (mut context, chosen_by) = match host {
+            Some(host) => (Context::of_environment(Some(host.clone())), ChosenBy::Address),
             None => self.named()?,
         };
         if context.tls == Default::default() && context.host.starts_with("tcp://") {
             context.tls = tls.read()?;
         }
-        context.client(debug)
+        let mut client = context.client(debug)?;
+        client.chosen_by = chosen_by;
+        Ok(client)
     }
 
-    fn named(&self) -> Result<Context, Failure> {
+    fn named(&self) -> Result<(Context, ChosenBy), Failure> {
         let contexts = Contexts::read()?;
-        match self.name(&contexts) {
-            DEFAULT => Ok(Context::of_environment(self.host.clone())),
-            name => contexts.get(name).cloned(),
+        let name = self.name(&contexts);
+        if name != DEFAULT {
+            return Ok((contexts.get(name)?.clone(), ChosenBy::Context(name.to_owned())));
         }
+        let is_named = self.typed_context.is_some() || self.context.is_some();
+        Ok((
+            Context::of_environment(self.host.clone()),
+            if is_named { ChosenBy::Address } else { ChosenBy::Default },
+        ))
     }
 }
 

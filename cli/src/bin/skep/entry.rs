@@ -18,6 +18,8 @@ pub(crate) fn hidden(arguments: impl Iterator<Item = OsString>) -> Option<ExitCo
         skep_network::WIREGUARD_ARGUMENT => Some(skep_network::run_wireguard()),
         skep_network::DNS_ARGUMENT => Some(skep_network::run_dns()),
         "try-kernel" => Some(try_kernel()),
+        "try-firewall" => Some(try_firewall()),
+        "try-paths" => Some(crate::try_paths::run(&rest())),
         _ => None,
     }
 }
@@ -65,4 +67,11 @@ fn try_kernel() -> ExitCode {
     missing.extend(skep_network::try_kernel().err().map(|error| format!("a network feature ({error})")));
     missing.iter().for_each(|feature| skep::warning(&format!("lacks={feature}")));
     if missing.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// Tells `skep node add` which ports of routes it may open, and that this version has `try-paths`.
+fn try_firewall() -> ExitCode {
+    skep::warning("tester=");
+    skep_network::unlisted_web_ports().iter().for_each(|port| skep::warning(&format!("unlisted={port}")));
+    ExitCode::SUCCESS
 }

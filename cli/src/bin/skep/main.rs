@@ -5,6 +5,8 @@
 mod entry;
 #[cfg(target_os = "linux")]
 mod name_service;
+#[cfg(feature = "daemon")]
+mod try_paths;
 
 use std::process::ExitCode;
 

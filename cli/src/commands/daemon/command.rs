@@ -33,6 +33,11 @@ pub(super) fn exec_root() -> PathBuf {
     std::env::var_os(EXEC_ROOT_VARIABLE).map_or_else(|| EXEC_ROOT.into(), PathBuf::from)
 }
 
+/// Whether the environment leaves the daemon's directories as a service would have them.
+pub(crate) fn has_usual_directories() -> bool {
+    [DATA_ROOT_VARIABLE, EXEC_ROOT_VARIABLE].iter().all(|name| std::env::var_os(name).is_none())
+}
+
 /// Run the daemon in the foreground.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct Daemon {

@@ -7,6 +7,6 @@ mod this_host;
 mod tls;
 mod ulimits;
 
-pub(crate) use command::Daemon;
+pub(crate) use command::{Daemon, has_usual_directories};
 pub(crate) use start::start_daemon;
 pub(crate) use this_host::refuse_other_daemon;

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use skep_client::{Client, Failure};
 use skep_model::deadlines;
 
-use super::command::exec_root;
+use super::command::{exec_root, has_usual_directories};
 
 const POLL_PERIOD: Duration = Duration::from_millis(20);
 /// Number of log lines to show if the daemon does not start.
@@ -26,6 +26,10 @@ pub(crate) async fn start_daemon(client: &Client, generic: &[String]) -> Result<
             client.host()
         )));
     }
+    let is_usual = client.host() == skep_rest::DEFAULT_HOST && generic.is_empty() && has_usual_directories();
+    if is_usual && Path::new("/run/systemd/system").exists() && systemctl(&["is-enabled", "skep"]).is_some() {
+        return start_service();
+    }
     let log = exec_root().join("daemon.log");
     let mut daemon = spawn(client, &log, generic)?;
     let deadline = Instant::now() + deadlines::DAEMON_STARTED;
@@ -39,6 +43,21 @@ pub(crate) async fn start_daemon(client: &Client, generic: &[String]) -> Result<
         }
         tokio::time::sleep(POLL_PERIOD).await;
     }
+}
+
+/// A daemon beside the service would lack its settings, and keep it from starting.
+fn start_service() -> Result<u32, Failure> {
+    let pid = systemctl(&["start", "skep"])
+        .and_then(|_| systemctl(&["show", "--property", "MainPID", "--value", "skep"]));
+    let not_started =
+        || Failure::Invalid("The service skep did not start: see \"journalctl -u skep -e\"".into());
+    pid.and_then(|pid| pid.trim().parse().ok()).ok_or_else(not_started)
+}
+
+/// Its output, if it succeeds.
+fn systemctl(arguments: &[&str]) -> Option<String> {
+    let ended = Command::new("systemctl").args(arguments).output().ok()?;
+    ended.status.success().then(|| String::from_utf8_lossy(&ended.stdout).into_owned())
 }
 
 fn spawn(client: &Client, log: &Path, generic: &[String]) -> Result<Child, Failure> {

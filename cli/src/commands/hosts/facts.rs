@@ -9,7 +9,7 @@ use skep_rest::Info;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lines<'a>(pub(crate) &'a str);
 
-/// The answers to `login.sh` and `survey.sh`.
+/// The answers to `login.sh` and `survey.sh`, and for `skep node add` to `network.sh`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Facts {
     /// As the user named it for ssh.
@@ -47,6 +47,15 @@ impl Facts {
 
     pub(crate) fn has(&self, key: &'static str) -> bool {
         Lines(&self.output).has(key)
+    }
+
+    pub(crate) fn all(&self, key: &'static str) -> impl Iterator<Item = &str> {
+        Lines(&self.output).all(key)
+    }
+
+    /// Adds the output of another script.
+    pub(crate) fn add(&mut self, output: &str) {
+        self.output.extend(["\n", output]);
     }
 
     pub(crate) fn is_locked(&self) -> bool {
@@ -92,11 +101,6 @@ impl Facts {
 
     pub(crate) fn listens_on(&self, port: u16) -> bool {
         Lines(&self.output).all("listening").any(|hex| u16::from_str_radix(hex, 16) == Ok(port))
-    }
-
-    /// Whether its firewall has a rule of its own for port 80 or 443.
-    pub(crate) fn has_rule_for(&self, port: u16) -> bool {
-        Lines(&self.output).all("ruled").any(|ruled| ruled.parse() == Ok(port))
     }
 }
 

@@ -87,6 +87,12 @@ impl Host {
         Ok(self.shell.run(scripts::STAGE, &variables, Some(&binary.path)).await?.out)
     }
 
+    /// Makes the daemon a service that starts at boot, and starts that.
+    pub(crate) async fn install(&self) -> Result<(), Failure> {
+        self.run(scripts::INSTALL, &[("text", scripts::UNIT)]).await?;
+        self.say("the daemon is running, and starts at boot")
+    }
+
     /// Shows progress.
     pub(crate) fn say(&self, text: &str) -> Result<(), Failure> {
         output::line(format!("{}: {text}", self.facts.name()))
@@ -104,4 +110,13 @@ impl Host {
         }
         Ok(Self { shell, facts, client })
     }
+}
+
+/// Does all to their ends, and names all that have failed.
+pub(crate) async fn together(
+    work: impl Iterator<Item = impl Future<Output = Result<(), Failure>>>,
+) -> Result<(), Failure> {
+    let failures: Vec<String> =
+        join_all(work).await.iter().filter_map(|it| Some(it.as_ref().err()?.to_string())).collect();
+    if failures.is_empty() { Ok(()) } else { Err(Failure::Invalid(failures.join("\n"))) }
 }

@@ -52,11 +52,14 @@ impl Members {
         let is_locked = get_after_restart::<Swarm>(client, "/swarm").await?.cluster.spec.autolock();
         let unlock_key =
             if is_locked { Some(get_after_restart(client, "/swarm/unlockkey").await?) } else { None };
+        let in_swarm: Vec<Node> = get_after_restart(client, "/nodes").await?;
         let (mut hosts, mut problems) = (Vec::new(), Vec::new());
         let mut sort = async |reached: Vec<Result<Host, Failure>>, hosts: &mut Vec<Host>| {
             for host in reached {
                 match unlocked(host, unlock_key.as_ref()).await {
-                    Ok(host) if nodes.iter().any(|node| node.id == host.facts.node_id()) => hosts.push(host),
+                    Ok(host) if in_swarm.iter().any(|node| node.id == host.facts.node_id()) => {
+                        hosts.push(host)
+                    }
                     Ok(host) => problems.push(no_member(&host.facts)),
                     Err(failure) => problems.push(failure.to_string()),
                 }
@@ -225,7 +228,7 @@ async fn remembered(client: &Client, nodes: impl Iterator<Item = &Node>) -> Resu
     if Shell::parse(client.host()).is_ok() {
         known.insert(
             get_after_restart::<Info>(client, "/info").await?.swarm.node_id,
-            client.host().to_owned(),
+            client.host_in_use().to_owned(),
         );
     }
     nodes.filter_map(|node| known.get(&node.id)).map(|it| Shell::parse(it)).collect()

@@ -23,6 +23,6 @@ pub(super) use binaries::{Binaries, Binary, BinaryFlags};
 pub(super) use consent::{Consent, refuse};
 pub(super) use facts::{Facts, Lines, numbers};
 pub(super) use health::{get_after_restart, patiently, trouble, within};
-pub(super) use host::{Host, Logins};
+pub(super) use host::{Host, Logins, together};
 pub(super) use lock::Lock;
 pub(super) use members::{Member, Members, SshFlags};

@@ -15,7 +15,10 @@ pub(crate) const STAGE: &str = script!("stage.sh");
 pub(crate) const UNSTAGE: &str = script!(text r#"find_daemon; rm -f "$new" "$new.deb""#);
 pub(crate) const KERNEL: &str = script!("kernel.sh");
 pub(crate) const INSTALL: &str = script!("install.sh");
-pub(crate) const JOIN_GROUP: &str = script!(text r#"lock; getent group skep >/dev/null || quietly groupadd --system skep; quietly usermod -aG skep "$user""#);
+pub(crate) const NETWORK: &str = script!("network.sh");
+pub(crate) const PATHS: &str =
+    script!(text r#"find_daemon; find_tester; timeout 120 "$tester" try-paths $words 2>&1"#);
+pub(crate) const GRANT: &str = script!("grant.sh");
 pub(crate) const FIREWALL: &str = script!("firewall.sh");
 pub(crate) const SWARM: &str = script!("swarm.sh");
 

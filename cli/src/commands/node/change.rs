@@ -6,7 +6,14 @@ use skep_rest::{Info, Node, NodeSpec};
 /// The id of a node given by name or id; `self` means this node.
 pub(super) async fn resolve(client: &Client, name: &str) -> Result<String, Failure> {
     if name == "self" {
-        return Ok(client.get::<Info>("/info").await?.swarm.node_id);
+        let id = client.get::<Info>("/info").await?.swarm.node_id;
+        if client.host_in_use() != client.host() {
+            return Err(Failure::Invalid(format!(
+                "another manager stands in for {}: name the node",
+                client.host()
+            )));
+        }
+        return Ok(id);
     }
     let node: Node = client.get(&format!("/nodes/{}", Query::segment(name))).await?;
     Ok(node.id)

@@ -1,7 +1,7 @@
 //! `skep node reboot`. A host's shutdown hands its tasks over by itself (`packaging/skep.service`), so no node is
 //! drained, and an interruption leaves nothing to undo.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clap::{ArgGroup, Args};
@@ -56,6 +56,9 @@ impl Reboot {
         let others = nodes.iter().filter(|node| Some(&node.id) != sick);
         let mut problems: Vec<String> =
             others.filter_map(trouble).map(|it| format!("The swarm is not healthy: {it}")).collect();
+        for node in chosen.iter().filter(|node| node.spec.availability == "pause") {
+            problems.extend(outage_while_paused(client, node).await?);
+        }
         if !self.force {
             problems.extend(risks(&nodes, &chosen, &client.get::<Vec<SwarmVolume>>("/swarm/volumes").await?));
         }
@@ -65,7 +68,11 @@ impl Reboot {
         let members = Members::reach(client, chosen, &self.ssh, Logins::default()).await?;
         let lost = members.all.iter().filter(|member| !member.host.facts.has("enabled"));
         problems.extend(lost.map(|it| {
-            format!("{}: its daemon would not start again: enable systemd's unit skep", it.name())
+            format!(
+                "{}: its daemon would not start again: first run \"skep node add {}\"",
+                it.name(),
+                it.host.facts.destination
+            )
         }));
         if !problems.is_empty() {
             return Err(refuse(&problems));
@@ -147,6 +154,26 @@ fn shortfall(before: &Counts, now: &Counts) -> Option<String> {
         (*running < needed)
             .then(|| format!("{name} has {running} of its {needed} tasks back; see \"skep why {name}\""))
     })
+}
+
+/// A paused node starts no tasks, so those that no other node can take would stay down.
+async fn outage_while_paused(client: &Client, node: &Node) -> Result<Option<String>, Failure> {
+    let stranded: BTreeMap<String, String> = match client.get(&format!("/nodes/{}/stranded", node.id)).await {
+        // An older daemon cannot tell.
+        Err(failure) if failure.is_not_found() => BTreeMap::new(),
+        answer => answer?,
+    };
+    let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
+    let held =
+        volumes.into_iter().filter(|volume| volume.node_id == node.id && (volume.in_use || volume.host_path));
+    let services = BTreeSet::from_iter(held.map(|volume| volume.service).chain(stranded.into_keys()));
+    if services.is_empty() {
+        return Ok(None);
+    }
+    let (name, services) = (&node.description.hostname, Vec::from_iter(services).join(", "));
+    Ok(Some(format!(
+        "{name} is paused, so {services} would not start again. First run \"skep node update --availability active {name}\"."
+    )))
 }
 
 /// What the reboots would cost besides time.

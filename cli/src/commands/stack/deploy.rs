@@ -5,12 +5,14 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::contexts::ChosenBy;
 use skep_client::{Client, Failure};
 use skep_model::StackSpec;
 use skep_model::units::parse_duration;
 use skep_rest::{Info, StackDeploy, StackDeployed, StackOrigin, StackTicket};
 
 use super::deployment::{Deployment, ResolveImage};
+use super::failover::Recreations;
 use super::{
     ComposeFile, PulledImages, ReleaseFlags, Selection, deployed, exposed, host_paths, images, moved_tags,
     plan, project_files,
@@ -135,8 +137,12 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
         Err(failure) if failure.is_not_found() => None,
         ticket => Some(ticket?),
     };
-    match super::failover::until_done(client, |is_repeat| attempt(client, &deployment, ticket, is_repeat))
-        .await
+    name_swarm(client, &deployment);
+    let recreations = Recreations::default();
+    match super::failover::until_done(client, |is_repeat| {
+        attempt(client, &deployment, ticket, &recreations, is_repeat)
+    })
+    .await
     {
         Err(Failure::Daemon { status: 412, message, .. }) => {
             Err(Failure::NotConverged(output::capitalised(&message)))
@@ -149,10 +155,23 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
     }
 }
 
+/// Says which swarm is about to change, unless it is that of this computer. Programs read standard output, so it is not printed there.
+fn name_swarm(client: &Client, deployment: &Deployment) {
+    if deployment.quiet || deployment.release.dry_run || client.is_local() {
+        return;
+    }
+    let (stack, address) = (&deployment.spec.name, client.host_in_use());
+    output::warning(&match client.chosen_by() {
+        ChosenBy::Context(name) => format!("Deploying {stack} to the swarm \"{name}\" at {address}"),
+        ChosenBy::Address | ChosenBy::Default => format!("Deploying {stack} to the swarm at {address}"),
+    });
+}
+
 async fn attempt(
     client: &Client,
     deployment: &Deployment,
     ticket: Option<StackTicket>,
+    recreations: &Recreations,
     is_repeat: bool,
 ) -> Result<(), Failure> {
     let Deployment { ref release, resolve_image, detach, quiet, timeout, announce, .. } = *deployment;
@@ -163,7 +182,7 @@ async fn attempt(
     images::pin(client, &mut pins, &mut spec, resolve_image).await?;
     let moved = Box::pin(moved_tags::decide(client, deployment, &pins, &mut spec)).await?;
     deployed::keep_order(client, &mut spec).await?;
-    let request = request_for(client, deployment, &spec, ticket, reruns.due.clone()).await?;
+    let mut request = request_for(client, deployment, &spec, ticket, reruns.due.clone()).await?;
     reruns.report_skipped(&spec, &request.recreate);
     let path = stack_path(&spec.name);
     if release.dry_run {
@@ -175,6 +194,7 @@ async fn attempt(
         spec.services.iter().filter_map(|service| Some(service.canary?.period)).max().unwrap_or_default();
     let mut goal = Goal::stack(client, &spec.name, timeout.saturating_add(trial), quiet).await?;
     let before = if announce { exposed::read(client, &spec.name).await? } else { Vec::new() };
+    recreations.drop_done(client, &spec.name, &mut request.recreate).await?;
     let done: StackDeployed = client.put(&path, &request).await?;
     client.may_have_changed();
     done.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));

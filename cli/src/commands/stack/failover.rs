@@ -3,12 +3,15 @@
 //! A deployment can be sent twice. But an image that was built exists only on that manager until a node has got it, so it may
 //! have to be built again.
 
+use std::collections::BTreeMap;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use skep_client::{Client, Failure, Query};
 use skep_model::StackSpec;
 use skep_rest::DistributionInspect;
 
+use crate::commands::stack_services::of_stack;
 use crate::output;
 
 const ATTEMPTS_MAX: usize = 5;
@@ -16,16 +19,44 @@ const LOOK: Duration = Duration::from_secs(1);
 /// Nodes tell a new leader their images within so many looks.
 const LOOKS_MAX: usize = 4;
 
+/// How often each service had been recreated before the first attempt. To recreate one is the only part of a deployment that would take
+/// effect twice.
+#[derive(Debug, Default)]
+pub(super) struct Recreations(OnceLock<BTreeMap<String, u64>>);
+
+impl Recreations {
+    /// Takes the services out of `names` that an earlier attempt has recreated.
+    pub(super) async fn drop_done(
+        &self,
+        client: &Client,
+        stack: &str,
+        names: &mut Vec<String>,
+    ) -> Result<(), Failure> {
+        if client.can_fail_over() && !names.is_empty() {
+            let services = of_stack(client, stack).await?.into_iter();
+            self.keep_unchanged(
+                &services.map(|it| (it.spec.name, it.spec.task_template.force_update)).collect(),
+                names,
+            );
+        }
+        Ok(())
+    }
+
+    fn keep_unchanged(&self, counts: &BTreeMap<String, u64>, names: &mut Vec<String>) {
+        let before = self.0.get_or_init(|| counts.clone());
+        names.retain(|name| before.get(name) == counts.get(name));
+    }
+}
+
 /// Runs `attempt` again if it fails because a manager was lost. Its argument says whether it has run before.
 pub(super) async fn until_done<F: Future<Output = Result<(), Failure>>>(
     client: &Client,
     attempt: impl Fn(bool) -> F,
 ) -> Result<(), Failure> {
-    if !client.is_swarm() {
+    if !client.can_fail_over() {
         return Box::pin(attempt(false)).await;
     }
     for number in 1..ATTEMPTS_MAX {
-        client.again(|| client.ping()).await?;
         let (manager, moves) = (client.manager(), client.moves());
         let failure = match Box::pin(attempt(number > 1)).await {
             Err(
@@ -35,7 +66,13 @@ pub(super) async fn until_done<F: Future<Output = Result<(), Failure>>>(
         };
         client.again(|| client.ping()).await?;
         if client.moves() != moves {
-            output::warning(&format!("Lost the manager at {manager}; continuing at {}", client.manager()));
+            // Over ssh, the client has said so itself.
+            if client.is_swarm() {
+                output::warning(&format!(
+                    "Lost the manager at {manager}; continuing at {}",
+                    client.manager()
+                ));
+            }
         } else if client.may_go_on(&failure) {
             output::warning(&format!("{failure}; trying again"));
         } else {
@@ -85,12 +122,27 @@ pub(super) async fn unless_image_lost(
     };
     let outcome = tokio::select! {
         outcome = converging => outcome,
-        failure = watching, if client.is_swarm() => return Err(failure),
+        failure = watching, if client.can_fail_over() => return Err(failure),
     };
     match outcome {
         Err(failure @ (Failure::Paused(_) | Failure::RolledBack(_) | Failure::NotConverged(_))) => {
             Err(lost().await.unwrap_or(failure))
         }
         outcome => outcome,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repeated_deployment_recreates_a_service_only_if_the_first_has_not() {
+        let recreations = Recreations::default();
+        for (count, is_recreated) in [(4, true), (4, true), (5, false)] {
+            let mut names = vec!["web".to_owned()];
+            recreations.keep_unchanged(&[("web".to_owned(), count)].into(), &mut names);
+            assert_eq!(!names.is_empty(), is_recreated);
+        }
     }
 }

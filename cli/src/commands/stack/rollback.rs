@@ -47,7 +47,7 @@ impl Rollback {
         };
         let path = format!("{}/rollback", stack_path(&stack));
         // With its target named, a rollback can be sent again when a manager is lost, and does not go back twice.
-        if client.is_swarm() && !dry_run && revision.is_none() {
+        if client.can_fail_over() && !dry_run && revision.is_none() {
             let planning = StackRollback { dry_run: true, ..request.clone() };
             request.revision =
                 Some(client.again(|| client.post::<StackRolledBack>(&path, &planning)).await?.restores);

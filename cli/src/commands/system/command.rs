@@ -18,6 +18,9 @@ pub(crate) enum Command {
     Events(events::Events),
     /// Show information on the daemon and its host.
     Info(info::Info),
+    /// Make this host's daemon a systemd service that starts at boot; containers keep running.
+    #[cfg(feature = "daemon")]
+    Install(super::install::Install),
     /// Remove unused data.
     Prune(prune::Prune),
     /// Remove everything that Skep has created on this host, except the binary.
@@ -35,6 +38,8 @@ impl Command {
             Self::DialStdio(dial) => dial.run(client).await,
             Self::Events(events) => events.run(client).await,
             Self::Info(info) => info.run(client).await,
+            #[cfg(feature = "daemon")]
+            Self::Install(install) => install.run(client).await,
             Self::Prune(prune) => prune.run(client).await,
             #[cfg(feature = "daemon")]
             Self::Purge(purge) => purge.run().await,

@@ -7,6 +7,8 @@ mod dial_stdio;
 mod drain;
 pub(super) mod events;
 pub(super) mod info;
+#[cfg(feature = "daemon")]
+mod install;
 mod locked;
 mod prune;
 #[cfg(feature = "daemon")]

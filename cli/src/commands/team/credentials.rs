@@ -8,6 +8,7 @@ use skep_client::{Client, Failure, Nothing, Query, with_port};
 use skep_model::{Rights, Role};
 use skep_rest::{Credential, CredentialCreate, WhoAmI};
 
+use super::reach::Reach;
 use crate::output::{self, Listing, ListingFlags, Row, ago, natural};
 
 #[derive(Args, Debug)]
@@ -21,7 +22,8 @@ pub(crate) struct RightsFlags {
     /// Time after which it stops working, such as 12h or 90d [default: never].
     #[arg(long, value_name = "DURATION", value_parser = lifetime)]
     expires: Option<Duration>,
-    /// Address at which clients reach a manager. Can be repeated [default: the managers' advertised addresses].
+    /// Address at which clients reach a manager. Can be repeated [default: the managers' advertised addresses, and those
+    /// at which this computer reaches them].
     #[arg(long = "address", value_name = "HOST[:PORT]", value_delimiter = ',')]
     addresses: Vec<String>,
 }
@@ -34,15 +36,18 @@ impl RightsFlags {
         noun: &str,
         name: String,
     ) -> Result<(Credential, String), Failure> {
+        let reach =
+            Reach::check(client, self.addresses.iter().map(|address| with_port(address)).collect()).await;
         let request = CredentialCreate {
             name,
             role: self.role.to_string(),
             stacks: self.stacks.clone(),
             expires_in: self.expires.map(|time| time.as_secs()),
             uses: None,
-            addresses: self.addresses.iter().map(|address| with_port(address)).collect(),
+            addresses: reach.addresses,
         };
         let made: Credential = client.post(&format!("/{noun}s"), &request).await?;
+        reach.obstacles.iter().for_each(|obstacle| output::warning(&format!("WARNING: {obstacle}")));
         let rights = Rights { role: self.role, stacks: self.stacks };
         let root = if rights.is_root() { ", which is root on every node" } else { "" };
         let said = format!("Created {noun} {} with {rights}{root}.", made.name);
@@ -140,7 +145,7 @@ pub(super) async fn remove(client: &Client, noun: &str, names: &[String]) -> Res
 pub(crate) async fn whoami(client: &Client) -> Result<(), Failure> {
     let WhoAmI { name, role, stacks, expires_at, .. } = client.get("/whoami").await?;
     let stacks = if stacks.is_empty() { "(all)".into() } else { stacks.join(", ") };
-    let daemon = if client.is_swarm() { client.manager() } else { client.host().to_owned() };
+    let daemon = if client.is_swarm() { client.manager() } else { client.host_in_use().to_owned() };
     output::line(format!(
         "Name:     {name}\nRole:     {role}\nStacks:   {stacks}\nExpires:  {}\nDaemon:   {daemon}",
         expiry(&expires_at)

@@ -4,6 +4,7 @@ mod audit;
 mod command;
 mod credentials;
 mod login;
+mod reach;
 mod token;
 mod user;
 

@@ -121,9 +121,9 @@ fn a_later_host_gets_through_the_firewalls() {
     let site = site();
     site.servers[0].run("ufw allow 22/tcp; ufw deny 80/tcp; ufw --force enable").ok();
     site.servers[1].run(FIREWALLD).ok();
-    site.laptop.run("skep node add root@host1 root@host2").ok();
+    site.laptop.run("skep node add --allow-clients 192.0.2.0/24 root@host1 root@host2").ok();
     site.laptop.run("skep node add root@host3").ok();
-    assert_eq!(site.nodes(), "host1 Ready Active Reachable\nhost2 Ready Active \nhost3 Ready Active \n");
+    assert_eq!(site.nodes(), MANAGERS);
     site.deploy();
     let rules = site.servers[0].run("ufw show added").ok();
     let kept =
@@ -131,7 +131,9 @@ fn a_later_host_gets_through_the_firewalls() {
     assert!(kept.iter().all(|rule| rules.contains(rule)) && !rules.contains("allow 80"), "{rules}");
     let rules = site.servers[1].run("firewall-cmd --permanent --list-all").ok();
     assert!(
-        ["80/tcp 443/tcp", r#""203.0.113.13" port port="4790""#].iter().all(|rule| rules.contains(rule)),
+        ["80/tcp 443/tcp", "192.0.2.0/24", r#""203.0.113.13" port port="4790""#]
+            .iter()
+            .all(|rule| rules.contains(rule)),
         "{rules}"
     );
 }

@@ -60,11 +60,11 @@ fn assert_all_run(site: &Site, program: &str, package: &str) {
     if let Some(packaged) = site.servers.get(2) {
         assert_eq!(packaged.run("dpkg-query -W -f '${Version}' skep; dpkg --verify skep").ok(), package);
     }
-    let labels =
-        site.laptop.run("skep node inspect -f '{{len .Spec.Labels}}' $(skep node ls -q) | sort -u").ok();
+    let labels = site.laptop.run("skep node inspect -f '{{json .Spec.Labels}}' $(skep node ls -q)").ok();
+    assert!(labels.lines().all(|line| ["{}", r#"{"skep.promotable":"true"}"#].contains(&line)), "{labels}");
     let heartbeat =
         site.laptop.run("skep info --format '{{.Swarm.Cluster.Spec.Dispatcher.HeartbeatPeriod}}'").ok();
-    assert_eq!(labels + &heartbeat, "0\n2000000000\n");
+    assert_eq!(heartbeat, "2000000000\n");
     assert_eq!(site.laptop.run("skep config ls -q").ok(), "");
 }
 
@@ -160,7 +160,14 @@ fn hosts_reboot_in_turn(site: &Site) {
     assert!(said.contains("host2: its daemon would not start again"), "{said}");
     let database = "--mount src=db,dst=/db --constraint node.hostname==host1 skep/whoami";
     site.laptop.run(&format!("skep service create --name db {database}")).ok();
-    site.laptop.run("skep node update --availability pause host2").ok();
+    let said = site
+        .laptop
+        .run("skep node update --availability pause host1; skep node reboot --force host1")
+        .failed();
+    assert!(said.contains("host1 is paused, so db would not start again"), "{said}");
+    site.laptop
+        .run("skep node update --availability active host1; skep node update --availability pause host2")
+        .ok();
     let nodes = site.nodes();
     let rebooted: &[Server] = if is_long() {
         let unit = site.servers[0].host.path("units/skep.service");
@@ -184,7 +191,7 @@ fn hosts_reboot_in_turn(site: &Site) {
         println!("{}", site.laptop.run("skep node reboot --all").ok());
         &site.servers
     } else {
-        println!("{}", site.laptop.run("skep node reboot --force host1").ok());
+        println!("{}", site.laptop.run("skep node reboot --ssh root@host1,root@host2 --force host1").ok());
         &site.servers[..1]
     };
     assert_eq!(site.nodes(), nodes);

@@ -4,6 +4,8 @@ PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export LC_ALL=C
 umask 022
 unit=/usr/lib/systemd/system/skep.service
+# What "skep node add" has granted on this host, one line each. It grants nothing twice, so what an operator revokes stays revoked.
+granted=/etc/skep/granted-access
 
 fail() { printf '%s\n' "$*" >&2; exit 1; }
 has() { command -v "$1" >/dev/null; }
@@ -18,7 +20,7 @@ lock() {
 
 # Sets pid (empty if no daemon runs), service (non-empty if systemd runs it), program, and the places beside it.
 find_daemon() {
-  pid=$(cat /run/skep/skep.pid 2>/dev/null) || pid=
+  pid=$(cat "${pidfile:-/run/skep/skep.pid}" 2>/dev/null) || pid=
   service=$(has_systemd && systemctl show --property MainPID --value skep 2>/dev/null) || service=
   if [ "${service:-0}" = 0 ]; then service=; else pid=$service; fi
   if [ -n "$pid" ] && program=$(readlink "/proc/$pid/exe") && { [ -n "$service" ] || grep -qzx daemon "/proc/$pid/cmdline"; }; then
@@ -31,3 +33,22 @@ find_daemon() {
 
 skep_here() { "$program" --context default "$@" 9<&-; }
 is_packaged() { has dpkg-query && dpkg-query --search "$program" >/dev/null 2>&1; }
+
+# After find_daemon: the program that tries the host. One that is staged is newer than the installed one.
+find_tester() { if [ -n "$staged" ]; then tester=$new; else tester=$program; fi; }
+
+# After find_daemon: the flags of the running daemon, one word a line, without those that "skep up" always gives.
+own_flags() { tr '\0' '\n' < "/proc/$pid/cmdline" | sed 1d | grep -vxE 'daemon|--background|--host|unix:///run/skep/skep.sock' || true; }
+
+# After find_daemon: prints why the unit cannot take the place of the running daemon, if so.
+obstacle_to_unit() {
+  [ -n "$pid" ] && [ -z "$service" ] || return 0
+  flags=$(own_flags | sed '/^--node-generic-resource$/,+1d' | paste -s -d ' ')
+  supervisor=$(sed -n 's|.*/system.slice/\(.*\.service\)$|\1|p' "/proc/$pid/cgroup" | grep -vxE 'sshd?.service' | head -n 1)
+  if [ -n "$supervisor" ] && ! grep -qzx -e --background "/proc/$pid/cmdline"; then
+    echo "its daemon belongs to $supervisor"
+  elif [ -n "$flags" ]; then
+    echo "its daemon has flags of its own ($flags). Move them to /etc/skep/daemon.json, stop it with \"kill $pid\", which leaves" \
+      "its containers running, and run this command again"
+  fi
+}

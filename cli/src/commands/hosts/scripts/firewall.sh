@@ -1,25 +1,37 @@
-# Opens the ports $tcp and $udp to the addresses in $peers, and $web to all. It only adds rules, so ssh stays as it is.
+# Opens the ports $tcp and $udp to $peers on $link. Opens $port to $clients and $web to all, on $uplink. It only adds rules.
 lock
 if [ "$firewall" = ufw ]; then
+  rules=$(ufw show added)
+  # allow SOURCE PORTS PROTOCOL COMMENT. ufw would replace a rule that differs only in its action.
+  allow() {
+    rule="from ${1%/32} to any port $(echo $2 | tr ' ' ,) proto $3"
+    case $rules in *" $rule"*) ;; *) quietly ufw allow $rule comment "$4" ;; esac
+  }
   for peer in $peers; do
-    quietly ufw allow proto tcp from "$peer" to any port "$(echo $tcp | tr ' ' ,)" comment skep
-    quietly ufw allow proto udp from "$peer" to any port "$(echo $udp | tr ' ' ,)" comment skep
+    allow "$peer" "$tcp" tcp skep
+    allow "$peer" "$udp" udp skep
   done
-  for port in $web; do quietly ufw allow "$port/tcp" comment skep; done
+  for client in $clients; do allow "$client" "$port" tcp "skep clients $client"; done
+  for each in $web; do quietly ufw allow "$each/tcp" comment skep; done
 else
-  zone=$(firewall-cmd --get-zone-of-interface "$link" 2>/dev/null) || zone=$(firewall-cmd --get-default-zone)
-  # A reload would drop the rules that were added only for now, maybe that for ssh. A call takes one kind of option.
+  # add INTERFACE OPTION... A reload would drop the rules that were added only for now, maybe that for ssh. A call takes one kind of option.
   add() {
-    [ $# != 0 ] || return 0
+    [ $# != 1 ] || return 0
+    zone=$(firewall-cmd --get-zone-of-interface "$1" 2>/dev/null) || zone=$(firewall-cmd --get-default-zone)
+    shift
     quietly firewall-cmd --zone "$zone" --permanent "$@"
     quietly firewall-cmd --zone "$zone" "$@"
   }
   set --
   for peer in $peers; do
     rule="--add-rich-rule=rule family=ipv4 source address=$peer port"
-    for port in $tcp; do set -- "$@" "$rule port=$port protocol=tcp accept"; done
-    for port in $udp; do set -- "$@" "$rule port=$port protocol=udp accept"; done
+    for each in $tcp; do set -- "$@" "$rule port=$each protocol=tcp accept"; done
+    for each in $udp; do set -- "$@" "$rule port=$each protocol=udp accept"; done
   done
-  add "$@"
-  add $(for port in $web; do echo "--add-port=$port/tcp"; done)
+  add "$link" "$@"
+  # The priority marks these rules, and puts them after those of the operator.
+  for client in $clients; do
+    add "$uplink" "--add-rich-rule=rule priority=2377 family=ipv4 source address=$client port port=$port protocol=tcp accept"
+  done
+  add "$uplink" $(for each in $web; do echo "--add-port=$each/tcp"; done)
 fi

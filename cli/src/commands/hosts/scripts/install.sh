@@ -1,15 +1,55 @@
-# Installs the staged binary, if there is no other, and the unit in $text, as the archive would. Then starts the daemon.
+# Installs the staged binary, if there is no other, and the unit in $text, as the archive would. Then lets systemd run the daemon.
 lock
 find_daemon
+has_systemd || fail "this host has no systemd: let its init system run \"skep daemon\""
+obstacle=$(obstacle_to_unit)
+[ -z "$obstacle" ] || fail "Skep cannot become a service on this host: $obstacle"
+
+# Quotes each line for a unit, as systemd.syntax(7) describes.
+quoted() { sed 's/[\\"]/\\&/g; s/%/%%/g; s/.*/"&"/'; }
+
+# The service must find the same data and the same way to the internet as the daemon that it replaces.
+keep_settings() {
+  variables=$(tr '\0' '\n' < "/proc/$pid/environ" | grep -iE '^(SKEP_(DATA_ROOT|LOG)|(HTTPS?|ALL|NO)_PROXY|SSL_CERT_(FILE|DIR))=' | quoted)
+  flags=$(own_flags | quoted | sed 's/\$/$$/g' | paste -s -d ' ')
+  [ -n "$variables$flags" ] || return 0
+  mkdir -p /etc/systemd/system/skep.service.d
+  # The address of a proxy may hold a password.
+  umask 077
+  {
+    echo '[Service]'
+    [ -z "$variables" ] || printf '%s\n' "$variables" | sed 's/^/Environment=/'
+    [ -z "$flags" ] || printf 'ExecStart=\nExecStart=%s daemon %s\n' "$program" "$flags"
+  } > /etc/systemd/system/skep.service.d/00-inherited.conf
+  umask 022
+}
+
+# Root must not run a program from a checkout or a home directory at each boot, and logins must find it.
+copy_into_path() {
+  case $program in /usr/bin/* | /usr/sbin/* | /bin/* | /usr/local/*) return ;; esac
+  installed=$(PATH=/usr/local/bin:/usr/bin command -v skep) || { installed=/usr/local/bin/skep; install -D -m 755 "$program" "$installed"; }
+  cmp -s "$program" "$installed" || fail "$installed is another version than $program: replace it, and run this command again"
+  program=$(readlink -f "$installed")
+}
+
 getent group skep >/dev/null || quietly groupadd --system skep
 if [ -e "$program" ]; then rm -f "$new"; else mv "$new" "$program"; fi
 if ! systemctl cat skep >/dev/null 2>&1; then
-  mkdir -p "${unit%/*}"
+  copy_into_path
+  mkdir -p "${unit%/*}" "${granted%/*}"
+  touch "$granted"
   printf %s "$text" | sed "s|/usr/bin/skep|$program|g" > "$unit.new"
   mv "$unit.new" "$unit"
-  quietly systemctl daemon-reload
 fi
+if [ -n "$service" ]; then pid=; fi
+[ -z "$pid" ] || keep_settings
+quietly systemctl daemon-reload
 quietly systemctl enable skep
+if [ -n "$pid" ]; then
+  # Containers outlive their daemon.
+  kill "$pid"
+  timeout 150 sh -c "while [ -e /proc/$pid/exe ]; do sleep 0.05; done" || kill -9 "$pid"
+fi
 timeout 300 systemctl start skep >/dev/null 2>&1 9<&- ||
   fail "the daemon does not start:
 $(journalctl --unit skep --lines 10 --output cat --no-pager 2>&1)"

@@ -1,4 +1,4 @@
-# Prints what the kernel lacks. The installed program tries it, or else the staged one. Earlier versions cannot, and name nothing.
+# Prints what the kernel lacks. With a non-empty $staged, the staged program tries it. Earlier versions cannot, and name nothing.
 find_daemon
-[ -e "$program" ] || program=$new
-timeout 120 "$program" try-kernel 2>&1 || true
+find_tester
+timeout 120 "$tester" try-kernel 2>&1 || true

@@ -10,6 +10,9 @@ echo "boot=$(cat /proc/sys/kernel/random/boot_id 2>/dev/null)"
 ! has_systemd || echo systemd=
 ! { has_systemd && systemctl cat skep >/dev/null 2>&1; } || echo unit=
 ! { has_systemd && systemctl is-enabled skep >/dev/null 2>&1; } || echo enabled=
+[ -z "$service" ] || echo service=
+obstacle_to_unit | sed 's/^/custom=/'
+[ ! -e "$granted" ] || { echo records=; sed 's/^/granted=/' "$granted"; }
 [ ! -c /dev/net/tun ] || echo tun=
 [ ! -e /etc/ssl/certs/ca-certificates.crt ] && [ ! -e /etc/pki/tls/certs/ca-bundle.crt ] && [ ! -e /etc/ssl/ca-bundle.pem ] || echo roots=
 [ ! -e "$program" ] || echo "program=$program"
@@ -23,14 +26,3 @@ if has ip; then
   ip -4 -o address show up | while read -r _ link _ address _; do echo "address=$link ${address%/*}"; done
   ip -4 route show default | sed -n 's/.* dev \([^ ]*\).*/uplink=\1/p'
 fi
-# Listening sockets have the state 0A, and their ports are hexadecimal.
-cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | sed -n 's/^ *[0-9]*: [0-9A-F]*:\([0-9A-F]*\) [0-9A-F:]* 0A .*/listening=\1/p'
-
-if grep -qs ^ENABLED=yes /etc/ufw/ufw.conf && rules=$(ufw status 2>/dev/null) && [ "${rules#Status: active}" != "$rules" ]; then
-  echo firewall=ufw
-elif has firewall-cmd && { ! has_systemd || systemctl is-active firewalld >/dev/null 2>&1; } && rules=$(firewall-cmd --list-all 2>/dev/null); then
-  echo firewall=firewalld
-fi
-for port in 80 443; do
-  ! printf '%s\n' "${rules-}" | grep -Eq "(^|[ ,\"])$port([ ,/\"]|\$)" || echo "ruled=$port"
-done

@@ -2,19 +2,21 @@
 
 use clap::Args;
 use skep_client::{Client, Failure, Shell};
+use skep_model::Subnet;
 
+use super::describe::describe;
 use super::plan::{Plan, Request};
-use super::steps;
 use super::target::Target;
+use super::{access, network, steps, trials};
 use crate::commands::doctor::Doctor;
-use crate::commands::hosts::{BinaryFlags, Consent, Host, Logins, refuse};
+use crate::commands::hosts::{Binaries, BinaryFlags, Consent, Host, Logins, refuse, scripts, together};
 use crate::output;
 
 /// Install Skep on hosts over ssh, and add them to the swarm or make one of them.
 ///
 /// The hosts need Linux with systemd, and a login as root or with sudo. They join the swarm that other commands would
-/// use. If there is none, they form a new one, which becomes the current context. Nothing is changed unless all hosts
-/// pass their checks. After an interruption, run the command again.
+/// use. If there is none, they form a new one, which becomes the current context. Nothing is installed unless all hosts
+/// pass their checks. Run the command again after an interruption, or to repair the installation of a node.
 #[derive(Debug, Args)]
 pub(crate) struct Add {
     /// Context of the swarm; a new name makes a new swarm [default: the current context, or else "swarm"].
@@ -23,15 +25,19 @@ pub(crate) struct Add {
     /// Number of managers that the swarm should have [default: 3 with at least three nodes, otherwise 1].
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u8).range(1..))]
     managers: Option<u8>,
-    /// Interface or subnet in which the nodes reach each other [default: the address that ssh connects to].
+    /// Interface or subnet in which the nodes reach each other [default: that of the managers; for a new swarm, the address
+    /// that ssh connects to].
     #[arg(long, value_name = "INTERFACE|CIDR")]
     advertise_addr: Option<String>,
+    /// Let users and pipelines at this address or subnet through the firewalls of all managers, also of later ones. Can be repeated.
+    #[arg(long, value_name = "CIDR", value_delimiter = ',', value_parser = access::parse_clients)]
+    allow_clients: Vec<Subnet>,
     #[command(flatten)]
     binaries: BinaryFlags,
     #[command(flatten)]
     consent: Consent,
     /// Hosts as ssh reaches them: [USER@]HOST[:PORT].
-    #[arg(required = true, value_name = "HOST")]
+    #[arg(required_unless_present = "allow_clients", value_name = "HOST")]
     hosts: Vec<String>,
 }
 
@@ -41,26 +47,47 @@ impl Add {
         let binaries = self.binaries.find()?;
         let mut logins = Logins::default();
         let mut hosts = all_or_none(logins.reach(shells).await)?;
+        let stopped = Vec::from_iter(hosts.iter_mut().filter(|host| is_stopped_node(host)));
+        let has_stopped_nodes = !stopped.is_empty();
+        if has_stopped_nodes && !self.start_nodes(stopped).await? {
+            return Ok(());
+        }
+        match Box::pin(self.add(client, hosts, logins, binaries)).await {
+            Err(Failure::Invalid(text)) if has_stopped_nodes => {
+                Err(Failure::Invalid(text.replace("Nothing was", "Nothing else was")))
+            }
+            outcome => outcome,
+        }
+    }
+
+    async fn add(
+        &self,
+        client: &Client,
+        mut hosts: Vec<Host>,
+        mut logins: Logins,
+        binaries: Binaries,
+    ) -> Result<(), Failure> {
         let mut target = Target::find(client, self.name.as_deref(), &mut hosts).await?;
         let named = hosts.len();
-        let has_lost_host =
-            target.swarm.iter().flat_map(|it| &it.nodes).any(|node| node.status.state == "down");
+        let has_lost_host = target.nodes().iter().any(|node| node.status.state == "down");
         hosts.extend(target.other_hosts(&hosts, &mut logins).await?);
+        self.survey_networks(&mut hosts, &target).await?;
         let request = Request {
             hosts: hosts.iter().map(|host| &host.facts).collect(),
             named,
             swarm: target.swarm.as_ref(),
-            context: target.context(),
-            entrance: &target.address,
+            name: target.name(),
             binaries: &binaries,
             managers: self.managers.map(usize::from),
             network: self.advertise_addr.as_deref(),
+            clients: &self.allow_clients,
         };
         let plan = Plan::new(&request).map_err(|problems| refuse(&problems))?;
-        if !self.consent.to(&plan.describe(&request))? {
+        if !self.consent.to(&describe(&plan, &request))? {
             return Ok(());
         }
-        steps::carry_out(&plan, &hosts, &mut target).await.map_err(|failure| match failure {
+        trials::try_hosts(&plan, &mut hosts, &target).await?;
+        Box::pin(steps::carry_out(&plan, &hosts, &mut target)).await.map_err(|failure| match failure {
             Failure::OutputClosed => failure,
             _ => Failure::Invalid(format!("{failure}\nAfter fixing that, run the same command again.")),
         })?;
@@ -68,8 +95,46 @@ impl Add {
         // A swarm that gets a replacement for a lost host has faults which are not this command's.
         let is_named = |word: &str| hosts.iter().take(named).any(|host| host.facts.name() == word);
         let counts = |place: &str| !has_lost_host || place.split([' ', ',']).any(is_named);
-        Doctor::default().run_for(&target.users_client()?, counts).await
+        let is_shut_out = hosts.iter().any(|host| access::is_user_revoked(&host.facts));
+        let client = if is_shut_out { target.manager } else { target.users_client()? };
+        Doctor::default().run_for(&client, counts).await
     }
+
+    /// Only a running daemon can say which swarm it is in, so this comes before the plan. Returns false after a dry run.
+    async fn start_nodes(&self, stopped: Vec<&mut Host>) -> Result<bool, Failure> {
+        let names = Vec::from_iter(stopped.iter().map(|host| host.facts.name())).join(", ");
+        if !self.consent.to(&format!(
+            "This first starts the stopped daemon on {names}, now and at each boot. The plan follows then."
+        ))? {
+            return Ok(false);
+        }
+        together(stopped.into_iter().map(async |host| {
+            host.install().await?;
+            host.facts.info = Some(steps::until_started(host).await?);
+            let printed = host.run(scripts::SURVEY, &[("digest", "")]).await?;
+            host.facts.add(&printed);
+            Ok(())
+        }))
+        .await?;
+        Ok(true)
+    }
+
+    async fn survey_networks(&self, hosts: &mut [Host], target: &Target) -> Result<(), Failure> {
+        let Some(first) = hosts.first() else { return Ok(()) };
+        let manager =
+            network::first_manager(target.swarm.as_ref(), &first.facts, self.advertise_addr.as_deref());
+        let manager = manager.map(|address| address.to_string()).unwrap_or_default();
+        together(hosts.iter_mut().map(async |host| {
+            let printed = host.run(scripts::NETWORK, &[("staged", ""), ("manager", &manager)]).await?;
+            host.facts.add(&printed);
+            Ok(())
+        }))
+        .await
+    }
+}
+
+fn is_stopped_node(host: &Host) -> bool {
+    !host.facts.has("running") && ["keys", "program", "systemd"].into_iter().all(|key| host.facts.has(key))
 }
 
 fn all_or_none(reached: Vec<Result<Host, Failure>>) -> Result<Vec<Host>, Failure> {

@@ -3,17 +3,31 @@
 //! ```text
 //! command.rs   the flags, and the order of things
 //! target.rs    which swarm the hosts are for, and its context
-//! checks.rs    why a host cannot be added, without I/O
-//! plan.rs      what happens on each host, without I/O
-//! steps.rs     carries the plan out
+//! plan.rs      what happens on each host, without I/O. It asks:
+//!   checks.rs    why a host cannot be added
+//!   network.rs   addresses, ports and encryption
+//!   roles.rs     which nodes become managers
+//!   access.rs    who is let in: the user, visitors and clients
+//! describe.rs  the plan in words
+//! trials.rs    tries the hosts before anything is installed; paths.rs: the ways between them
+//! steps.rs     carries the plan out; firewall.rs: the rules that it adds
 //! ```
 
+mod access;
 mod checks;
 mod command;
+#[cfg(test)]
+mod convergence_test;
+mod describe;
+mod firewall;
+mod network;
+mod paths;
 mod plan;
 #[cfg(test)]
 mod plan_test;
+mod roles;
 mod steps;
 mod target;
+mod trials;
 
 pub(super) use command::Add;

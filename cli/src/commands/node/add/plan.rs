@@ -1,18 +1,13 @@
 //! What happens on each host.
 
-use std::collections::BTreeSet;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::Ipv4Addr;
 
 use skep_model::Subnet;
-use skep_model::limits::{CLUSTER_PORT_DEFAULT, SEALED_PORT_ABOVE, TUNNEL_PORT_DEFAULT};
-use skep_model::protocol::IMAGE_PORT;
 use skep_rest::{Node, Swarm};
 
-use super::checks;
+use super::network::{self, Network};
+use super::{access, checks, roles};
 use crate::commands::hosts::{Binaries, Binary, Facts};
-
-/// The ports of routes.
-const WEB_PORTS: [u16; 2] = [80, 443];
 
 /// Everything that a plan depends on.
 #[derive(Debug)]
@@ -21,13 +16,14 @@ pub(super) struct Request<'a> {
     pub(super) hosts: Vec<&'a Facts>,
     pub(super) named: usize,
     pub(super) swarm: Option<&'a Existing>,
-    pub(super) context: Option<&'a str>,
-    /// The address through which the user reaches the swarm.
-    pub(super) entrance: &'a str,
+    /// What the user calls the swarm: its context, or else its address.
+    pub(super) name: &'a str,
     pub(super) binaries: &'a Binaries,
     pub(super) managers: Option<usize>,
     /// An interface or a subnet.
     pub(super) network: Option<&'a str>,
+    /// Users and pipelines that are to reach the managers.
+    pub(super) clients: &'a [Subnet],
 }
 
 #[derive(Debug, Default)]
@@ -40,24 +36,29 @@ pub(super) struct Existing {
 pub(super) struct Plan {
     /// In the order of the request.
     pub(super) hosts: Vec<HostPlan>,
-    pub(super) encrypts: bool,
-    /// The addresses of all nodes, and the ports that they need of each other.
-    pub(super) peers: BTreeSet<Ipv4Addr>,
-    pub(super) tcp: BTreeSet<u16>,
-    pub(super) udp: [u16; 2],
+    pub(super) network: Network,
 }
 
 #[derive(Debug)]
 pub(super) struct HostPlan {
     pub(super) address: Ipv4Addr,
+    /// For a host that has no program, or one that is too old to try the host.
     pub(super) upload: Option<Binary>,
-    pub(super) starts: bool,
-    /// Whether the user becomes a member of the group skep.
-    pub(super) admits_user: bool,
-    /// The ports of routes that its firewall is to open.
-    pub(super) web_ports: Vec<u16>,
+    /// Whether its daemon has yet to become a running service that starts at boot.
+    pub(super) installs: bool,
     pub(super) entry: Entry,
-    pub(super) is_promoted: bool,
+    pub(super) role: Role,
+    /// Those whom its firewall is to let through to the managers' port.
+    pub(super) clients: Vec<Subnet>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    Worker,
+    /// It joins as a worker, and a later run may promote it.
+    WorkerByDefault,
+    Promoted,
+    Manager,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,8 +76,13 @@ impl Request<'_> {
         self.swarm.map_or(&[], |swarm| &swarm.nodes)
     }
 
-    fn node_of(&self, host: &Facts) -> Option<&Node> {
+    pub(super) fn node_of(&self, host: &Facts) -> Option<&Node> {
         self.nodes().iter().find(|node| node.id == host.node_id())
+    }
+
+    /// The nodes whose hosts were not reached.
+    pub(super) fn unseen(&self) -> impl Iterator<Item = &Node> {
+        self.nodes().iter().filter(|node| self.hosts.iter().all(|host| host.node_id() != node.id))
     }
 }
 
@@ -94,102 +100,11 @@ impl Plan {
         if !problems.is_empty() {
             return Err(problems);
         }
-        let managers = request.nodes().iter().filter_map(manager_address);
-        let tcp = managers.map(|it| it.port()).chain([CLUSTER_PORT_DEFAULT, IMAGE_PORT]).collect();
-        let cluster = request.swarm.map(|it| &it.swarm.cluster);
-        let tunnel = cluster.and_then(|it| u16::try_from(it.data_path_port).ok()).filter(|port| *port != 0);
-        let tunnel = tunnel.unwrap_or(TUNNEL_PORT_DEFAULT);
-        let peers: BTreeSet<_> =
-            request.nodes().iter().flat_map(addresses).chain(hosts.iter().map(|it| it.address)).collect();
-        let encrypts = match cluster {
-            Some(cluster) => cluster.spec.encryption_config.encrypt_networks == Some(true),
-            None => peers.iter().any(|address| Subnet::single(*address).is_public()),
-        };
-        let mut plan =
-            Self { hosts, encrypts, peers, tcp, udp: [tunnel, tunnel.saturating_add(SEALED_PORT_ABOVE)] };
-        problems.extend(plan.conflicts(request));
-        problems.extend(plan.promote(request).err());
-        if problems.is_empty() { Ok(plan) } else { Err(problems) }
-    }
-
-    pub(super) fn describe(&self, request: &Request<'_>) -> String {
-        let (name, traffic) = (request.context.unwrap_or(request.entrance), "traffic between its nodes");
-        let mut lines = vec![match (request.swarm, self.encrypts) {
-            (None, true) => {
-                format!("This creates a swarm, and a context \"{name}\" for it. All {traffic} is encrypted.")
-            }
-            (None, false) => format!(
-                "This creates a swarm, and a context \"{name}\" for it. Its addresses are private, so {traffic} is not encrypted."
-            ),
-            (Some(_), _) => {
-                format!(
-                    "This adds nodes to the existing swarm \"{name}\". To create a new one instead, use --name CONTEXT."
-                )
-            }
-        }];
-        for (plan, host) in self.hosts.iter().zip(&request.hosts) {
-            let steps = plan.steps(host);
-            if plan.entry != Entry::LooksOn || !steps.is_empty() {
-                let steps = if steps.is_empty() { "nothing to do".to_owned() } else { steps.join(", ") };
-                lines.push(format!("  {} ({}): {steps}", host.name(), plan.address));
-            }
-            if plan.is_new() && !host.has("roots") {
-                lines.push(
-                    "    It has no root certificates, which pulls need: install the package ca-certificates."
-                        .into(),
-                );
-            }
-        }
-        let unseen =
-            request.nodes().iter().filter(|node| request.hosts.iter().all(|it| it.node_id() != node.id));
-        let unseen: Vec<&str> = unseen.map(|node| node.description.hostname.as_str()).collect();
-        if !unseen.is_empty() && self.hosts.iter().any(HostPlan::is_new) {
-            lines.push(format!(
-                "Not checked for firewalls: {}. Name them too, or open their ports to the new nodes yourself.",
-                unseen.join(", ")
-            ));
-        }
-        lines.join("\n")
-    }
-
-    fn conflicts(&self, request: &Request<'_>) -> Vec<String> {
-        let (mut problems, mut taken) = (Vec::new(), BTreeSet::new());
-        taken.extend(request.nodes().iter().filter(|node| node.status.state != "down").flat_map(addresses));
-        for (plan, host) in self.hosts.iter().zip(&request.hosts).filter(|(plan, _)| plan.is_new()) {
-            let (place, address) = (&host.destination, plan.address);
-            if !taken.insert(address) {
-                problems.push(format!(
-                    "{place}: another node has its address {address}: choose a network with --advertise-addr"
-                ));
-            }
-            if self.encrypts && !host.has("tun") {
-                problems.push(format!("{place}: it has no /dev/net/tun, which encrypted networks need"));
-            }
-        }
-        problems
-    }
-
-    /// Only named hosts are promoted, and by default only if that gives three managers: two are no safer than one.
-    fn promote(&mut self, request: &Request<'_>) -> Result<(), String> {
-        let nodes = request.nodes().len() + self.hosts.iter().filter(|it| it.is_new()).count();
-        let present = request.nodes().iter().filter(|node| node.spec.role == "manager").count().max(1);
-        let wanted = request.managers.unwrap_or(if nodes >= 3 { 3 } else { 1 });
-        let is_worker = |host: &Facts| request.node_of(host).is_none_or(|node| node.spec.role != "manager");
-        let workers = self.hosts.iter_mut().zip(&request.hosts);
-        let workers = workers
-            .filter(|(plan, host)| matches!(plan.entry, Entry::Joins | Entry::IsThere) && is_worker(host));
-        let workers: Vec<&mut HostPlan> = workers.map(|(plan, _)| plan).collect();
-        let most = present + workers.len();
-        match wanted.checked_sub(present).filter(|_| wanted <= most) {
-            Some(more) => workers.into_iter().take(more).for_each(|plan| plan.is_promoted = true),
-            None if request.managers.is_none() => {}
-            None => {
-                return Err(format!(
-                    "--managers {wanted}: with these hosts, the swarm can have {present} to {most} managers"
-                ));
-            }
-        }
-        Ok(())
+        let network = Network::new(request, &hosts);
+        problems.extend(network.conflicts(request, &hosts));
+        problems.extend(roles::promote(request, &mut hosts).err());
+        problems.extend(access::admit_clients(request, &mut hosts).err());
+        if problems.is_empty() { Ok(Self { hosts, network }) } else { Err(problems) }
     }
 }
 
@@ -198,82 +113,47 @@ impl HostPlan {
         matches!(self.entry, Entry::Creates | Entry::Joins)
     }
 
+    /// Whether it is one in the end.
+    pub(super) fn is_manager(&self) -> bool {
+        matches!(self.role, Role::Promoted | Role::Manager)
+    }
+
     fn new(request: &Request<'_>, index: usize, host: &Facts) -> Result<Self, Vec<String>> {
-        let is_entrance = request.entrance.strip_prefix("ssh://") == Some(&host.destination);
+        let node = request.node_of(host);
+        let entry = match node {
+            Some(_) if index < request.named => Entry::IsThere,
+            Some(_) => Entry::LooksOn,
+            None if request.swarm.is_none() && index == 0 => Entry::Creates,
+            None => Entry::Joins,
+        };
+        let can_be_service = host.has("systemd") && !host.has("custom");
+        let is_service = host.has("service") && host.has("enabled");
         let mut plan = Self {
             address: Ipv4Addr::UNSPECIFIED,
             upload: None,
-            starts: !host.has("running"),
-            admits_user: is_entrance && !host.has("root") && !host.has("grouped"),
-            web_ports: Vec::new(),
-            entry: if request.swarm.is_none() && index == 0 { Entry::Creates } else { Entry::Joins },
-            is_promoted: false,
+            installs: entry != Entry::LooksOn && can_be_service && !is_service,
+            entry,
+            role: roles::before_promotions(request, entry, node),
+            clients: Vec::new(),
         };
-        if let Some(node) = request.node_of(host) {
-            plan.entry = if index < request.named { Entry::IsThere } else { Entry::LooksOn };
-            plan.address = addresses(node).next().unwrap_or(Ipv4Addr::LOCALHOST);
+        if let Some(node) = node {
+            let wanted = if entry == Entry::IsThere { request.network } else { None };
+            plan.address = network::kept_address(host, node, wanted, request.nodes().len())
+                .map_err(|problem| vec![problem])?;
             return Ok(plan);
         }
         let mut problems = checks::problems(request, host);
-        if !host.has("program") {
-            let binary = request.binaries.pick(host.architecture(), false);
-            plan.upload = binary.map_err(|problem| problems.push(problem)).ok().cloned();
+        if !host.has("tester") {
+            match request.binaries.pick(host.architecture(), false) {
+                Ok(binary) => plan.upload = Some(binary.clone()),
+                Err(_) if host.has("program") => {}
+                Err(problem) => problems.push(problem),
+            }
         }
-        plan.address =
-            address(host, request.network).map_err(|problem| problems.push(problem)).unwrap_or(plan.address);
-        // Another server must not become public, and the user's own rules stay in force.
-        plan.web_ports = WEB_PORTS
-            .into_iter()
-            .filter(|port| !host.listens_on(*port) && !host.has_rule_for(*port))
-            .collect();
+        match network::new_address(host, request.network, entry) {
+            Ok(address) => plan.address = address,
+            Err(problem) => problems.push(problem),
+        }
         if problems.is_empty() { Ok(plan) } else { Err(problems) }
     }
-
-    fn steps(&self, host: &Facts) -> Vec<String> {
-        let web = self.web_ports.iter().map(u16::to_string).collect::<Vec<_>>().join(" and ");
-        let web = if web.is_empty() { web } else { format!(" and port {web} to all") };
-        let role = if self.is_promoted { "manager" } else { "worker" };
-        let steps = [
-            self.upload.as_ref().map(|binary| format!("install Skep for {}", binary.architecture)),
-            (self.is_new() && self.upload.is_none()).then(|| format!("keep {}", host.get("program"))),
-            self.starts.then(|| "start it".to_owned()),
-            self.admits_user.then(|| format!("add {} to the group skep", host.get("user"))),
-            host.has("firewall").then(|| format!("open {} to the other nodes{web}", host.get("firewall"))),
-            match self.entry {
-                Entry::Creates => Some("create the swarm".to_owned()),
-                Entry::Joins => Some(format!("join as a {role}")),
-                Entry::IsThere | Entry::LooksOn => self.is_promoted.then(|| "become a manager".to_owned()),
-            },
-        ];
-        steps.into_iter().flatten().collect()
-    }
-}
-
-/// The address at which other nodes are to reach a host: where ssh arrives, or else that of its default route.
-fn address(host: &Facts, network: Option<&str>) -> Result<Ipv4Addr, String> {
-    let on = |link: &str| host.addresses().find(|own| own.0 == link).map(|own| own.1);
-    let Some(network) = network else {
-        let reached = host.get("reached").parse().ok().filter(|it: &Ipv4Addr| !it.is_loopback());
-        let found = reached.or_else(|| on(host.get("uplink")));
-        return found
-            .ok_or_else(|| "nodes need IPv4 between them: choose an interface with --advertise-addr".into());
-    };
-    let found = match network.parse::<Subnet>() {
-        Ok(subnet) => host.addresses().map(|own| own.1).find(|own| subnet.contains(*own)),
-        Err(_) => on(network),
-    };
-    found.ok_or_else(|| {
-        let all: Vec<String> =
-            host.addresses().map(|(link, address)| format!("{address} on {link}")).collect();
-        format!("it has no address in the interface or subnet {network}, only {}", all.join(", "))
-    })
-}
-
-pub(super) fn manager_address(node: &Node) -> Option<SocketAddrV4> {
-    node.manager_status.as_ref()?.addr.parse().ok()
-}
-
-fn addresses(node: &Node) -> impl Iterator<Item = Ipv4Addr> {
-    let all = [manager_address(node).map(|it| *it.ip()), node.status.addr.parse().ok()].into_iter().flatten();
-    all.filter(|address| !address.is_loopback() && !address.is_unspecified())
 }

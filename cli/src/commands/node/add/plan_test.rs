@@ -2,11 +2,13 @@
 
 use skep_rest::{Info, Node};
 
-use super::plan::{Entry, Existing, Plan, Request};
+use super::access::Access;
+use super::paths;
+use super::plan::{Entry, Existing, Plan, Request, Role};
 use crate::commands::hosts::{Binaries, Binary, Facts};
 
 /// A fresh host. The given lines come first, so they count.
-fn host(number: u8, lines: &str) -> Facts {
+pub(super) fn host(number: u8, lines: &str) -> Facts {
     let usual = format!(
         "root=\nclock=1000\nname=h{number}\nsystem=Linux\nkernel=6.1.0-18-amd64\nmachine=x86_64\nsystemd=\ntun=\nroots=\n\
          reached=10.0.0.{number}\naddress=lo 127.0.0.1\naddress=eth0 10.0.0.{number}\naddress=eth1 192.168.7.{number}\nuplink=eth1"
@@ -14,11 +16,15 @@ fn host(number: u8, lines: &str) -> Facts {
     Facts::new(&format!("root@h{number}"), format!("{lines}\n{usual}"), (1000, 1001))
 }
 
-fn member(number: u8, role: &str) -> (Facts, Node) {
-    let (mut facts, mut node, mut info) =
-        (host(number, "running=\nprogram=/usr/bin/skep"), Node::default(), Info::default());
+pub(super) fn member(number: u8, role: &str) -> (Facts, Node) {
+    let (mut facts, mut node, mut info) = (
+        host(number, "running=\nservice=\nenabled=\ntester=\nprogram=/usr/bin/skep"),
+        Node::default(),
+        Info::default(),
+    );
     (node.id, node.spec.role, node.description.hostname) =
         (number.to_string(), role.into(), format!("h{number}"));
+    node.status.state = "ready".into();
     node.status.addr = format!("10.0.0.{number}");
     (info.swarm.node_id, info.swarm.local_node_state) = (number.to_string(), "active".into());
     facts.info = Some(info);
@@ -30,14 +36,21 @@ fn plan_with(
     nodes: Vec<Node>,
     change: impl FnOnce(&mut Request<'_>),
 ) -> Result<Plan, String> {
+    plan_for(hosts, &Existing { nodes, ..Existing::default() }, change)
+}
+
+pub(super) fn plan_for(
+    hosts: &[Facts],
+    swarm: &Existing,
+    change: impl FnOnce(&mut Request<'_>),
+) -> Result<Plan, String> {
     let binaries = Binaries(vec![Binary { architecture: "amd64", ..Binary::default() }]);
-    let swarm = Some(Existing { nodes, ..Existing::default() }).filter(|it| !it.nodes.is_empty());
     let mut request = Request {
         hosts: hosts.iter().collect(),
         named: hosts.len(),
-        swarm: swarm.as_ref(),
-        context: None,
-        entrance: "ssh://root@h1",
+        swarm: Some(swarm).filter(|it| !it.nodes.is_empty()),
+        name: "shop",
+        clients: &[],
         binaries: &binaries,
         managers: None,
         network: None,
@@ -51,7 +64,7 @@ fn plan(hosts: &[Facts]) -> Result<Plan, String> {
 }
 
 fn promoted(plan: Result<Plan, String>) -> Vec<usize> {
-    plan.unwrap().hosts.iter().enumerate().filter(|it| it.1.is_promoted).map(|it| it.0).collect()
+    plan.unwrap().hosts.iter().enumerate().filter(|it| it.1.role == Role::Promoted).map(|it| it.0).collect()
 }
 
 #[test]
@@ -77,31 +90,81 @@ fn a_swarm_gets_one_manager_or_three() {
 #[test]
 fn a_second_run_does_what_is_left() {
     let ((first, one), (second, two)) = (member(1, "manager"), member(2, "manager"));
-    let plan = plan_with(&[first, second, host(3, "program=/usr/bin/skep")], vec![one, two], |_| {}).unwrap();
-    let left = plan.hosts.iter().map(|it| (it.upload.is_some(), it.starts, it.entry, it.is_promoted));
+    let plan = plan_with(&[first, second, host(3, "tester=\nprogram=/usr/bin/skep")], vec![one, two], |_| {})
+        .unwrap();
+    let left =
+        plan.hosts.iter().map(|it| (it.upload.is_some(), it.installs, it.entry, it.role == Role::Promoted));
     let done = (false, false, Entry::IsThere, false);
     assert_eq!(left.collect::<Vec<_>>(), [done, done, (false, true, Entry::Joins, true)]);
 }
 
 #[test]
 fn one_public_address_turns_encryption_on() {
-    assert!(!plan(&[host(1, ""), host(2, "reached=100.100.0.2")]).unwrap().encrypts);
+    assert!(!plan(&[host(1, ""), host(2, "reached=100.100.0.2")]).unwrap().network.encrypts);
     let hosts = [host(1, ""), host(2, "reached=203.0.113.2")];
-    assert!(plan(&hosts).unwrap().encrypts);
+    assert!(plan(&hosts).unwrap().network.encrypts);
     for network in ["eth1", "192.168.0.0/16"] {
         let private = plan_with(&hosts, Vec::new(), |it| it.network = Some(network)).unwrap();
-        assert_eq!((private.encrypts, private.hosts[1].address.octets()), (false, [192, 168, 7, 2]));
+        assert_eq!((private.network.encrypts, private.hosts[1].address.octets()), (false, [192, 168, 7, 2]));
     }
     assert_eq!(plan(&[host(1, "reached=2001:db8::1")]).unwrap().hosts[0].address.octets(), [192, 168, 7, 1]);
 }
 
 #[test]
 fn ports_of_other_servers_and_of_the_users_rules_stay_as_they_are() {
-    let ports = |lines| plan(&[host(1, lines)]).unwrap().hosts.remove(0).web_ports;
+    let ports = |lines: &str| {
+        Access::of(&host(1, &format!("firewall=ufw\ntester=\nunlisted=80\n{lines}")), Entry::IsThere)
+            .web_ports
+    };
+    assert_eq!([ports("unlisted=443"), ports("unit=\nrecords=")], [vec![80, 443], vec![80]]);
+    for closed in ["listening=0050", "granted=port:80", "unit="] {
+        assert_eq!(ports(closed), [0; 0], "{closed}");
+    }
+    let beside_nginx = Access::of(&host(1, "firewall=ufw\ntester=\nlistening=0050"), Entry::Joins);
+    assert_eq!(beside_nginx.records, ["port:443"], "a later run may open port 80");
+}
+
+#[test]
+fn a_user_is_admitted_only_once() {
+    let access =
+        |lines: &str| Access::of(&Facts::new("a", format!("user=ann\n{lines}"), (0, 0)), Entry::IsThere);
+    assert!(access("granted=user:bob").admits_user && !access("granted=user:ann").admits_user);
+    assert_eq!(access("grouped=").records, ["user:ann"]);
+}
+
+#[test]
+fn a_new_manager_lets_in_the_clients_that_no_other_has_shut_out() {
+    let ((mut first, one), (mut second, two)) = (member(1, "manager"), member(2, "manager"));
+    first.add("firewall=ufw\nclients=192.0.2.0/24\nclients=198.51.100.7/32");
+    second.add("firewall=ufw\nclients=192.0.2.0/24");
+    let hosts = [host(3, "firewall=ufw"), host(4, "firewall=ufw"), first, second];
+    let clients = plan_with(&hosts, vec![one, two], |_| {}).unwrap().hosts.into_iter().map(|it| it.clients);
+    assert_eq!(Vec::from_iter(clients), [vec!["192.0.2.0/24".parse().unwrap()], vec![], vec![], vec![]]);
+}
+
+#[test]
+fn a_node_keeps_its_address_and_a_later_host_takes_the_managers_network() {
+    let (first, node) = member(1, "manager");
+    let hosts = [first, host(2, "reached=203.0.113.2\nsource=10.0.0.2")];
     assert_eq!(
-        [ports(""), ports("listening=0050"), ports("ruled=443")],
-        [vec![80, 443], vec![443], vec![80]]
+        plan_with(&hosts, vec![node.clone()], |_| {}).unwrap().hosts[1].address.octets(),
+        [10, 0, 0, 2]
     );
+    assert!(
+        plan_with(&hosts, vec![node], |it| it.network = Some("eth1")).unwrap_err().contains("cannot change")
+    );
+}
+
+#[test]
+fn a_path_is_blocked_unless_its_probe_has_arrived() {
+    let (first, node) = member(1, "manager");
+    let hosts = [first, host(2, "tester=")];
+    let facts = Vec::from_iter(&hosts);
+    let mut all = paths::needed(&plan_with(&hosts, vec![node.clone()], |_| {}).unwrap(), &facts, &[node]);
+    assert_eq!(paths::arguments(&all, 1), ["echo/4789", "tcp/10.0.0.1:2377", "tcp/10.0.0.1:7946"]);
+    let printed = ["blocked=udp/10.0.0.2:4789", "answered=4789\nblocked=tcp/10.0.0.1:2377"].map(String::from);
+    all.retain(|path| paths::is_blocked(path, &printed));
+    assert_eq!(paths::describe(&all, &facts), ["h2 cannot reach h1 at 10.0.0.1: 2377/tcp"]);
 }
 
 #[test]

@@ -2,60 +2,67 @@
 
 use std::time::Duration;
 
-use futures::future::join_all;
-use skep_client::{Client, Failure};
-use skep_rest::{Info, Node};
+use skep_client::{Client, Failure, Nothing, Query};
+use skep_rest::{Info, Node, NodeSpec, Swarm, SwarmUnlockKey};
 
-use super::plan::{Entry, HostPlan, Plan, manager_address};
+use super::access::Access;
+use super::network::{leader_address, manager_port};
+use super::plan::{Entry, HostPlan, Plan, Role};
 use super::target::{Target, existing};
-use crate::commands::hosts::{Host, Lines, refuse, scripts, trouble, within};
+use super::{firewall, trials};
+use crate::commands::hosts::{Host, patiently, scripts, together, trouble, within};
 use crate::commands::node::change;
 
 /// How long a node may take to become ready, or a manager.
 const READY: Duration = Duration::from_secs(120);
+const PROMOTABLE: &str = skep_model::Node::PROMOTABLE_LABEL;
 
 pub(super) async fn carry_out(plan: &Plan, hosts: &[Host], target: &mut Target) -> Result<(), Failure> {
-    let all = || plan.hosts.iter().zip(hosts);
-    let new = || all().filter(|(own, _)| own.is_new());
-    if let Err(failure) = together(new().map(|(own, host)| try_host(own, host))).await {
-        // A host that cannot be reached keeps its upload until the next one replaces it.
-        let staged = new().filter(|(own, _)| own.upload.is_some());
-        join_all(staged.map(|(_, host)| host.run(scripts::UNSTAGE, &[]))).await;
-        return Err(refuse(&[failure.to_string()]));
+    let (all, manager) = (|| plan.hosts.iter().zip(hosts), target.manager.clone());
+    together(all().map(|(own, host)| grant_access(own, host, target.nodes()))).await?;
+    together(all().filter(|(own, _)| own.installs && own.is_new()).map(|(_, host)| host.install())).await?;
+    // One at a time, for the sake of the quorum.
+    for (_, host) in all().filter(|(own, _)| own.installs && !own.is_new()) {
+        install_on_node(&manager, host).await?;
     }
-    together(all().map(|(own, host)| prepare(plan, own, host))).await?;
+    target.adopt()?;
     if let Some((own, host)) = all().find(|(own, _)| own.entry == Entry::Creates) {
-        target.adopt()?;
         host.say("creating the swarm")?;
-        let encrypt = if plan.encrypts { " --encrypt-networks" } else { "" };
+        let encrypt = if plan.network.encrypts { " --encrypt-networks" } else { "" };
         host.run(scripts::SWARM, &[("words", &format!("init --advertise-addr {}{encrypt}", own.address))])
             .await?;
     }
-    let manager = target.manager.clone();
+    if plan.network.begins_to_encrypt {
+        encrypt_networks(&manager).await?;
+    }
     let known = existing(&manager).await?;
-    let leader = known.nodes.iter().filter(|node| node.manager_status.as_ref().is_some_and(|it| it.leader));
-    let leader = leader.filter_map(manager_address).next();
-    let leader =
-        leader.ok_or_else(|| Failure::Invalid("the swarm has no leader with an IPv4 address".into()))?;
-    together(all().filter(|(own, _)| own.entry == Entry::Joins).map(async |(own, host)| {
-        host.say("joining the swarm")?;
-        let words = format!(
-            "join --advertise-addr {} --token {} {leader}",
-            own.address, known.swarm.join_tokens.worker
-        );
-        host.run(scripts::SWARM, &[("words", &words)]).await.map(drop)
-    }))
-    .await?;
-    for (own, host) in all().filter(|(own, _)| own.entry != Entry::LooksOn) {
-        let id = host.client.get::<Info>("/info").await?.swarm.node_id;
-        target.remember(&id, host)?;
-        // A manager that others cannot reach would cost the quorum.
-        let mut node = until_ready(&manager, &id, host).await?;
-        if own.is_promoted {
+    let leader = leader_address(&known.nodes)
+        .ok_or_else(|| Failure::Invalid("the swarm has no leader with an IPv4 address".into()))?;
+    let invitation = format!("--token {} {leader}", known.swarm.join_tokens.worker);
+    let joining = all().filter(|(own, _)| own.entry == Entry::Joins);
+    together(joining.map(|(own, host)| join(plan, own, host, &invitation, &manager))).await?;
+
+    let mut changed = Vec::new();
+    for (own, host) in all().filter(|(own, _)| own.entry != Entry::LooksOn || own.role == Role::Promoted) {
+        let id = node_id(host).await?;
+        target.remember(&known.swarm.cluster.id, &id, host)?;
+        changed.push((own, host, id));
+    }
+    // A manager that is not ready would cost the quorum, and two managers are worse than one.
+    for (_, host, id) in &changed {
+        until_ready(&manager, id, host).await?;
+    }
+    for (own, host, id) in &changed {
+        if own.role == Role::Promoted {
             host.say("becoming a manager")?;
-            change(&manager, &id, |spec| "manager".clone_into(&mut spec.role)).await?;
-            node = until_ready(&manager, &id, host).await?;
+            change_node(&manager, id, |spec| {
+                "manager".clone_into(&mut spec.role);
+                // An older manager would keep it.
+                spec.labels.remove(PROMOTABLE);
+            })
+            .await?;
         }
+        let node = until_ready(&manager, id, host).await?;
         host.say(&format!(
             "ready as a {}, with Skep {}",
             node.spec.role, node.description.engine.engine_version
@@ -64,49 +71,89 @@ pub(super) async fn carry_out(plan: &Plan, hosts: &[Host], target: &mut Target) 
     Ok(())
 }
 
-/// Uploads the program if the host has none, and lets it try the kernel's features.
-async fn try_host(own: &HostPlan, host: &Host) -> Result<(), Failure> {
-    if let Some(binary) = &own.upload {
-        let staged = host.stage(binary).await?;
-        host.say(&format!("trying the kernel with Skep {}", Lines(&staged).get("version")))?;
+async fn grant_access(own: &HostPlan, host: &Host, nodes: &[Node]) -> Result<(), Failure> {
+    let access = Access::of(&host.facts, own.entry);
+    firewall::open_to_outside(own, host, &access.web_ports, manager_port(nodes, &host.facts)).await?;
+    for port in &access.unjudged_ports {
+        host.say(&format!(
+            "port {port} is left as it is: its Skep is too old to tell whether you have restricted it"
+        ))?;
     }
-    let tried = host.run(scripts::KERNEL, &[]).await?;
-    let missing: Vec<&str> = Lines(&tried).all("lacks").collect();
-    if missing.is_empty() {
-        return Ok(());
+    if own.is_new() || !access.records.is_empty() {
+        let user = if access.admits_user { host.facts.get("user") } else { "" };
+        host.run(scripts::GRANT, &[("user", user), ("records", &access.records.join(" "))]).await?;
     }
-    let (kernel, missing) = (host.facts.get("kernel"), missing.join(", "));
-    let advice = "boot the distribution's current kernel, with its modules";
-    Err(Failure::operation(&host.facts.destination, format!("its kernel {kernel} lacks {missing}: {advice}")))
-}
-
-/// Everything else before the swarm.
-async fn prepare(plan: &Plan, own: &HostPlan, host: &Host) -> Result<(), Failure> {
-    if own.admits_user {
-        host.run(scripts::JOIN_GROUP, &[("user", host.facts.get("user"))]).await?;
+    if access.admits_user || (host.facts.has("grouped") && !host.facts.has("grouped-in-this-login")) {
         host.shell.log_out().await;
     }
-    if own.starts {
-        host.run(scripts::INSTALL, &[("text", scripts::UNIT)]).await?;
-        host.say("the daemon is running")?;
+    Ok(())
+}
+
+/// The daemon restarts for it, which locks a manager with autolock.
+async fn install_on_node(manager: &Client, host: &Host) -> Result<(), Failure> {
+    let has_autolock = manager.get::<Swarm>("/swarm").await?.cluster.spec.autolock();
+    let key: Option<SwarmUnlockKey> =
+        if has_autolock { Some(manager.get("/swarm/unlockkey").await?) } else { None };
+    host.install().await?;
+    if until_started(host).await?.swarm.local_node_state == "locked" {
+        let _: Nothing = host.client.post("/swarm/unlock", &key).await?;
     }
-    if host.facts.has("firewall") {
-        let firewall = host.facts.get("firewall");
-        host.say(&format!("opening ports in {firewall}"))?;
-        let link = host.facts.addresses().find(|it| it.1 == own.address).map_or("", |it| it.0);
-        let peers = words(plan.peers.iter().filter(|peer| **peer != own.address));
-        let (tcp, udp, web) = (words(&plan.tcp), words(plan.udp), words(&own.web_ports));
-        let variables = [
-            ("firewall", firewall),
-            ("link", link),
-            ("peers", &peers),
-            ("tcp", &tcp),
-            ("udp", &udp),
-            ("web", &web),
-        ];
-        host.run(scripts::FIREWALL, &variables).await?;
+    until_ready(manager, host.facts.node_id(), host).await.map(drop)
+}
+
+/// Waits until a daemon that has just started knows its state in the swarm.
+pub(super) async fn until_started(host: &Host) -> Result<Info, Failure> {
+    let started = patiently(async || match host.client.get::<Info>("/info").await? {
+        info if info.swarm.local_node_state == "pending" => {
+            Err(Failure::Invalid("its daemon is still starting".into()))
+        }
+        info => Ok(info),
+    });
+    started.await.map_err(|reason| Failure::operation(&host.facts.destination, reason))
+}
+
+async fn encrypt_networks(manager: &Client) -> Result<(), Failure> {
+    let mut cluster = manager.get::<Swarm>("/swarm").await?.cluster;
+    cluster.spec.encryption_config.encrypt_networks = Some(true);
+    let query = Query::new("/swarm/update").with("version", cluster.version.index.to_string());
+    manager.post::<Nothing>(query.as_str(), &cluster.spec).await.map(drop)
+}
+
+async fn join(
+    plan: &Plan,
+    own: &HostPlan,
+    host: &Host,
+    invitation: &str,
+    manager: &Client,
+) -> Result<(), Failure> {
+    host.say("joining the swarm")?;
+    let words = format!("join --advertise-addr {} {invitation}", own.address);
+    if let Err(failure) = host.run(scripts::SWARM, &[("words", &words)]).await {
+        // A firewall that rejects connections passes the trial of the paths.
+        let is_blocked =
+            ["cannot be reached", "cannot reach"].iter().any(|words| failure.to_string().contains(words));
+        return Err(if is_blocked {
+            Failure::Invalid(format!("{failure}\n{}", trials::blocked_advice(plan)))
+        } else {
+            failure
+        });
+    }
+    if own.role == Role::WorkerByDefault {
+        change_node(manager, &node_id(host).await?, |spec| {
+            drop(spec.labels.insert(PROMOTABLE.into(), "true".into()))
+        })
+        .await?;
     }
     Ok(())
+}
+
+async fn node_id(host: &Host) -> Result<String, Failure> {
+    Ok(host.client.get::<Info>("/info").await?.swarm.node_id)
+}
+
+/// A node that has just joined is still changing its own record.
+async fn change_node(manager: &Client, id: &str, edit: impl Fn(&mut NodeSpec)) -> Result<(), Failure> {
+    patiently(async || change(manager, id, &edit).await).await.map_err(Failure::Invalid)
 }
 
 async fn until_ready(manager: &Client, id: &str, host: &Host) -> Result<Node, Failure> {
@@ -118,17 +165,4 @@ async fn until_ready(manager: &Client, id: &str, host: &Host) -> Result<Node, Fa
     let advice = |reason| format!("{reason}; \"skep doctor\" may tell why");
     ready.await.map_err(|reason| Failure::operation(&host.facts.destination, advice(reason)))?;
     Ok(node)
-}
-
-/// Does all to their ends, and names all that have failed.
-async fn together(
-    work: impl Iterator<Item = impl Future<Output = Result<(), Failure>>>,
-) -> Result<(), Failure> {
-    let failures: Vec<String> =
-        join_all(work).await.iter().filter_map(|it| Some(it.as_ref().err()?.to_string())).collect();
-    if failures.is_empty() { Ok(()) } else { Err(Failure::Invalid(failures.join("\n"))) }
-}
-
-fn words(all: impl IntoIterator<Item = impl ToString>) -> String {
-    all.into_iter().map(|word| word.to_string()).collect::<Vec<_>>().join(" ")
 }

@@ -1,8 +1,8 @@
 //! Which swarm hosts are added to, and its context.
 
-use skep_client::contexts::{CONTEXT_VARIABLE, Context, Contexts, HOST_VARIABLE};
-use skep_client::{Client, Failure, Shell};
-use skep_rest::{Info, Node, Swarm};
+use skep_client::contexts::{CONTEXT_VARIABLE, ChosenBy, Context, Contexts, HOST_VARIABLE};
+use skep_client::{Client, Failure, Scope, Shell};
+use skep_rest::{Info, Node, Service, Swarm, SwarmInfo};
 
 use super::plan::Existing;
 use crate::commands::hosts::{Host, Logins, refuse};
@@ -16,10 +16,9 @@ pub(super) struct Target {
     pub(super) swarm: Option<Existing>,
     /// Of a manager, or of the host that will be the first.
     pub(super) manager: Client,
-    /// That daemon's address.
-    pub(super) address: String,
     /// None for a swarm that was chosen without a context.
-    context: Option<(String, Context)>,
+    context_name: Option<String>,
+    context: Context,
     /// What the user's other commands use, if they do not get a new context.
     chosen: Option<Client>,
 }
@@ -31,44 +30,110 @@ impl Target {
         name: Option<&str>,
         hosts: &mut [Host],
     ) -> Result<Self, Failure> {
-        let mut contexts = Contexts::read()?;
-        let (chosen, name) = choose(client, name, &contexts).await?;
-        let address = chosen.as_ref().map(|client| client.host().to_owned());
-        let at = hosts.iter().position(|host| address.as_ref().is_none_or(|it| *it == host.shell.address()));
-        let context = name.as_ref().and_then(|name| Some((name.clone(), contexts.get(name).ok()?.clone())));
-        if let Some(at) = at {
-            hosts.get_mut(..=at).unwrap_or_default().rotate_right(1);
-        }
-        // The user may not be in the group skep yet.
-        let first = hosts.first().filter(|_| at.is_some());
-        let manager = first.map(|host| &host.client).or(chosen.as_ref()).unwrap_or(client).clone();
-        let address = manager.host().to_owned();
-        if chosen.is_some() && first.is_none_or(|host| host.facts.is_in_swarm()) {
-            let swarm = Some(existing(&manager).await?);
-            return Ok(Self { swarm, manager, address, context, chosen });
-        }
-        let context = match context {
-            Some((name, context)) if !context.nodes.is_empty() => {
+        let contexts = Contexts::read()?;
+        let (chosen, context_name) = choose(client, name, &contexts).await?;
+        let Some(chosen) = chosen else { return Self::with_new_context(context_name, contexts, hosts).await };
+        let context = match &context_name {
+            Some(name) => contexts.get(name)?.clone(),
+            None => Context { host: chosen.host().to_owned(), ..Context::default() },
+        };
+        let is_entrance = |host: &Host| host.shell.address() == chosen.host();
+        if let Some(at) = hosts.iter().position(|host| is_entrance(host) && !host.facts.is_in_swarm()) {
+            hosts[..=at].rotate_right(1);
+            let Some(name) = &context_name else {
+                return Self::with_new_context(None, contexts, &hosts[..1]).await;
+            };
+            if context.nodes.is_empty() {
+                return Ok(Self {
+                    swarm: None,
+                    manager: hosts[0].client.clone(),
+                    context_name,
+                    context,
+                    chosen: None,
+                });
+            }
+            // The host may have been installed anew, while the other managers live on.
+            if existing(&chosen).await.is_err() {
                 return Err(refuse(&[format!(
-                    "The context {name} leads to {address}, which is no longer in a swarm. Point it to a manager with \
-                     \"skep context update\", or remove it with \"skep context rm -f {name}\" to start anew."
+                    "The context {name} leads to {}, where no node runs, and no other manager answers. Point it to one with \
+                     \"skep context update\", or remove it with \"skep context rm -f {name}\" to start anew.",
+                    context.host
                 )]));
             }
-            Some(context) => context,
-            None => {
-                let context = Context { host: address.clone(), ..Context::default() };
-                let name = name.unwrap_or_else(|| USUAL_NAME.to_owned());
-                contexts
-                    .add(&name, context.clone())
-                    .map_err(|failure| refuse(&[format!("{failure}: use --name")]))?;
-                (name, context)
-            }
+        }
+        // The user may not be in the group skep yet.
+        let is_way_in = |host: &&Host| match chosen.can_fail_over() {
+            true => context.nodes.contains_key(host.facts.node_id()),
+            false => is_entrance(host),
         };
-        Ok(Self { swarm: None, manager, address, context: Some(context), chosen: None })
+        let as_root = hosts.iter().filter(|host| managed_swarm(host).is_some()).find(is_way_in);
+        let manager = as_root.map_or(&chosen, |host| &host.client).clone();
+        let mut target = Self {
+            swarm: Some(existing(&manager).await?),
+            manager,
+            context_name,
+            context,
+            chosen: Some(chosen),
+        };
+        target.renew_destinations().await?;
+        Ok(target)
     }
 
-    pub(super) fn context(&self) -> Option<&str> {
-        self.context.as_ref().map(|(name, _)| name.as_str())
+    /// The hosts form a new swarm, unless one of them manages one that this computer does not know, as after `skep up` on a server.
+    /// Hosts do not join a larger one on so little: the user may have named its manager by mistake.
+    async fn with_new_context(
+        name: Option<String>,
+        mut contexts: Contexts,
+        hosts: &[Host],
+    ) -> Result<Self, Failure> {
+        let is_known = |host: &Host| {
+            contexts.all().values().any(|context| context.nodes.contains_key(host.facts.node_id()))
+        };
+        let adds_none = hosts.iter().all(|host| host.facts.is_in_swarm());
+        let adopted = hosts.iter().find(|host| {
+            !is_known(host) && managed_swarm(host).is_some_and(|swarm| swarm.nodes == 1 || adds_none)
+        });
+        let first =
+            adopted.or(hosts.first()).ok_or(Failure::Usage("there is no swarm yet: name its hosts"))?;
+        let context = Context { host: first.shell.address(), ..Context::default() };
+        let name = name.unwrap_or_else(|| USUAL_NAME.to_owned());
+        contexts
+            .add(&name, context.clone())
+            .map_err(|failure| refuse(&[format!("{failure}: use --name")]))?;
+        let swarm = if adopted.is_some() { Some(existing(&first.client).await?) } else { None };
+        Ok(Self { swarm, manager: first.client.clone(), context_name: Some(name), context, chosen: None })
+    }
+
+    /// Forgets the nodes that are gone, and notes the one in use. The context's own host stays: it ties the others to the context.
+    async fn renew_destinations(&mut self) -> Result<(), Failure> {
+        let mut known = std::mem::take(&mut self.context.nodes);
+        known.retain(|id, place| self.is_own_host(place) || self.nodes().iter().any(|node| node.id == *id));
+        self.context.nodes = known;
+        if let Ok(shell) = Shell::parse(self.manager.host_in_use()) {
+            let id = self.manager.get::<Info>("/info").await?.swarm.node_id;
+            self.note_destination(&id, shell.destination());
+        }
+        Ok(())
+    }
+
+    fn note_destination(&mut self, id: &str, destination: &str) {
+        if !self.context.nodes.get(id).is_some_and(|known| self.is_own_host(known)) {
+            self.context.nodes.retain(|_, known| known != destination);
+            self.context.nodes.insert(id.to_owned(), destination.to_owned());
+        }
+    }
+
+    fn is_own_host(&self, destination: &str) -> bool {
+        self.context.host.strip_prefix("ssh://") == Some(destination)
+    }
+
+    pub(super) fn name(&self) -> &str {
+        self.context_name.as_deref().unwrap_or(&self.context.host)
+    }
+
+    /// As they were at the beginning.
+    pub(super) fn nodes(&self) -> &[Node] {
+        self.swarm.as_ref().map_or(&[], |swarm| &swarm.nodes)
     }
 
     /// The hosts of the swarm's other nodes, whose firewalls must let the new ones in. A lost node must not keep its
@@ -78,24 +143,24 @@ impl Target {
         named: &[Host],
         logins: &mut Logins,
     ) -> Result<Vec<Host>, Failure> {
-        let (Some(swarm), Some((_, context))) = (&self.swarm, &self.context) else { return Ok(Vec::new()) };
         let is_other = |node: &&Node| {
             node.status.state != "down" && named.iter().all(|it| it.facts.node_id() != node.id)
         };
-        let others: Vec<&Node> = swarm.nodes.iter().filter(is_other).collect();
-        let shells = others.iter().filter_map(|node| context.nodes.get(&node.id)).map(|it| Shell::parse(it));
+        let others: Vec<&Node> = self.nodes().iter().filter(is_other).collect();
+        let shells =
+            others.iter().filter_map(|node| self.context.nodes.get(&node.id)).map(|it| Shell::parse(it));
         let reached = logins.reach(shells.collect::<Result<_, _>>()?).await.into_iter();
         let reached =
             reached.filter_map(|host| host.inspect_err(|it| output::warning(&format!("Warning: {it}"))).ok());
         Ok(reached.filter(|host| others.iter().any(|node| node.id == host.facts.node_id())).collect())
     }
 
-    /// Saves the context of a new swarm and makes it the current one. This comes before the swarm, so that the next run
+    /// Saves a new context and makes it the current one. This comes before the swarm, so that the next run
     /// knows it as its own.
     pub(super) fn adopt(&self) -> Result<(), Failure> {
-        let Some((name, context)) = &self.context else { return Ok(()) };
+        let (Some(name), None) = (&self.context_name, &self.chosen) else { return Ok(()) };
         let mut contexts = Contexts::read()?;
-        contexts.replace(name, context.clone());
+        contexts.replace(name, self.context.clone());
         contexts.use_always(name)?;
         contexts.write()?;
         for variable in [HOST_VARIABLE, CONTEXT_VARIABLE, "SKEP_TOKEN"] {
@@ -107,18 +172,23 @@ impl Target {
     }
 
     /// Notes how ssh reaches a node.
-    pub(super) fn remember(&mut self, id: &str, host: &Host) -> Result<(), Failure> {
-        let Some((name, context)) = &mut self.context else { return Ok(()) };
-        context.nodes.insert(id.to_owned(), host.facts.destination.clone());
+    pub(super) fn remember(&mut self, swarm_id: &str, node_id: &str, host: &Host) -> Result<(), Failure> {
+        self.note_destination(node_id, &host.facts.destination);
+        swarm_id.clone_into(&mut self.context.swarm_id);
+        let Some(name) = &self.context_name else { return Ok(()) };
         let mut contexts = Contexts::read()?;
-        contexts.replace(name, context.clone());
+        contexts.replace(name, self.context.clone());
         contexts.write()
     }
 
     /// The client that the user's next command will have.
     pub(super) fn users_client(&self) -> Result<Client, Failure> {
-        self.chosen.clone().map_or_else(|| Client::new(Some(&self.address), false), Ok)
+        self.chosen.clone().map_or_else(|| self.context.client(false), Ok)
     }
+}
+
+fn managed_swarm(host: &Host) -> Option<&SwarmInfo> {
+    Some(&host.facts.info.as_ref()?.swarm).filter(|swarm| swarm.control_available)
 }
 
 /// The daemon that the user means, if any, and the name of its context.
@@ -127,9 +197,12 @@ async fn choose(
     name: Option<&str>,
     contexts: &Contexts,
 ) -> Result<(Option<Client>, Option<String>), Failure> {
-    let current = contexts.name_of(client.host());
+    let current = match client.chosen_by() {
+        ChosenBy::Context(name) => Some(name.as_str()),
+        ChosenBy::Address | ChosenBy::Default => contexts.name_of(client.host()),
+    };
     let Some(name) = name else {
-        let is_meant = current.is_some() || !client.is_local() || is_in_swarm(client).await?;
+        let is_meant = current.is_some() || !client.is_local() || is_local_swarm_meant(client).await?;
         return Ok((is_meant.then(|| client.clone()), current.map(str::to_owned)));
     };
     if current.is_none() && !client.is_local() {
@@ -138,14 +211,38 @@ async fn choose(
             client.host()
         )));
     }
-    Ok((contexts.get(name).ok().map(|context| context.client(false)).transpose()?, Some(name.to_owned())))
+    let Ok(context) = contexts.get(name) else { return Ok((None, Some(name.to_owned()))) };
+    let named =
+        Client::of_context(name, context, false)?.with_other_managers(Scope::Swarm, output::warning)?;
+    Ok((Some(named), Some(name.to_owned())))
 }
 
-async fn is_in_swarm(client: &Client) -> Result<bool, Failure> {
-    match client.get::<Info>("/info").await {
-        Err(Failure::NotRunning { .. }) => Ok(false),
-        info => Ok(info?.swarm.local_node_state != "inactive"),
+/// Servers do not join what is left on a laptop from trying `skep up`, unless the user names that daemon.
+async fn is_local_swarm_meant(client: &Client) -> Result<bool, Failure> {
+    let may_be_leftover = *client.chosen_by() == ChosenBy::Default && is_started_by_up();
+    let is_leftover = match client.get::<Info>("/info").await {
+        Err(Failure::NotRunning { .. }) => return Ok(false),
+        Err(Failure::Denied { .. }) if may_be_leftover => true,
+        Err(failure) => return Err(failure),
+        Ok(info) if info.swarm.local_node_state == "inactive" => return Ok(false),
+        Ok(info) => {
+            may_be_leftover
+                && info.swarm.nodes == 1
+                && client.get::<Vec<Service>>("/services").await?.is_empty()
+        }
+    };
+    if is_leftover {
+        output::warning(
+            "The swarm on this computer is left aside. To add the hosts to that one, use --context default.",
+        );
     }
+    Ok(!is_leftover)
+}
+
+fn is_started_by_up() -> bool {
+    let pid = std::fs::read_to_string("/run/skep/skep.pid").unwrap_or_default();
+    let arguments = std::fs::read_to_string(format!("/proc/{}/cmdline", pid.trim())).unwrap_or_default();
+    arguments.split('\0').any(|argument| argument == "--background")
 }
 
 pub(super) async fn existing(manager: &Client) -> Result<Existing, Failure> {

@@ -1,0 +1,63 @@
+//! Which nodes become managers.
+
+use skep_rest::Node;
+
+use super::plan::{Entry, HostPlan, Request, Role};
+
+/// The fewest managers that outlast the loss of one. Two are no safer than one.
+const SAFE_MANAGERS: usize = 3;
+
+pub(super) fn before_promotions(request: &Request<'_>, entry: Entry, node: Option<&Node>) -> Role {
+    if entry == Entry::Creates || node.is_some_and(is_manager) {
+        Role::Manager
+    } else if entry == Entry::Joins && request.managers.is_none() {
+        Role::WorkerByDefault
+    } else {
+        Role::Worker
+    }
+}
+
+/// Promotes hosts that are named, then those that an earlier run has made workers by default. A manager has all of the swarm's
+/// secrets, so a worker that an operator has chosen stays one.
+pub(super) fn promote(request: &Request<'_>, hosts: &mut [HostPlan]) -> Result<(), String> {
+    let present = managers_after(request, hosts);
+    // A run that only lets clients in changes no role.
+    let wanted = request.managers.unwrap_or(if request.named == 0 { present } else { SAFE_MANAGERS });
+    let is_promotable = |node: &Node| {
+        node.status.state == "ready" && node.spec.labels.contains_key(skep_model::Node::PROMOTABLE_LABEL)
+    };
+    let mut candidates = Vec::new();
+    for (plan, host) in hosts.iter_mut().zip(&request.hosts) {
+        if !plan.is_manager()
+            && (plan.entry != Entry::LooksOn || request.node_of(host).is_some_and(is_promotable))
+        {
+            candidates.push(plan);
+        }
+    }
+    let most = present + candidates.len();
+    if (present..=most).contains(&wanted) {
+        candidates.into_iter().take(wanted - present).for_each(|plan| plan.role = Role::Promoted);
+    } else if request.managers.is_some() {
+        return Err(format!(
+            "--managers {wanted}: with these hosts, the swarm can have {present} to {most} managers"
+        ));
+    }
+    Ok(())
+}
+
+/// Says so if the swarm will have too few managers for its nodes, unless the user has asked for that.
+pub(super) fn shortage(request: &Request<'_>, hosts: &[HostPlan]) -> Option<String> {
+    let (nodes, managers) = (hosts.len() + request.unseen().count(), managers_after(request, hosts));
+    (request.managers.is_none() && nodes >= SAFE_MANAGERS && managers < SAFE_MANAGERS).then(|| {
+        format!("The swarm will have too few managers: {managers} of {SAFE_MANAGERS}. Name the hosts of workers too, to promote them.")
+    })
+}
+
+fn managers_after(request: &Request<'_>, hosts: &[HostPlan]) -> usize {
+    hosts.iter().filter(|plan| plan.is_manager()).count()
+        + request.unseen().filter(|node| is_manager(node)).count()
+}
+
+fn is_manager(node: &Node) -> bool {
+    node.spec.role == "manager"
+}
