@@ -10,6 +10,7 @@ use std::io;
 use std::path::PathBuf;
 use std::process::Stdio;
 
+use rustix::process::{Pid, Signal, kill_process};
 use sha2::{Digest, Sha256};
 use tokio::io::AsyncWriteExt;
 use tokio::process::{Child, Command};
@@ -133,12 +134,10 @@ impl Ssh {
         }
         let mut command = self.command(CONNECT_SECONDS);
         command.arg("true").stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
-        // Another manager may answer first.
-        command.kill_on_drop(true);
-        let mut ssh = command.spawn().map_err(not_started)?;
-        let messages = ssh.stderr.take();
+        let mut login = Login(command.spawn().map_err(not_started)?);
+        let messages = login.0.stderr.take();
         // Read what it says while it runs, because it may say more than fits into the pipe.
-        let ended = async { ssh.wait().await };
+        let ended = async { login.0.wait().await };
         let (ended, reported) = until_ended(ended, messages).await;
         if ended?.success() { Ok(()) } else { Err(failed(&reported)) }
     }
@@ -182,6 +181,19 @@ impl Ssh {
         }
         words.extend(["system".to_owned(), "dial-stdio".to_owned()]);
         words
+    }
+}
+
+/// An ssh that logs in. It is ended if another manager answers first.
+struct Login(Child);
+
+impl Drop for Login {
+    /// With SIGKILL, a prompt for a password would leave the terminal without its echo.
+    fn drop(&mut self) {
+        if let Some(pid) = self.0.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)) {
+            // It may have just ended.
+            let _ = kill_process(pid, Signal::TERM);
+        }
     }
 }
 

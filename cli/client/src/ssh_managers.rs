@@ -24,6 +24,10 @@ use crate::{Failure, TlsMaterial};
 const HEAD_START: Duration = Duration::from_secs(2);
 /// How long a better host is awaited once a daemon has answered that cannot speak for the swarm.
 const BETTER_HOST_WAIT: Duration = Duration::from_secs(4);
+/// How long a command about the context's host waits for it, before it asks the managers whether it is gone.
+const OWN_HOST_WAIT: Duration = Duration::from_secs(8);
+/// Time between two such questions.
+const POLL_PERIOD: Duration = Duration::from_millis(500);
 /// The least time between two logins to a stand-in that has failed. Firewalls ban those who try too often.
 const LOGIN_PAUSE: Duration = Duration::from_secs(10);
 /// The most stand-ins that are tried: no swarm should have more managers.
@@ -79,6 +83,12 @@ struct Choice {
     moves: u64,
     /// What the manager in use has said.
     swarm: Option<SwarmInfo>,
+    /// Whether the command has told the context's host to enter a swarm.
+    has_entered_swarm: bool,
+    /// Whether that host answers for its containers while another stands in; none until it is asked.
+    has_own_containers: Option<bool>,
+    /// Whether the last exec instance was made in one of those.
+    is_exec_on_own_host: bool,
 }
 
 impl SshManagers {
@@ -101,7 +111,8 @@ impl SshManagers {
             last_failure: Mutex::default(),
         };
         let mut hosts = vec![host(own_id, context.host.clone(), own.clone())];
-        for (id, place) in nodes.iter().filter(|(_, place)| *place != destination).take(STAND_INS_MAX) {
+        let stand_ins = if context.is_unverified { 0 } else { STAND_INS_MAX };
+        for (id, place) in nodes.iter().filter(|(_, place)| *place != destination).take(stand_ins) {
             let address = format!("ssh://{place}");
             let endpoint = Endpoint::parse(&address, &TlsMaterial::default()).ok()?.without_questions();
             hosts.push(host(id, address, Connections::new(endpoint)));
@@ -112,7 +123,8 @@ impl SshManagers {
                 hosts.iter().position(|host| context.managers.contains(&host.node_id)).unwrap_or(OWN)
             }
         };
-        (hosts.len() > 1).then(|| Self {
+        let has_work = hosts.len() > 1 || (context.is_unverified && scope == Scope::Swarm);
+        has_work.then(|| Self {
             context: name.to_owned(),
             swarm_id: context.swarm_id.clone(),
             scope,
@@ -133,8 +145,20 @@ impl SshManagers {
         self.state.lock().moves
     }
 
-    pub(crate) fn swarm(&self) -> Option<SwarmInfo> {
-        self.state.lock().swarm.clone()
+    pub(crate) fn own_node_id(&self) -> &str {
+        &self.hosts[OWN].node_id
+    }
+
+    /// Notes in the context what this command has learned of its swarm.
+    pub(crate) fn update(&self, context: &mut Context) {
+        let state = self.state.lock();
+        if state.has_entered_swarm {
+            context.forget_swarm();
+        } else if let Some(swarm) = state.swarm.clone() {
+            (context.swarm_id, context.is_unverified) = (swarm.cluster.unwrap_or_default().id, false);
+            context.managers =
+                swarm.remote_managers.into_iter().flatten().map(|manager| manager.node_id).collect();
+        }
     }
 
     /// Whether the last search has found a host, so that another search may be worth its time.
@@ -151,23 +175,41 @@ impl SshManagers {
         let _turn = self.searching.lock().await;
         if !self.is_connected() {
             let found = match self.scope {
-                Scope::Host => self.reach_own_host().await,
+                Scope::Host => self.reach_own_host(OWN_HOST_WAIT).await,
                 Scope::Swarm => self.find_manager().await,
             };
             let mut state = self.state.lock();
             (state.is_found, state.is_in_doubt) = (found.is_ok(), false);
             found.map_err(|reason| Failure::Unreachable { host: self.hosts[OWN].address.clone(), reason })?;
         }
-        let current = self.state.lock().current;
-        if current != OWN && is_about_one_host(method, path) {
-            // Commands that take a container or a service then look for the service.
-            let own = &self.hosts[OWN].address;
-            return Err(Failure::daemon(
-                404,
-                format!("nothing of that name is in the swarm, and {own} cannot be asked for its own"),
-            ));
+        let (current, subject) = (self.state.lock().current, Subject::of(method, path));
+        self.state.lock().has_entered_swarm |= subject == Subject::NewSwarm;
+        let position = match subject {
+            _ if current == OWN => OWN,
+            Subject::Exec if self.state.lock().is_exec_on_own_host => OWN,
+            Subject::Exec | Subject::Swarm => current,
+            Subject::Host | Subject::NewSwarm => self.own_host_beside_stand_in().await?,
+        };
+        if path.ends_with("/exec") {
+            self.state.lock().is_exec_on_own_host = position == OWN;
         }
-        Ok(&self.hosts[current].connections)
+        Ok(&self.hosts[position].connections)
+    }
+
+    /// A name means a container before it means a service, so the host is asked as long as it lives.
+    async fn own_host_beside_stand_in(&self) -> Result<usize, Failure> {
+        if self.state.lock().has_own_containers.is_none() {
+            let answers = self.reach_own_host(HEAD_START).await.is_ok();
+            self.state.lock().has_own_containers = Some(answers);
+        }
+        if self.state.lock().has_own_containers == Some(true) {
+            return Ok(OWN);
+        }
+        let own = &self.hosts[OWN].address;
+        Err(Failure::daemon(
+            404,
+            format!("nothing of that name is in the swarm, and {own} cannot be asked for its containers"),
+        ))
     }
 
     fn is_connected(&self) -> bool {
@@ -176,13 +218,21 @@ impl SshManagers {
     }
 
     /// Waits for the context's host as long as ssh does, unless the managers know that it is gone.
-    async fn reach_own_host(&self) -> Result<(), String> {
+    async fn reach_own_host(&self, patience: Duration) -> Result<(), String> {
         let (own, name) = (&self.hosts[OWN], &self.context);
         let ask = |position: usize| async move {
-            sleep(HEAD_START).await;
+            sleep(patience).await;
             self.greet(position).await.ok().filter(|swarm| self.objection(position, swarm).is_none())?;
-            let node = self.hosts[position].get::<Node>(&format!("/nodes/{}", own.node_id)).await.ok()?;
-            node.is_none_or(|node| node.status.state == "down").then_some(position)
+            let path = format!("/nodes/{}", own.node_id);
+            while self.hosts[position]
+                .get::<Node>(&path)
+                .await
+                .ok()?
+                .is_some_and(|node| node.status.state != "down")
+            {
+                sleep(POLL_PERIOD).await;
+            }
+            Some(position)
         };
         let asked = FuturesUnordered::from_iter((OWN + 1..self.hosts.len()).map(ask));
         let mut witnesses = asked.filter_map(std::future::ready);
@@ -194,7 +244,7 @@ impl SshManagers {
             Some(witness) = witnesses.next() => ("it does not answer, and its node is down or removed".to_owned(), witness),
         };
         Err(format!(
-            "{reason}\nThis command is about that host alone. Name a host with --host, or change that of the context:\n  \
+            "{reason}\nThis command is about that host alone. Name it or another with --host, or change that of the context:\n  \
              skep context update {name} --docker host={}",
             self.hosts[other].address
         ))
@@ -229,6 +279,9 @@ impl SshManagers {
             self.choose(position, None, &reasons[first]);
             return Ok(());
         }
+        if self.hosts.len() == 1 {
+            return Err(reasons.concat());
+        }
         let advice = format!(
             "\nTo use another host or swarm: skep context update {} --docker host=ssh://HOST",
             self.context
@@ -251,7 +304,11 @@ impl SshManagers {
             // A host that has left the swarm must not get its deployments, nor begin a new one for them.
             let is_own_node = position == OWN
                 && (swarm.node_id == self.hosts[OWN].node_id || swarm.local_node_state == "locked");
-            return if is_own_node { Verdict::LastResort(objection) } else { Verdict::Useless(objection) };
+            return if is_own_node || self.hosts.len() == 1 {
+                Verdict::LastResort(objection)
+            } else {
+                Verdict::Useless(objection)
+            };
         }
         if swarm.managers > 1
             && self.hosts[position].get::<Node>(&format!("/nodes/{}", swarm.node_id)).await.is_err()
@@ -326,17 +383,31 @@ impl SshHost {
     }
 }
 
-/// Whether a call names a container, or changes something else that each host has for itself. The path begins with the API's version.
-fn is_about_one_host(method: &Method, path: &str) -> bool {
-    let mut parts = path.split(['/', '?']).skip(2);
-    match (parts.next().unwrap_or_default(), parts.next().unwrap_or_default()) {
-        ("containers", _)
-        | ("swarm", "init" | "join" | "leave" | "unlock" | "restore")
-        | ("build", "prune") => true,
-        // A deployment pulls images.
-        ("images", "create") => false,
-        ("volumes" | "images" | "networks" | "system" | "commit", _) => !method.is_safe(),
-        _ => false,
+/// What a call is about.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Subject {
+    Swarm,
+    /// It names a container, or changes something else that each host has for itself.
+    Host,
+    /// It makes the host enter a swarm.
+    NewSwarm,
+    /// An exec instance, which only the daemon that has made it knows.
+    Exec,
+}
+
+impl Subject {
+    /// The path begins with the API's version.
+    fn of(method: &Method, path: &str) -> Self {
+        let mut parts = path.split(['/', '?']).skip(2);
+        match (parts.next().unwrap_or_default(), parts.next().unwrap_or_default()) {
+            ("swarm", "init" | "join" | "restore") => Self::NewSwarm,
+            ("exec", _) => Self::Exec,
+            ("containers", _) | ("swarm", "leave" | "unlock") | ("build", "prune") => Self::Host,
+            // A deployment pulls images.
+            ("images", "create") => Self::Swarm,
+            ("volumes" | "images" | "networks" | "system" | "commit", _) if !method.is_safe() => Self::Host,
+            _ => Self::Swarm,
+        }
     }
 }
 

@@ -90,3 +90,29 @@ fn a_context_that_was_pointed_elsewhere_does_not_fall_back_on_its_former_swarm()
             .is_none()
     );
 }
+
+#[tokio::test]
+async fn a_host_that_is_no_manager_still_answers_for_its_containers() {
+    let (managers, _sockets) = with_hosts(&context(&["b"]), Scope::Swarm, ["other", "ours", "silent"]);
+    for (path, position) in
+        [("containers/db/exec", OWN), ("exec/1/start", OWN), ("tasks/1/exec", 1), ("exec/2/start", 1)]
+    {
+        let chosen = managers.route(&Method::POST, &format!("/v1/{path}")).await.unwrap();
+        assert!(std::ptr::eq(chosen, &managers.hosts[position].connections), "{path}");
+    }
+}
+
+#[tokio::test]
+async fn after_a_new_swarm_on_its_host_a_context_has_no_stand_in_until_it_knows_that_swarm() {
+    let mut context = context(&["b"]);
+    for (scope, own, path) in [
+        (Scope::Host, "new", "swarm/init"),
+        (Scope::Swarm, "off", "services"),
+        (Scope::Swarm, "new", "services"),
+    ] {
+        let (managers, _sockets) = with_hosts(&context, scope, [own, "ours", "ours"]);
+        assert_eq!(managers.route(&Method::POST, &format!("/v1/{path}")).await.is_ok(), own == "new");
+        managers.update(&mut context);
+    }
+    assert_eq!((context.swarm_id.as_str(), context.is_unverified), ("new", false));
+}

@@ -70,6 +70,12 @@ impl Client {
         self.ssh_managers.as_ref().and_then(|managers| managers.stand_in()).unwrap_or(self.host())
     }
 
+    /// The node of the context's host, if another manager stands in for that.
+    pub fn replaced_node_id(&self) -> Option<&str> {
+        let managers = self.ssh_managers.as_ref()?;
+        managers.stand_in().and(Some(managers.own_node_id()))
+    }
+
     /// How often it has left a manager for another.
     pub fn moves(&self) -> u64 {
         self.ssh_managers.as_ref().map_or_else(|| self.connections.moves(), |managers| managers.moves())

@@ -30,6 +30,9 @@ pub struct Context {
     /// The managers as the swarm last named them: their node ids, or with a user's key their addresses.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub managers: Vec<String>,
+    /// Whether the user may have meant another swarm since then. No node stands in until the host has said which one it manages.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unverified: bool,
 }
 
 impl Context {
@@ -38,6 +41,12 @@ impl Context {
         let description = "Current SKEP_HOST based configuration".to_owned();
         let host = host.unwrap_or_else(|| DEFAULT_HOST.to_owned());
         Self { description, host, ..Self::default() }
+    }
+
+    /// After a change of its host, or of that host's swarm.
+    pub fn forget_swarm(&mut self) {
+        (self.swarm_id, self.managers) = Default::default();
+        self.is_unverified = !self.nodes.is_empty();
     }
 
     /// Makes sure that the address can be used.

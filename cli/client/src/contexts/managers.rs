@@ -31,10 +31,8 @@ impl Client {
         let mut context = contexts.get(name)?.clone();
         if let Some(me) = self.connections.endpoint.managers().and_then(|managers| managers.me()) {
             context.managers = me.managers;
-        } else if let Some(swarm) = self.ssh_managers.as_ref().and_then(|managers| managers.swarm()) {
-            context.swarm_id = swarm.cluster.unwrap_or_default().id;
-            context.managers =
-                swarm.remote_managers.into_iter().flatten().map(|manager| manager.node_id).collect();
+        } else if let Some(managers) = &self.ssh_managers {
+            managers.update(&mut context);
         }
         if context.host != self.host() || context == *contexts.get(name)? {
             return Ok(());

@@ -47,8 +47,7 @@ impl EndpointFlag {
         context.host = host.filter(|host| !host.is_empty()).ok_or_else(|| {
             Failure::Invalid("--docker: the address is missing: add host=ADDRESS".to_owned())
         })?;
-        // The host may be in another swarm by now.
-        (context.swarm_id, context.managers) = Default::default();
+        context.forget_swarm();
         context.tls = TlsMaterial::of_files(ca.as_deref(), cert.as_deref(), key.as_deref())?;
         context.check()
     }

@@ -7,13 +7,7 @@ use skep_rest::{Info, Node, NodeSpec};
 pub(super) async fn resolve(client: &Client, name: &str) -> Result<String, Failure> {
     if name == "self" {
         let id = client.get::<Info>("/info").await?.swarm.node_id;
-        if client.host_in_use() != client.host() {
-            return Err(Failure::Invalid(format!(
-                "another manager stands in for {}: name the node",
-                client.host()
-            )));
-        }
-        return Ok(id);
+        return Ok(client.replaced_node_id().map_or(id, str::to_owned));
     }
     let node: Node = client.get(&format!("/nodes/{}", Query::segment(name))).await?;
     Ok(node.id)

@@ -9,7 +9,7 @@ use skep_client::contexts::ChosenBy;
 use skep_client::{Client, Failure};
 use skep_model::StackSpec;
 use skep_model::units::parse_duration;
-use skep_rest::{Info, StackDeploy, StackDeployed, StackOrigin, StackTicket};
+use skep_rest::{Info, Node, StackDeploy, StackDeployed, StackOrigin, StackTicket};
 
 use super::deployment::{Deployment, ResolveImage};
 use super::failover::Recreations;
@@ -265,8 +265,7 @@ async fn request_for(
     recreate.extend(deployment.selection.recreate.iter().cloned());
     let Deployment { ref release, prune, with_registry_auth, .. } = *deployment;
     let origin = if deployment.has_home {
-        let node_id = client.get::<Info>("/info").await?.swarm.node_id;
-        Some(StackOrigin { node_id, local: client.is_local() })
+        Some(StackOrigin { node_id: origin_node(client).await?, local: client.is_local() })
     } else {
         None
     };
@@ -281,6 +280,16 @@ async fn request_for(
         recreate,
         ..StackDeploy::new(spec, prune)
     })
+}
+
+/// The node that a new project is to live on. A manager that stands in for it takes that part only while it is not ready.
+async fn origin_node(client: &Client) -> Result<String, Failure> {
+    if let Some(id) = client.replaced_node_id()
+        && client.get::<Node>(&format!("/nodes/{id}")).await.is_ok_and(|node| node.status.state == "ready")
+    {
+        return Ok(id.to_owned());
+    }
+    Ok(client.get::<Info>("/info").await?.swarm.node_id)
 }
 
 fn report(done: &StackDeployed, left_out: &[String]) -> Result<(), Failure> {

@@ -45,7 +45,7 @@ impl Reach {
             let by_hand = format!("\"{fix}\" on each manager");
             let over_ssh = client.host().starts_with("ssh://");
             let command = if over_ssh { "\"skep node add --allow-clients CLIENTS\"" } else { &by_hand };
-            obstacles.push(format!("on {place}, {failed}. To let its holder in, run {command}, with their address or subnet for CLIENTS."));
+            obstacles.push(format!("on {place}, {failed}. If its holder is not let in yet, run {command}, with their address or subnet for CLIENTS."));
         } else if !silent.is_empty() && silent.len() == addresses.len() {
             obstacles.push(format!(
                 "this computer cannot connect to {}. Open that TCP port to the holder, also in your provider's firewall, or name other \

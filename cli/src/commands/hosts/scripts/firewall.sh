@@ -2,16 +2,22 @@
 lock
 if [ "$firewall" = ufw ]; then
   rules=$(ufw show added)
-  # allow SOURCE PORTS PROTOCOL COMMENT. ufw would replace a rule that differs only in its action.
+  # allow PEER PORTS PROTOCOL. ufw would replace a rule that differs only in its action.
   allow() {
-    rule="from ${1%/32} to any port $(echo $2 | tr ' ' ,) proto $3"
-    case $rules in *" $rule"*) ;; *) quietly ufw allow $rule comment "$4" ;; esac
+    rule="from $1 to any port $(echo $2 | tr ' ' ,) proto $3"
+    case $rules in *" $rule"*) ;; *) quietly ufw allow $rule comment skep ;; esac
   }
   for peer in $peers; do
-    allow "$peer" "$tcp" tcp skep
-    allow "$peer" "$udp" udp skep
+    allow "$peer" "$tcp" tcp
+    allow "$peer" "$udp" udp
   done
-  for client in $clients; do allow "$client" "$port" tcp "skep clients $client"; done
+  for client in $clients; do
+    # Such a rule would be replaced, or come first.
+    if rule=$(printf '%s\n' "$rules" | grep -E "^ufw (deny|reject|limit) (from ${client%/32} to any port )?$port( |/tcp|\$)"); then
+      fail "port $port is not opened to $client, because of your rule: $rule"
+    fi
+    quietly ufw allow from "$client" to any port "$port" proto tcp comment "skep clients $client"
+  done
   for each in $web; do quietly ufw allow "$each/tcp" comment skep; done
 else
   # add INTERFACE OPTION... A reload would drop the rules that were added only for now, maybe that for ssh. A call takes one kind of option.

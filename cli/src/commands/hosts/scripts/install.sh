@@ -42,6 +42,10 @@ if ! systemctl cat skep >/dev/null 2>&1; then
   mv "$unit.new" "$unit"
 fi
 if [ -n "$service" ]; then pid=; fi
+of_unit=$(systemctl cat skep 2>/dev/null | sed -n 's/^ExecStart=\([^ ]*\).*/\1/p' | tail -n 1)
+if [ -n "$pid" ] && [ -n "$of_unit" ] && ! cmp -s "$program" "$of_unit"; then
+  fail "the unit skep runs $of_unit, which is another version than the daemon's $program: replace it, and run this command again"
+fi
 [ -z "$pid" ] || keep_settings
 quietly systemctl daemon-reload
 quietly systemctl enable skep

@@ -29,9 +29,7 @@ impl Access {
         if !host.has("root") {
             access.decide_user(host);
         }
-        if host.has("firewall") {
-            WEB_PORTS.into_iter().for_each(|port| access.decide_port(host, entry, port));
-        }
+        WEB_PORTS.into_iter().for_each(|port| access.decide_port(host, entry, port));
         access
     }
 
@@ -41,9 +39,9 @@ impl Access {
             self.notes.push(format!(
                 "{user} was removed from the group skep, and stays out. To undo that: usermod -aG skep {user}"
             ));
-            return;
+        } else {
+            self.admits_user = !host.has("grouped");
         }
-        self.admits_user = !host.has("grouped");
         self.record(host, user_record(host));
     }
 
@@ -52,7 +50,9 @@ impl Access {
         // Such a node was set up by hand, or by a version that kept no records.
         let has_unknown_past = entry == Entry::IsThere && host.has("unit") && !host.has("records");
         let is_unlisted = host.all("unlisted").any(|unlisted| unlisted.parse() == Ok(port));
-        if has_unknown_past || has_record(host, &record) {
+        if !host.has("firewall") {
+            // It is open now, so a firewall that closes it later is the operator's doing.
+        } else if has_unknown_past || has_record(host, &record) {
             if is_unlisted {
                 self.notes.push(format!("Port {port} stays closed, as it may have been closed on purpose."));
             }
@@ -76,7 +76,9 @@ impl Access {
 }
 
 pub(super) fn is_user_revoked(host: &Facts) -> bool {
-    !host.has("root") && !host.has("grouped") && has_record(host, &user_record(host))
+    !host.has("root")
+        && !host.has("grouped")
+        && (host.has("admitted-earlier") || has_record(host, &user_record(host)))
 }
 
 fn user_record(host: &Facts) -> String {

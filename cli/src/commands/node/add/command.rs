@@ -6,6 +6,7 @@ use skep_model::Subnet;
 
 use super::describe::describe;
 use super::plan::{Plan, Request};
+use super::selection::Selection;
 use super::target::Target;
 use super::{access, network, steps, trials};
 use crate::commands::doctor::Doctor;
@@ -47,12 +48,17 @@ impl Add {
         let binaries = self.binaries.find()?;
         let mut logins = Logins::default();
         let mut hosts = all_or_none(logins.reach(shells).await)?;
-        let stopped = Vec::from_iter(hosts.iter_mut().filter(|host| is_stopped_node(host)));
+        let (selection, mut stopped) = (Selection::of(client, self.name.as_deref()).await?, Vec::new());
+        for host in &mut hosts {
+            if selection.has_stopped_node(host).await {
+                stopped.push(host);
+            }
+        }
         let has_stopped_nodes = !stopped.is_empty();
         if has_stopped_nodes && !self.start_nodes(stopped).await? {
             return Ok(());
         }
-        match Box::pin(self.add(client, hosts, logins, binaries)).await {
+        match Box::pin(self.add(selection, hosts, logins, binaries)).await {
             Err(Failure::Invalid(text)) if has_stopped_nodes => {
                 Err(Failure::Invalid(text.replace("Nothing was", "Nothing else was")))
             }
@@ -62,12 +68,12 @@ impl Add {
 
     async fn add(
         &self,
-        client: &Client,
+        selection: Selection,
         mut hosts: Vec<Host>,
         mut logins: Logins,
         binaries: Binaries,
     ) -> Result<(), Failure> {
-        let mut target = Target::find(client, self.name.as_deref(), &mut hosts).await?;
+        let mut target = Target::find(selection, &mut hosts).await?;
         let named = hosts.len();
         let has_lost_host = target.nodes().iter().any(|node| node.status.state == "down");
         hosts.extend(target.other_hosts(&hosts, &mut logins).await?);
@@ -82,11 +88,11 @@ impl Add {
             network: self.advertise_addr.as_deref(),
             clients: &self.allow_clients,
         };
-        let plan = Plan::new(&request).map_err(|problems| refuse(&problems))?;
+        let mut plan = Plan::new(&request).map_err(|problems| refuse(&problems))?;
         if !self.consent.to(&describe(&plan, &request))? {
             return Ok(());
         }
-        trials::try_hosts(&plan, &mut hosts, &target).await?;
+        trials::try_hosts(&mut plan, &mut hosts, &target).await?;
         Box::pin(steps::carry_out(&plan, &hosts, &mut target)).await.map_err(|failure| match failure {
             Failure::OutputClosed => failure,
             _ => Failure::Invalid(format!("{failure}\nAfter fixing that, run the same command again.")),
@@ -131,10 +137,6 @@ impl Add {
         }))
         .await
     }
-}
-
-fn is_stopped_node(host: &Host) -> bool {
-    !host.facts.has("running") && ["keys", "program", "systemd"].into_iter().all(|key| host.facts.has(key))
 }
 
 fn all_or_none(reached: Vec<Result<Host, Failure>>) -> Result<Vec<Host>, Failure> {

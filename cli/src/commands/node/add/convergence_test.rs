@@ -81,10 +81,12 @@ fn three_hosts_end_alike_in_any_order_and_grouping() {
 }
 
 #[test]
-fn a_single_server_begins_to_encrypt_but_a_plain_swarm_stays_as_it_is() {
-    for (nodes, begins) in [(1, true), (2, false)] {
-        let (mut hosts, nodes): (Vec<_>, Vec<_>) =
+fn encryption_begins_with_the_first_public_path() {
+    for (nodes, first, begins) in [(1, "203.0.113.1", true), (2, "10.0.0.1", true), (2, "203.0.113.1", false)]
+    {
+        let (mut hosts, mut nodes): (Vec<_>, Vec<_>) =
             (1..=nodes).map(|number| member(number, "manager")).unzip();
+        nodes[0].status.addr = first.into();
         hosts.push(host(3, "source=203.0.113.3"));
         let plan = plan_for(&hosts, &Existing { nodes, ..Existing::default() }, |_| {}).unwrap();
         assert_eq!(plan.network.begins_to_encrypt, begins);

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! command.rs   the flags, and the order of things
+//! selection.rs which swarm the command line names
 //! target.rs    which swarm the hosts are for, and its context
 //! plan.rs      what happens on each host, without I/O. It asks:
 //!   checks.rs    why a host cannot be added
@@ -26,6 +27,7 @@ mod plan;
 #[cfg(test)]
 mod plan_test;
 mod roles;
+mod selection;
 mod steps;
 mod target;
 mod trials;

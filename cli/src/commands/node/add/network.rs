@@ -72,12 +72,19 @@ impl Network {
     }
 }
 
-/// Only while no traffic between nodes exists. Where it does, its operator may have chosen to leave it plain, and a port that is closed
-/// between those nodes would cut it off. `skep doctor` then advises encryption.
+/// Where public traffic is plain already, the operator may have chosen that. And a closed port would cut nodes off from each other, so
+/// all of their paths must be tried first. Otherwise `skep doctor` advises encryption.
 fn may_begin_to_encrypt(request: &Request<'_>, hosts: &[HostPlan]) -> bool {
+    if request.swarm.is_none() {
+        return true;
+    }
     let are_all_able = request.unseen().next().is_none() && request.hosts.iter().all(|host| host.has("tun"));
-    request.swarm.is_none()
-        || (request.nodes().len() == 1 && are_all_able && hosts.iter().any(HostPlan::is_new))
+    let was_private = !request.nodes().iter().flat_map(addresses).any(is_public);
+    let can_try_paths =
+        hosts.iter().zip(&request.hosts).all(|(plan, host)| plan.is_new() || host.has("tester"));
+    are_all_able
+        && hosts.iter().any(HostPlan::is_new)
+        && (request.nodes().len() == 1 || (was_private && can_try_paths))
 }
 
 fn is_public(address: Ipv4Addr) -> bool {

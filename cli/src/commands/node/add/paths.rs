@@ -49,6 +49,8 @@ pub(super) fn needed(plan: &Plan, hosts: &[&Facts], nodes: &[Node]) -> Vec<Path>
             }
             if receiver.is_new() && host.has("tester") {
                 udp.iter().for_each(|port| add(Protocol::Udp, *port));
+            } else if plan.network.begins_to_encrypt && host.has("tester") {
+                add(Protocol::Udp, plan.network.udp[1]);
             }
         }
         for node in nodes.iter().filter(|node| hosts.iter().all(|host| host.node_id() != node.id)) {

@@ -129,7 +129,8 @@ fn a_user_is_admitted_only_once() {
     let access =
         |lines: &str| Access::of(&Facts::new("a", format!("user=ann\n{lines}"), (0, 0)), Entry::IsThere);
     assert!(access("granted=user:bob").admits_user && !access("granted=user:ann").admits_user);
-    assert_eq!(access("grouped=").records, ["user:ann"]);
+    assert_eq!(access("grouped=").records, ["user:ann", "port:80", "port:443"]);
+    assert!(!access("admitted-earlier=").admits_user);
 }
 
 #[test]

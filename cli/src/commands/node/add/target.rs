@@ -1,10 +1,11 @@
 //! Which swarm hosts are added to, and its context.
 
-use skep_client::contexts::{CONTEXT_VARIABLE, ChosenBy, Context, Contexts, HOST_VARIABLE};
-use skep_client::{Client, Failure, Scope, Shell};
-use skep_rest::{Info, Node, Service, Swarm, SwarmInfo};
+use skep_client::contexts::{CONTEXT_VARIABLE, Context, Contexts, HOST_VARIABLE};
+use skep_client::{Client, Failure, Shell};
+use skep_rest::{Info, Node, Swarm, SwarmInfo};
 
 use super::plan::Existing;
+use super::selection::Selection;
 use crate::commands::hosts::{Host, Logins, refuse};
 use crate::output;
 
@@ -25,19 +26,16 @@ pub(super) struct Target {
 
 impl Target {
     /// If a host is to create the swarm, it becomes the first of `hosts`.
-    pub(super) async fn find(
-        client: &Client,
-        name: Option<&str>,
-        hosts: &mut [Host],
-    ) -> Result<Self, Failure> {
-        let contexts = Contexts::read()?;
-        let (chosen, context_name) = choose(client, name, &contexts).await?;
+    pub(super) async fn find(selection: Selection, hosts: &mut [Host]) -> Result<Self, Failure> {
+        let (Selection { chosen, context_name, context }, contexts) = (selection, Contexts::read()?);
         let Some(chosen) = chosen else { return Self::with_new_context(context_name, contexts, hosts).await };
-        let context = match &context_name {
-            Some(name) => contexts.get(name)?.clone(),
-            None => Context { host: chosen.host().to_owned(), ..Context::default() },
-        };
         let is_entrance = |host: &Host| host.shell.address() == chosen.host();
+        // Version 0.5.0 admitted the user to the context's host, and kept no record of that.
+        for host in hosts.iter_mut().filter(|host| is_entrance(host) && !host.facts.has("records")) {
+            if context.nodes.contains_key(host.facts.node_id()) && !context.is_unverified {
+                host.facts.add("admitted-earlier=");
+            }
+        }
         if let Some(at) = hosts.iter().position(|host| is_entrance(host) && !host.facts.is_in_swarm()) {
             hosts[..=at].rotate_right(1);
             let Some(name) = &context_name else {
@@ -62,7 +60,7 @@ impl Target {
             }
         }
         // The user may not be in the group skep yet.
-        let is_way_in = |host: &&Host| match chosen.can_fail_over() {
+        let is_way_in = |host: &&Host| match chosen.can_fail_over() && !context.is_unverified {
             true => context.nodes.contains_key(host.facts.node_id()),
             false => is_entrance(host),
         };
@@ -175,6 +173,7 @@ impl Target {
     pub(super) fn remember(&mut self, swarm_id: &str, node_id: &str, host: &Host) -> Result<(), Failure> {
         self.note_destination(node_id, &host.facts.destination);
         swarm_id.clone_into(&mut self.context.swarm_id);
+        self.context.is_unverified = false;
         let Some(name) = &self.context_name else { return Ok(()) };
         let mut contexts = Contexts::read()?;
         contexts.replace(name, self.context.clone());
@@ -189,60 +188,6 @@ impl Target {
 
 fn managed_swarm(host: &Host) -> Option<&SwarmInfo> {
     Some(&host.facts.info.as_ref()?.swarm).filter(|swarm| swarm.control_available)
-}
-
-/// The daemon that the user means, if any, and the name of its context.
-async fn choose(
-    client: &Client,
-    name: Option<&str>,
-    contexts: &Contexts,
-) -> Result<(Option<Client>, Option<String>), Failure> {
-    let current = match client.chosen_by() {
-        ChosenBy::Context(name) => Some(name.as_str()),
-        ChosenBy::Address | ChosenBy::Default => contexts.name_of(client.host()),
-    };
-    let Some(name) = name else {
-        let is_meant = current.is_some() || !client.is_local() || is_local_swarm_meant(client).await?;
-        return Ok((is_meant.then(|| client.clone()), current.map(str::to_owned)));
-    };
-    if current.is_none() && !client.is_local() {
-        return Err(Failure::Invalid(format!(
-            "--name chooses the swarm, but so does the address {}: use one",
-            client.host()
-        )));
-    }
-    let Ok(context) = contexts.get(name) else { return Ok((None, Some(name.to_owned()))) };
-    let named =
-        Client::of_context(name, context, false)?.with_other_managers(Scope::Swarm, output::warning)?;
-    Ok((Some(named), Some(name.to_owned())))
-}
-
-/// Servers do not join what is left on a laptop from trying `skep up`, unless the user names that daemon.
-async fn is_local_swarm_meant(client: &Client) -> Result<bool, Failure> {
-    let may_be_leftover = *client.chosen_by() == ChosenBy::Default && is_started_by_up();
-    let is_leftover = match client.get::<Info>("/info").await {
-        Err(Failure::NotRunning { .. }) => return Ok(false),
-        Err(Failure::Denied { .. }) if may_be_leftover => true,
-        Err(failure) => return Err(failure),
-        Ok(info) if info.swarm.local_node_state == "inactive" => return Ok(false),
-        Ok(info) => {
-            may_be_leftover
-                && info.swarm.nodes == 1
-                && client.get::<Vec<Service>>("/services").await?.is_empty()
-        }
-    };
-    if is_leftover {
-        output::warning(
-            "The swarm on this computer is left aside. To add the hosts to that one, use --context default.",
-        );
-    }
-    Ok(!is_leftover)
-}
-
-fn is_started_by_up() -> bool {
-    let pid = std::fs::read_to_string("/run/skep/skep.pid").unwrap_or_default();
-    let arguments = std::fs::read_to_string(format!("/proc/{}/cmdline", pid.trim())).unwrap_or_default();
-    arguments.split('\0').any(|argument| argument == "--background")
 }
 
 pub(super) async fn existing(manager: &Client) -> Result<Existing, Failure> {

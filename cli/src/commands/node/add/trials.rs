@@ -12,8 +12,8 @@ use crate::commands::hosts::{Host, Lines, refuse, scripts, together};
 const PATH_TRIALS: usize = 2;
 
 /// Leaves a program staged only where it is to be installed.
-pub(super) async fn try_hosts(plan: &Plan, hosts: &mut [Host], target: &Target) -> Result<(), Failure> {
-    let new = plan.hosts.iter().zip(&mut *hosts).filter(|(own, _)| own.is_new());
+pub(super) async fn try_hosts(plan: &mut Plan, hosts: &mut [Host], target: &Target) -> Result<(), Failure> {
+    let new = plan.hosts.iter_mut().zip(&mut *hosts).filter(|(own, _)| own.is_new());
     let outcome = match together(new.map(|(own, host)| try_host(own, host))).await {
         Ok(()) => try_paths(plan, hosts, target).await,
         Err(failure) => Err(refuse(&[failure.to_string()])),
@@ -30,13 +30,24 @@ fn staged(own: &HostPlan) -> (&'static str, &'static str) {
     ("staged", if own.upload.is_some() { "yes" } else { "" })
 }
 
-async fn try_host(own: &HostPlan, host: &mut Host) -> Result<(), Failure> {
-    if let Some(binary) = &own.upload {
-        let printed = host.stage(binary).await?;
-        host.say(&format!("trying the kernel with Skep {}", Lines(&printed).get("version")))?;
-        let judged = host.run(scripts::NETWORK, &[staged(own), ("manager", "")]).await?;
-        host.facts.add(&judged);
-    }
+async fn stage(own: &mut HostPlan, host: &mut Host) -> Result<(), Failure> {
+    let Some(binary) = &own.upload else { return Ok(()) };
+    let printed = match host.stage(binary).await {
+        // It keeps its own program anyway.
+        Err(failure) if host.facts.has("program") => {
+            own.upload = None;
+            return host.say(&format!("its paths and its firewall are not tried: {failure}"));
+        }
+        printed => printed?,
+    };
+    host.say(&format!("trying the kernel with Skep {}", Lines(&printed).get("version")))?;
+    let judged = host.run(scripts::NETWORK, &[staged(own), ("manager", "")]).await?;
+    host.facts.add(&judged);
+    Ok(())
+}
+
+async fn try_host(own: &mut HostPlan, host: &mut Host) -> Result<(), Failure> {
+    stage(own, host).await?;
     let tried = host.run(scripts::KERNEL, &[staged(own)]).await?;
     let missing: Vec<&str> = Lines(&tried).all("lacks").collect();
     if missing.is_empty() {
