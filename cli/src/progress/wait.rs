@@ -268,3 +268,29 @@ pub(crate) async fn gone(client: &Client, tasks: &Filters, timeout: Duration) ->
         tokio::time::sleep(POLL_PERIOD).await;
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use axum::routing::get;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_removal_ends_if_the_stack_is_deployed_again() {
+        let directory = tempfile::tempdir().unwrap();
+        let socket = directory.path().join("s");
+        let daemon = axum::Router::new()
+            .route(
+                "/{version}/tasks",
+                get(r#"[{"ServiceID": "new", "DesiredState": "running", "Status": {"State": "running"}}]"#),
+            )
+            .route("/{version}/services/new", get(r#"{"Spec": {"Name": "web"}}"#));
+        tokio::spawn(axum::serve(tokio::net::UnixListener::bind(&socket).unwrap(), daemon).into_future());
+        let client = Client::new(Some(&format!("unix://{}", socket.display())), false).unwrap();
+        let outcome = gone(&client, &Filters::default(), Duration::ZERO).await;
+        assert!(
+            matches!(&outcome, Err(Failure::TimedOut(text)) if text.contains("web has been deployed again")),
+            "{outcome:?}"
+        );
+    }
+}

@@ -17,6 +17,7 @@ use crate::commands::stack_services::of_stack;
 use crate::commands::up::{FOR_RUN_LABEL, Up};
 use crate::exit_code::not_run;
 use crate::output;
+use crate::progress::INTERRUPTED;
 
 /// Time between two looks at the task.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -26,8 +27,6 @@ const NODE_CHECK: Duration = Duration::from_secs(2);
 const END_REPORTED: Duration = Duration::from_secs(10);
 /// The exit code of an exec instance whose connection was lost. A command may have it too.
 const LOST: i32 = 255;
-/// The exit code after Ctrl-C, as in shells.
-const INTERRUPTED: u8 = 130;
 
 /// Run a one-off command in a new container of a service.
 #[derive(Debug, Args)]

@@ -112,11 +112,16 @@ impl Recovery {
 async fn warn_of_newer_data(client: &Client, target: &str) -> Result<(), Failure> {
     let repositories: Vec<BackupRepository> =
         client.get(Query::new("/backups").with("target", target).as_str()).await?;
+    for warning in newer_data(&swarm_volumes(client).await?, &repositories) {
+        output::warning(&warning);
+    }
+    Ok(())
+}
+
+fn newer_data(volumes: &[SwarmVolume], repositories: &[BackupRepository]) -> BTreeSet<String> {
     let id = |text: &str| text.parse::<DataId>().unwrap_or_default();
     let mut warnings = BTreeSet::new();
-    for SwarmVolume { name, hostname, data_id, .. } in
-        swarm_volumes(client).await?.iter().filter(|it| it.in_use)
-    {
+    for SwarmVolume { name, hostname, data_id, .. } in volumes.iter().filter(|it| it.in_use) {
         let backups = repositories.iter().filter(|it| it.volume == *name).flat_map(|it| &it.backups);
         let is_newer = |backup: &&Backup| id(&backup.data_id).supersedes(id(data_id));
         let Some(newest) = backups.filter(is_newer).max_by_key(|backup| backup.origin().1) else { continue };
@@ -129,8 +134,7 @@ async fn warn_of_newer_data(client: &Client, target: &str) -> Result<(), Failure
              data. If the node with the newer data is lost, run \"{command}\""
         ));
     }
-    warnings.iter().for_each(|warning| output::warning(warning));
-    Ok(())
+    warnings
 }
 
 /// Waits until each volume that has a backup, or a copy on this host, is back, or cannot be. `before` are those of the old swarm.
@@ -197,4 +201,22 @@ fn warn_of_missing(
     output::warning(&format!(
         "WARNING: volume {name} is not restored: {outcome}. See \"skep backup ls {name}\""
     ));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_backup_from_after_a_failover_is_newer_than_the_restored_state() {
+        let id = |history, branch| DataId { history, branch }.to_string();
+        let volumes = [SwarmVolume { data_id: id(7, 1), in_use: true, ..SwarmVolume::default() }];
+        for (data_id, warnings) in [(id(7, 2), 1), (id(7, 1), 0), (id(8, 2), 0)] {
+            let backups = vec![Backup { data_id, ..Backup::default() }];
+            assert_eq!(
+                newer_data(&volumes, &[BackupRepository { backups, ..BackupRepository::default() }]).len(),
+                warnings
+            );
+        }
+    }
 }

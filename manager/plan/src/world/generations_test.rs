@@ -227,3 +227,28 @@ fn a_copy_on_the_former_home_counts_once_the_volume_is_found_elsewhere() {
     assert_eq!((world.running(), world.group().node), (0, NodeId::new(3)));
     assert!(world.waits_for("lacks writes"));
 }
+
+#[test]
+fn a_copy_that_has_gone_during_a_failover_no_longer_counts_after_it() {
+    let mut world = World::copied(copies(1, false));
+    world.boots_with(4);
+    world.request(Request::Failover { to: None, force: false }).unwrap();
+    world.go_to(Some(VolumeStep::Promote));
+    world.connects(2, None);
+    world.order_ends("it has no such copy");
+    assert!(!world.volume_problems().contains("is behind its copy"));
+}
+
+#[test]
+fn the_copy_of_a_holder_counts_although_it_has_another_branch_of_the_volume() {
+    let mut world = World::copied(copies(1, false));
+    let mut volume = world.view().node(NodeId::new(1)).unwrap().volume("data").unwrap().clone();
+    volume.id.branch = 1;
+    world.change_node(2, |node| {
+        node.description.volumes.push("data".into());
+        node.description.data.as_mut().unwrap().volumes.push(volume);
+    });
+    world.connects(2, Some(generation(9)));
+    world.boots_with(5);
+    assert!(world.waits_for("lacks writes"));
+}

@@ -20,7 +20,8 @@ pub fn reported_copies(view: &View, node: &Node) -> Vec<Change> {
     let mut changes = Vec::new();
     for known in view.volume_groups() {
         let is_listed = known.all_copies().any(|copy| copy.node == node.id);
-        if (!is_listed && held(known.id).is_none()) || has_taken_over(node, known) {
+        let is_absence_expected = held(known.id).is_none() && (!is_listed || has_successor(node, known));
+        if is_absence_expected || has_taken_over(node, known) {
             continue;
         }
         let mut group = VolumeGroup::clone(known);
@@ -55,11 +56,28 @@ pub(super) fn add_unlisted_copies(view: &View, group: &mut VolumeGroup) {
 
 /// Whether the node has the group's volumes, or is about to. Its copy is used up for those.
 fn has_taken_over(node: &Node, group: &VolumeGroup) -> bool {
-    let has_successor =
-        |volume: &GroupVolume| node.volume(&volume.name).is_some_and(|it| it.id.supersedes(volume.data));
-    group.node == node.id
-        || group.active().is_some_and(|operation| operation.to == node.id)
-        || group.volumes.iter().any(has_successor)
+    group.node == node.id || group.active().is_some_and(|operation| operation.to == node.id)
+}
+
+/// Whether the node has used up a copy in an operation that a restored state does not know.
+fn has_successor(node: &Node, group: &VolumeGroup) -> bool {
+    group
+        .volumes
+        .iter()
+        .any(|volume| node.volume(&volume.name).is_some_and(|it| it.id.supersedes(volume.data)))
+}
+
+/// After a failover has failed: its destination may have reported meanwhile that it has no copy, which did not count then.
+pub(super) fn forget_absent_copy(view: &View, group: &mut VolumeGroup, holder: NodeId) {
+    let Some(node) = view.node(holder).filter(|node| node.knows_generations()) else { return };
+    let may_have_it =
+        node.held_copies().iter().any(|copy| copy.group == group.id || *copy == HeldCopy::UNLISTED);
+    if may_have_it || has_successor(node, group) {
+        return;
+    }
+    for record in group.copies.iter_mut().filter(|copy| copy.node == holder) {
+        correct(record, None, &[]);
+    }
 }
 
 /// Whether a copy that the managers did not know of may have the newest data of its group.

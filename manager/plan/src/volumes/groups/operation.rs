@@ -146,6 +146,12 @@ impl GroupPlan<'_> {
     }
 
     pub(super) fn end_operation(&mut self, error: String) {
+        if let Some(failover) = self.group.active().filter(|it| it.kind == OperationKind::Failover)
+            && !error.is_empty()
+        {
+            let holder = failover.to;
+            super::holders::forget_absent_copy(self.view, &mut self.group, holder);
+        }
         self.group.order = None;
         if let Some(operation) = &mut self.group.operation {
             (operation.ended_at, operation.error) = (self.now, error);
