@@ -79,6 +79,7 @@ impl Connections {
             && reason.contains(SOCKET_DENIED)
         {
             ssh.stop_sharing().await;
+            return Err(SendError::Unreachable(io::Error::other(reason)));
         }
         Err(SendError::Broken(reason))
     }

@@ -238,6 +238,7 @@ impl SshManagers {
         let mut witnesses = asked.filter_map(std::future::ready);
         let (reason, other) = tokio::select! {
             greeted = self.greet(OWN) => match greeted {
+                Ok(swarm) if self.is_in_other_swarm(&swarm) => ("it is no longer the node that this context knows, and may be in another swarm".to_owned(), OWN + 1),
                 Ok(_) => return Ok(()),
                 Err(reason) => (reason, OWN + 1),
             },
@@ -343,6 +344,15 @@ impl SshManagers {
                 Err(reason)
             }
         }
+    }
+
+    /// Of the context's own host. A worker does not name its swarm, but it has a new node id there.
+    fn is_in_other_swarm(&self, swarm: &SwarmInfo) -> bool {
+        let is_other = match &swarm.cluster {
+            Some(cluster) => cluster.id != self.swarm_id,
+            None => !swarm.node_id.is_empty() && swarm.node_id != self.hosts[OWN].node_id,
+        };
+        is_other && !self.swarm_id.is_empty()
     }
 
     /// Why the daemon cannot speak for the context's swarm.

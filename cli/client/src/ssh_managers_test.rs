@@ -71,9 +71,11 @@ async fn only_a_manager_of_the_same_swarm_stands_in() {
 
 #[tokio::test]
 async fn calls_about_a_host_never_reach_another() {
-    let (managers, _sockets) = with_hosts(&context(&["b"]), Scope::Host, ["silent", "ours", "ours"]);
-    let failure = managers.route(&Method::GET, "/v1/info").await.unwrap_err();
-    assert!(failure.to_string().contains("about that host alone"), "{failure}");
+    for own in ["silent", "other"] {
+        let (managers, _sockets) = with_hosts(&context(&["b"]), Scope::Host, [own, "ours", "ours"]);
+        let failure = managers.route(&Method::GET, "/v1/info").await.unwrap_err();
+        assert!(failure.to_string().contains("about that host alone"), "{failure}");
+    }
     let (managers, _sockets) = with_hosts(&context(&[]), Scope::Swarm, ["off", "ours", "ours"]);
     for path in ["/v1/volumes/prune?all=1", "/v1/containers/web/stop", "/v1/swarm/leave", "/v1/system/drain"]
     {
@@ -93,7 +95,7 @@ fn a_context_that_was_pointed_elsewhere_does_not_fall_back_on_its_former_swarm()
 
 #[tokio::test]
 async fn a_host_that_is_no_manager_still_answers_for_its_containers() {
-    let (managers, _sockets) = with_hosts(&context(&["b"]), Scope::Swarm, ["other", "ours", "silent"]);
+    let (managers, _sockets) = with_hosts(&context(&["b"]), Scope::Swarm, ["cut off", "ours", "silent"]);
     for (path, position) in
         [("containers/db/exec", OWN), ("exec/1/start", OWN), ("tasks/1/exec", 1), ("exec/2/start", 1)]
     {
@@ -106,12 +108,12 @@ async fn a_host_that_is_no_manager_still_answers_for_its_containers() {
 async fn after_a_new_swarm_on_its_host_a_context_has_no_stand_in_until_it_knows_that_swarm() {
     let mut context = context(&["b"]);
     for (scope, own, path) in [
-        (Scope::Host, "new", "swarm/init"),
+        (Scope::Host, "ours", "swarm/init"),
         (Scope::Swarm, "off", "services"),
         (Scope::Swarm, "new", "services"),
     ] {
         let (managers, _sockets) = with_hosts(&context, scope, [own, "ours", "ours"]);
-        assert_eq!(managers.route(&Method::POST, &format!("/v1/{path}")).await.is_ok(), own == "new");
+        assert_eq!(managers.route(&Method::POST, &format!("/v1/{path}")).await.is_ok(), own != "off");
         managers.update(&mut context);
     }
     assert_eq!((context.swarm_id.as_str(), context.is_unverified), ("new", false));

@@ -301,3 +301,16 @@ fn plain_traffic_between_public_addresses_is_named() {
         assert_eq!(fixes.concat().contains("swarm update --encrypt-networks"), is_named, "{addresses:?}");
     }
 }
+
+#[test]
+fn fewer_than_three_managers_are_reported_unless_one_is_the_best_choice() {
+    for (managers, nodes, warnings) in [(1, 2, 0), (2, 2, 1), (1, 3, 1), (2, 3, 1), (3, 4, 0)] {
+        let (store, mut changes) = (Store::default(), Vec::from_iter((1..=nodes).map(node)));
+        for change in &mut changes[..managers] {
+            let Change::Create(skep_model::Object::Node(node)) = change else { unreachable!() };
+            Arc::make_mut(node).spec.role = NodeRole::Manager;
+        }
+        store.apply(1, NOW, Transaction { changes }).unwrap();
+        assert_eq!(super::settings::findings(&store.view()).count(), warnings, "{managers} of {nodes}");
+    }
+}

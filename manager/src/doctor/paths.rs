@@ -140,7 +140,7 @@ fn finding(evidence: &Evidence<'_>, (from, to): Direction, both: bool, problem: 
             .cause(format!("UDP port {port} from {from_address} to {to_address} is blocked on the way, or by a firewall on {at_both}"))
             .fix(format!("allow incoming UDP port {port} on {at_both}{}", if both { String::new() } else { format!(" from {from_address}") })),
         PathProblem::ProbesDropped => warning("tunnel packets arrive, but the path cannot be measured".into())
-            .cause(format!("a firewall on {start} or {end} drops the probes inside the tunnel"))
+            .cause(format!("a firewall on {start} or {end} drops the probes inside the tunnel, unless the path has only just come back"))
             .fix(format!("there, allow incoming UDP port {} on the interface skep-vx", limits::PROBE_PORT)),
         PathProblem::Small { mtu, link_mtu } => {
             warning(format!("only packets of up to {mtu} bytes arrive, instead of {link_mtu}; containers have to use this smaller size"))

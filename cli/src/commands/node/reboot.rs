@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clap::{ArgGroup, Args};
-use skep_client::{Client, Failure};
-use skep_rest::{Node, Service, ServiceMode, SwarmVolume};
+use skep_client::{Client, Failure, Filters, Query};
+use skep_model::{MountKind, ServiceSpec};
+use skep_rest::{Node, Service, ServiceMode, SwarmVolume, Task};
 
 use super::resolve;
 use crate::commands::hosts::{
@@ -166,14 +167,31 @@ async fn outage_while_paused(client: &Client, node: &Node) -> Result<Option<Stri
     let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
     let held =
         volumes.into_iter().filter(|volume| volume.node_id == node.id && (volume.in_use || volume.host_path));
-    let services = BTreeSet::from_iter(held.map(|volume| volume.service).chain(stranded.into_keys()));
+    let mut services = BTreeSet::from_iter(held.map(|volume| volume.service).chain(stranded.into_keys()));
+    let filters = Filters::default().with("node", &node.id).with("desired-state", "running").json();
+    let tasks: Option<Vec<Task>> =
+        client.get(Query::new("/tasks").with_some("filters", filters.as_deref()).as_str()).await?;
+    for service in client.get::<Vec<Service>>("/services").await? {
+        if is_tied_to_host(&service) && tasks.iter().flatten().any(|task| task.service_id == service.id) {
+            services.insert(service.spec.name);
+        }
+    }
     if services.is_empty() {
         return Ok(None);
     }
     let (name, services) = (&node.description.hostname, Vec::from_iter(services).join(", "));
     Ok(Some(format!(
-        "{name} is paused, so {services} would not start again. First run \"skep node update --availability active {name}\"."
+        "{name} is paused, so {services} would not start there again. First run \"skep node update --availability active {name}\"."
     )))
+}
+
+/// Whether it is global, or mounts a path that other hosts may lack.
+fn is_tied_to_host(service: &Service) -> bool {
+    ServiceSpec::try_from(service.spec.clone()).is_ok_and(|spec| {
+        let container = &spec.task.container;
+        let mut paths = container.mounts.iter().filter(|mount| matches!(mount.kind, MountKind::Bind { .. }));
+        spec.mode.is_global() || paths.any(|mount| !container.has_copy_of(mount))
+    })
 }
 
 /// What the reboots would cost besides time.

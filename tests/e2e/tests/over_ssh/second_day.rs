@@ -51,6 +51,7 @@ fn hosts_are_added_one_at_a_time(site: &Site) {
     let said = add("host3 ann@host1").ok();
     assert!(said.contains("visitors cannot reach the routes on this host: ufw blocks 443/tcp"), "{said}");
     assert_eq!(site.nodes().matches("Reachable").count(), 3);
+    assert!(!site.laptop.run("skep node inspect host2").ok().contains("skep.promotable"));
 }
 
 fn a_pipeline_is_let_in(site: &Site) {

@@ -160,14 +160,16 @@ fn hosts_reboot_in_turn(site: &Site) {
     assert!(said.contains("host2: its daemon would not start again"), "{said}");
     let database = "--mount src=db,dst=/db --constraint node.hostname==host1 skep/whoami";
     site.laptop.run(&format!("skep service create --name db {database}")).ok();
+    site.laptop.run("skep service create --name agent --mode global skep/whoami").ok();
     let said = site
         .laptop
         .run("skep node update --availability pause host1; skep node reboot --force host1")
         .failed();
-    assert!(said.contains("host1 is paused, so db would not start again"), "{said}");
+    assert!(said.contains("host1 is paused, so agent, db would not start there again"), "{said}");
     site.laptop
         .run("skep node update --availability active host1; skep node update --availability pause host2")
         .ok();
+    site.laptop.run("skep service rm agent").ok();
     let nodes = site.nodes();
     let rebooted: &[Server] = if is_long() {
         let unit = site.servers[0].host.path("units/skep.service");

@@ -20,6 +20,7 @@ done
 # The image masks the unit that lets users log in after a boot.
 rm -f /run/nologin; ln -s /dev/null /etc/tmpfiles.d/systemd-nologin.conf
 systemctl enable --now ssh >/dev/null 2>&1";
+const HELLO: &str = "{name: hello, services: {web: {image: skep/whoami}}}";
 const PROJECT: [(&str, &str); 3] = [
     (
         "compose.yml",
@@ -52,9 +53,17 @@ pub(super) fn manages(site: &Site<'_>) -> Result<String> {
         run("rm bin/skep; SKEP_DOWNLOAD_URL=file://$PWD/files sh files/install.sh --prefix $PWD")?;
         run("cp lib/skep/skep-linux-amd64 new")?;
     }
-    run("echo >> new")?;
+    run("cp new old; echo >> new")?;
     PROJECT.iter().try_for_each(|(name, text)| fs::write(laptop.path("shop").join(name), text))?;
     let [with_ufw, with_sudo, plain] = [0, 1, 2].map(|index| &site.machines[index].name);
+
+    // One host begins as the README does.
+    run(&format!("ssh ann@{with_sudo} 'cat > skep; chmod +x skep' < old"))?;
+    run(&format!("echo '{HELLO}' | ssh ann@{with_sudo} sudo ./skep up -"))?;
+    let process = || site.machines[1].run("~ann/skep inspect -f '{{.State.Pid}}' $(~ann/skep ps -q)");
+    let before = process()?;
+    run(&format!("ssh ann@{with_sudo} sudo ./skep system install"))?;
+    ensure!(process()? == before, "the installation has restarted a container");
 
     run(&format!("skep node add ann@{with_sudo} root@{with_ufw} root@{plain}"))?;
     run("cd shop; skep up; skep route ca > ../ca.pem")?;

@@ -18,10 +18,13 @@ pub fn check_start_at_boot() -> Option<Finding> {
     if may_be_supervised || (has_systemd && Path::new(ENABLED).exists()) {
         return None;
     }
+    // sudo finds no program in a checkout.
+    let path = std::env::current_exe().ok().filter(|path| !path.starts_with("/usr") && path.exists());
+    let program = path.as_deref().unwrap_or(Path::new("skep")).display();
     let fix = if has_systemd {
-        "run \"sudo skep system install\" on that host; no container restarts for it"
+        format!("run \"sudo {program} system install\" on that host; no container restarts for it")
     } else {
-        "let the host's init system run \"skep daemon\""
+        "let the host's init system run \"skep daemon\"".to_owned()
     };
     let finding =
         Finding::warning(Check::Kernel, "the daemon and its containers will not start after a reboot");

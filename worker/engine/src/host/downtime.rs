@@ -192,7 +192,7 @@ impl SignOfLife {
     fn affected(&self) -> String {
         let named = Vec::from_iter(self.services.iter().take(SERVICES_NAMED).map(String::as_str)).join(", ");
         match self.services.len() {
-            0 => "it ran no service".into(),
+            0 => "it ran no service, unless one had only just started".into(),
             1..=SERVICES_NAMED => format!("that stopped its tasks of {named}"),
             _ => format!("that stopped its tasks of {named} and more"),
         }

@@ -39,6 +39,8 @@ find_tester() { if [ -n "$staged" ]; then tester=$new; else tester=$program; fi;
 
 # After find_daemon: the flags of the running daemon, one word a line, without those that "skep up" always gives.
 own_flags() { tr '\0' '\n' < "/proc/$pid/cmdline" | sed 1d | grep -vxE 'daemon|--background|--host|unix:///run/skep/skep.sock' || true; }
+# Likewise its variables that say where its data is, and how it reaches the internet.
+own_variables() { tr '\0' '\n' < "/proc/$pid/environ" | grep -iE '^(SKEP_(DATA_ROOT|LOG)|(HTTPS?|ALL|NO)_PROXY|SSL_CERT_(FILE|DIR))=' || true; }
 
 # After find_daemon: prints why the unit cannot take the place of the running daemon, if so.
 obstacle_to_unit() {
@@ -48,7 +50,8 @@ obstacle_to_unit() {
   if [ -n "$supervisor" ] && ! grep -qzx -e --background "/proc/$pid/cmdline"; then
     echo "its daemon belongs to $supervisor"
   elif [ -n "$flags" ]; then
-    echo "its daemon has flags of its own ($flags). Move them to /etc/skep/daemon.json, stop it with \"kill $pid\", which leaves" \
-      "its containers running, and run this command again"
+    names=$(own_variables | cut -d = -f 1 | paste -s -d ' ')
+    echo "its daemon has flags of its own ($(own_flags | paste -s -d ' ')). Move them to /etc/skep/daemon.json${names:+, and its variables ($names) to /etc/skep/environment}." \
+      "Then stop it with \"kill $pid\", which leaves its containers running, and run this command again"
   fi
 }

@@ -5,23 +5,19 @@ has_systemd || fail "this host has no systemd: let its init system run \"skep da
 obstacle=$(obstacle_to_unit)
 [ -z "$obstacle" ] || fail "Skep cannot become a service on this host: $obstacle"
 
-# Quotes each line for a unit, as systemd.syntax(7) describes.
-quoted() { sed 's/[\\"]/\\&/g; s/%/%%/g; s/.*/"&"/'; }
+inherited=/etc/systemd/system/skep.service.d/00-inherited.conf
 
-# The service must find the same data and the same way to the internet as the daemon that it replaces.
+# The service gets the variables and generic resources of the daemon that it replaces, quoted as in systemd.exec(5) and systemd.syntax(7).
 keep_settings() {
-  variables=$(tr '\0' '\n' < "/proc/$pid/environ" | grep -iE '^(SKEP_(DATA_ROOT|LOG)|(HTTPS?|ALL|NO)_PROXY|SSL_CERT_(FILE|DIR))=' | quoted)
-  flags=$(own_flags | quoted | sed 's/\$/$$/g' | paste -s -d ' ')
+  variables=$(own_variables | sed 's/[\\"$`]/\\&/g; s/=\(.*\)/="\1"/')
+  flags=$(own_flags | sed 's/[\\"]/\\&/g; s/[%$]/&&/g; s/.*/"&"/' | paste -s -d ' ')
   [ -n "$variables$flags" ] || return 0
-  mkdir -p /etc/systemd/system/skep.service.d
+  mkdir -p "${inherited%/*}" /etc/skep
   # The address of a proxy may hold a password.
-  umask 077
-  {
-    echo '[Service]'
-    [ -z "$variables" ] || printf '%s\n' "$variables" | sed 's/^/Environment=/'
-    [ -z "$flags" ] || printf 'ExecStart=\nExecStart=%s daemon %s\n' "$program" "$flags"
-  } > /etc/systemd/system/skep.service.d/00-inherited.conf
-  umask 022
+  (umask 077; printf '\n%s\n' "$variables" >> /etc/skep/environment)
+  # The unit of an older version does not read that file.
+  printf '[Service]\nEnvironmentFile=-/etc/skep/environment\n' > "$inherited"
+  [ -z "$flags" ] || printf 'ExecStart=\nExecStart=%s daemon %s\n' "${of_unit:-$program}" "$flags" >> "$inherited"
 }
 
 # Root must not run a program from a checkout or a home directory at each boot, and logins must find it.
@@ -36,6 +32,8 @@ getent group skep >/dev/null || quietly groupadd --system skep
 if [ -e "$program" ]; then rm -f "$new"; else mv "$new" "$program"; fi
 if ! systemctl cat skep >/dev/null 2>&1; then
   copy_into_path
+  # It is left from an installation that was removed.
+  rm -f "$inherited"
   mkdir -p "${unit%/*}" "${granted%/*}"
   touch "$granted"
   printf %s "$text" | sed "s|/usr/bin/skep|$program|g" > "$unit.new"

@@ -91,13 +91,12 @@ fn has_record(host: &Facts, record: &str) -> bool {
 
 /// Every manager lets in the clients that the user names. A new one also lets in those that all others still do.
 pub(super) fn admit_clients(request: &Request<'_>, hosts: &mut [HostPlan]) -> Result<(), String> {
-    let unseen_manager =
-        request.unseen().find(|node| node.manager_status.is_some() && node.status.state != "down");
+    let unseen_manager = request.unseen().find(|node| node.manager_status.is_some());
     if let Some(node) = unseen_manager
         && !request.clients.is_empty()
     {
         return Err(format!(
-            "--allow-clients: the host of the manager {} was not reached: name it",
+            "--allow-clients: the host of the manager {} was not reached: name it, or demote it if it is lost",
             node.description.hostname
         ));
     }

@@ -100,6 +100,12 @@ fn notes(request: &Request<'_>, own: &HostPlan, host: &Facts) -> Vec<String> {
     if own.is_manager() && !request.clients.is_empty() && !host.has("firewall") {
         notes.push("It has neither ufw nor firewalld, so --allow-clients changes nothing there.".into());
     }
+    if own.role == Role::Promoted {
+        notes.extend(
+            host.all("clients")
+                .map(|client| format!("Its firewall still lets {client} reach the managers' port.")),
+        );
+    }
     notes
 }
 

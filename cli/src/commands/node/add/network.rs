@@ -131,10 +131,10 @@ pub(super) fn kept_address(
     if network.is_none_or(|network| addresses_in(host, network).any(|own| own == address)) {
         return Ok(address);
     }
-    let (place, wanted) = (&host.destination, new_address(host, network, Entry::IsThere)?);
+    let wanted = new_address(host, network, Entry::IsThere)?;
     let remedy = if nodes == 1 {
         format!(
-            "run \"skep -H ssh://{place} swarm init --force-new-cluster --advertise-addr {wanted}\", which keeps its services"
+            "run \"sudo skep swarm init --force-new-cluster --advertise-addr {wanted}\" there, which keeps its services"
         )
     } else {
         "remove the node as in docs/several-hosts.md, and add it again".to_owned()
