@@ -267,6 +267,9 @@ impl Client {
             warn(&text);
         }
         if response.status().is_success() || response.status() == StatusCode::NOT_MODIFIED {
+            if let Some(managers) = &self.ssh_managers {
+                managers.note_success(&method, path);
+            }
             return Ok(response);
         }
         let failure = refused(response).await;

@@ -83,8 +83,8 @@ struct Choice {
     moves: u64,
     /// What the manager in use has said.
     swarm: Option<SwarmInfo>,
-    /// Whether the command has told the context's host to enter a swarm.
-    has_entered_swarm: bool,
+    /// Whether the command has begun a swarm on the context's host.
+    has_begun_swarm: bool,
     /// Whether that host answers for its containers while another stands in; none until it is asked.
     has_own_containers: Option<bool>,
     /// Whether the last exec instance was made in one of those.
@@ -92,7 +92,7 @@ struct Choice {
 }
 
 impl SshManagers {
-    /// None unless the context's host is one of several nodes that it knows: a user may have pointed it to another swarm.
+    /// None unless the context's host is one of the nodes that it knows: a user may have pointed it to another swarm.
     pub(crate) fn of(
         name: &str,
         context: &Context,
@@ -123,8 +123,7 @@ impl SshManagers {
                 hosts.iter().position(|host| context.managers.contains(&host.node_id)).unwrap_or(OWN)
             }
         };
-        let has_work = hosts.len() > 1 || (context.is_unverified && scope == Scope::Swarm);
-        has_work.then(|| Self {
+        Some(Self {
             context: name.to_owned(),
             swarm_id: context.swarm_id.clone(),
             scope,
@@ -152,7 +151,7 @@ impl SshManagers {
     /// Notes in the context what this command has learned of its swarm.
     pub(crate) fn update(&self, context: &mut Context) {
         let state = self.state.lock();
-        if state.has_entered_swarm {
+        if state.has_begun_swarm {
             context.forget_swarm();
         } else if let Some(swarm) = state.swarm.clone() {
             (context.swarm_id, context.is_unverified) = (swarm.cluster.unwrap_or_default().id, false);
@@ -170,6 +169,10 @@ impl SshManagers {
         self.state.lock().is_in_doubt = true;
     }
 
+    pub(crate) fn note_success(&self, method: &Method, path: &str) {
+        self.state.lock().has_begun_swarm |= Subject::of(method, path) == Subject::NewSwarm;
+    }
+
     /// Where this call is to be sent.
     pub(crate) async fn route(&self, method: &Method, path: &str) -> Result<&Connections, Failure> {
         let _turn = self.searching.lock().await;
@@ -183,7 +186,6 @@ impl SshManagers {
             found.map_err(|reason| Failure::Unreachable { host: self.hosts[OWN].address.clone(), reason })?;
         }
         let (current, subject) = (self.state.lock().current, Subject::of(method, path));
-        self.state.lock().has_entered_swarm |= subject == Subject::NewSwarm;
         let position = match subject {
             _ if current == OWN => OWN,
             Subject::Exec if self.state.lock().is_exec_on_own_host => OWN,
@@ -240,6 +242,7 @@ impl SshManagers {
             greeted = self.greet(OWN) => match greeted {
                 Ok(swarm) if self.is_in_other_swarm(&swarm) => ("it is no longer the node that this context knows, and may be in another swarm".to_owned(), OWN + 1),
                 Ok(_) => return Ok(()),
+                Err(reason) if self.hosts.len() == 1 => return Err(reason),
                 Err(reason) => (reason, OWN + 1),
             },
             Some(witness) = witnesses.next() => ("it does not answer, and its node is down or removed".to_owned(), witness),
@@ -247,7 +250,7 @@ impl SshManagers {
         Err(format!(
             "{reason}\nThis command is about that host alone. Name it or another with --host, or change that of the context:\n  \
              skep context update {name} --docker host={}",
-            self.hosts[other].address
+            self.hosts.get(other).unwrap_or(own).address
         ))
     }
 
@@ -280,13 +283,13 @@ impl SshManagers {
             self.choose(position, None, &reasons[first]);
             return Ok(());
         }
-        if self.hosts.len() == 1 {
-            return Err(reasons.concat());
-        }
         let advice = format!(
             "\nTo use another host or swarm: skep context update {} --docker host=ssh://HOST",
             self.context
         );
+        if self.hosts.len() == 1 {
+            return Err(reasons.concat() + &advice);
+        }
         let lines = self
             .hosts
             .iter()
@@ -305,7 +308,8 @@ impl SshManagers {
             // A host that has left the swarm must not get its deployments, nor begin a new one for them.
             let is_own_node = position == OWN
                 && (swarm.node_id == self.hosts[OWN].node_id || swarm.local_node_state == "locked");
-            return if is_own_node || self.hosts.len() == 1 {
+            let is_only_host = self.hosts.len() == 1 && !self.is_in_other_swarm(&swarm);
+            return if is_own_node || is_only_host {
                 Verdict::LastResort(objection)
             } else {
                 Verdict::Useless(objection)
@@ -399,7 +403,7 @@ enum Subject {
     Swarm,
     /// It names a container, or changes something else that each host has for itself.
     Host,
-    /// It makes the host enter a swarm.
+    /// It begins a swarm on the host.
     NewSwarm,
     /// An exec instance, which only the daemon that has made it knows.
     Exec,
@@ -410,9 +414,9 @@ impl Subject {
     fn of(method: &Method, path: &str) -> Self {
         let mut parts = path.split(['/', '?']).skip(2);
         match (parts.next().unwrap_or_default(), parts.next().unwrap_or_default()) {
-            ("swarm", "init" | "join" | "restore") => Self::NewSwarm,
+            ("swarm", "init" | "restore") => Self::NewSwarm,
             ("exec", _) => Self::Exec,
-            ("containers", _) | ("swarm", "leave" | "unlock") | ("build", "prune") => Self::Host,
+            ("containers", _) | ("swarm", "join" | "leave" | "unlock") | ("build", "prune") => Self::Host,
             // A deployment pulls images.
             ("images", "create") => Self::Swarm,
             ("volumes" | "images" | "networks" | "system" | "commit", _) if !method.is_safe() => Self::Host,

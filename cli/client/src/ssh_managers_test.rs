@@ -114,7 +114,19 @@ async fn after_a_new_swarm_on_its_host_a_context_has_no_stand_in_until_it_knows_
     ] {
         let (managers, _sockets) = with_hosts(&context, scope, [own, "ours", "ours"]);
         assert_eq!(managers.route(&Method::POST, &format!("/v1/{path}")).await.is_ok(), own != "off");
+        managers.note_success(&Method::POST, &format!("/v1/{path}"));
         managers.update(&mut context);
     }
     assert_eq!((context.swarm_id.as_str(), context.is_unverified), ("new", false));
+}
+
+#[tokio::test]
+async fn the_only_host_of_a_context_is_refused_in_another_swarm() {
+    let single = Context { nodes: [("a".into(), "a".into())].into(), ..context(&["a"]) };
+    for scope in [Scope::Host, Scope::Swarm] {
+        let (managers, _sockets) = with_hosts(&single, scope, ["other"; 3]);
+        assert!(
+            managers.route(&Method::GET, "/v1/info").await.unwrap_err().to_string().contains("another swarm")
+        );
+    }
 }

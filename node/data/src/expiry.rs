@@ -29,7 +29,8 @@ fn with_lost_writes(earlier: &[Snapshot], ancestry: &Ancestry) -> Vec<Snapshot> 
         let Some(generation) = generation_of(old) else { return false };
         // The volume has all that the restored backup had.
         let witness = restored.filter(|restored| old.time <= restored.time).unwrap_or(newest);
-        let is_ancestor = ancestry.lineage.includes(generation);
+        // Not `Lineage::includes`, which only guesses for the runs that it has forgotten.
+        let is_ancestor = ancestry.lineage.runs.iter().any(|last| last.includes(generation));
         ancestry.lineage.has_lost(generation) || (!is_ancestor && lacks(witness, generation))
     };
     earlier.iter().filter(is_lost).cloned().collect()
@@ -135,5 +136,17 @@ mod tests {
         assert_eq!(repository.snapshots().unwrap()[0].id, lost);
         assert_eq!(save((9, 4, 1), newest, Some(lost)).1, None);
         assert_eq!(repository.snapshots().unwrap().len(), 1);
+    }
+
+    #[test]
+    fn writes_stay_lost_when_the_lineage_has_forgotten_their_run() {
+        let lost = Generation { data: DataId { history: 7, branch: 0 }, run: 1, number: 2 };
+        let mut lineage = Lineage::default();
+        (2..100).for_each(|run| lineage.advance(lost.data, run));
+        let earlier = [Snapshot::GENERATION, Snapshot::LACKS].map(|tag| {
+            let (id, time, hostname, size_bytes, files) = Default::default();
+            Snapshot { id, time, hostname, tags: vec![format!("{tag}{}", lost.to_text())], size_bytes, files }
+        });
+        assert_eq!(with_lost_writes(&earlier, &Ancestry { lineage, restored_from: None }), earlier[..1]);
     }
 }

@@ -12,10 +12,13 @@ if [ "$firewall" = ufw ]; then
     allow "$peer" "$udp" udp
   done
   for client in $clients; do
-    # Such a rule would be replaced, or come first.
-    if rule=$(printf '%s\n' "$rules" | grep -E "^ufw (deny|reject|limit) (from ${client%/32} to any port )?$port( |/tcp|\$)"); then
-      fail "port $port is not opened to $client, because of your rule: $rule"
-    fi
+    # The first rule for this client and port decides.
+    first=$(printf '%s\n' "$rules" | grep -E "^ufw [a-z]+ (from ${client%/32} to any port )?$port( |/tcp|\$)" | head -n 1)
+    case $first in
+      '' | 'ufw allow '*) ;;
+      *) fail "port $port is not opened to $client, because of your rule \"$first\": delete it, or run there:" \
+        "ufw insert 1 allow from $client to any port $port proto tcp" ;;
+    esac
     quietly ufw allow from "$client" to any port "$port" proto tcp comment "skep clients $client"
   done
   for each in $web; do quietly ufw allow "$each/tcp" comment skep; done

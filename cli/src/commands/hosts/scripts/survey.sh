@@ -20,7 +20,9 @@ obstacle_to_unit | sed 's/^/custom=/'
 [ ! -e "$old" ] || echo "replaced=$old"
 [ -z "$pid" ] || [ -z "$digest" ] || echo "digest=$(sha256sum < "/proc/$pid/exe" | cut -d ' ' -f 1)"
 [ ! -e "$program" ] || ! is_packaged || echo packaged=
-[ ! -e /var/lib/skep/swarm.keys ] || echo keys=
+data_root=$(sed -n 's/.*"data-root"[[:space:]]*:[[:space:]]*"\([^"]*\)".*/\1/p; s/^SKEP_DATA_ROOT="\?\([^"]*\).*/\1/p' \
+  /etc/skep/daemon.json /etc/skep/environment 2>/dev/null | tail -n 1)
+[ ! -e "${data_root:-/var/lib/skep}/swarm.keys" ] || echo keys=
 
 if has ip; then
   ip -4 -o address show up | while read -r _ link _ address _; do echo "address=$link ${address%/*}"; done

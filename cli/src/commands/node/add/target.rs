@@ -61,7 +61,7 @@ impl Target {
         }
         // The user may not be in the group skep yet.
         let is_way_in = |host: &&Host| match chosen.can_fail_over() && !context.is_unverified {
-            true => context.nodes.contains_key(host.facts.node_id()),
+            true => manages_swarm_of(host, &context),
             false => is_entrance(host),
         };
         let as_root = hosts.iter().filter(|host| managed_swarm(host).is_some()).find(is_way_in);
@@ -184,6 +184,16 @@ impl Target {
     pub(super) fn users_client(&self) -> Result<Client, Failure> {
         self.chosen.clone().map_or_else(|| self.context.client(false), Ok)
     }
+}
+
+/// A context may still know nodes of an earlier swarm, so its id counts first.
+fn manages_swarm_of(host: &Host, context: &Context) -> bool {
+    if context.swarm_id.is_empty() {
+        return context.nodes.contains_key(host.facts.node_id());
+    }
+    managed_swarm(host)
+        .and_then(|swarm| swarm.cluster.as_ref())
+        .is_some_and(|cluster| cluster.id == context.swarm_id)
 }
 
 fn managed_swarm(host: &Host) -> Option<&SwarmInfo> {
