@@ -11,7 +11,8 @@ use skep_executor::fake::FakeExecutor;
 use skep_executor::fake_volumes::{FakeData, FakeDiskImage};
 use skep_manager::groups::Request;
 use skep_model::{
-    BackupPolicy, BackupTarget, Change, NodeId, NodeRole, ServiceMode, TaskError, Transaction, VolumePolicy,
+    BackupPolicy, BackupTarget, Change, NodeId, NodeRole, ServiceMode, TaskError, TaskState, Transaction,
+    VolumePolicy,
 };
 use skep_store::View;
 
@@ -161,13 +162,7 @@ impl Survivor {
         while self.world.events.elapsed() < end {
             self.repair_swarm().await;
             self.follow_advice(keeps).await;
-            let before = self.live_data();
-            tokio::time::sleep(LOOK).await;
-            // Other data on another host is no write.
-            let has_written = |(host, data): &(usize, FakeData)| {
-                before.as_ref().is_some_and(|(same, older)| host == same && data != older)
-            };
-            let Some((_, now)) = self.live_data().filter(has_written) else {
+            let Some(now) = self.written_data().await else {
                 written = None;
                 continue;
             };
@@ -188,6 +183,14 @@ impl Survivor {
         }
         let groups = view(&self.world).map(|view| Vec::from_iter(view.volume_groups().cloned()));
         Err(format!("the database does not run again with a copy: {:?}; {groups:?}", self.errors()))
+    }
+
+    /// The data a moment from now, if the database writes meanwhile. Other data on another host is no write.
+    async fn written_data(&self) -> Option<FakeData> {
+        let before = self.live_data();
+        tokio::time::sleep(LOOK).await;
+        let ((host, older), (same, data)) = (before?, self.live_data()?);
+        (host == same && data != older).then_some(data)
     }
 
     /// Removes the nodes that are gone, joins the hosts that are no members, and resumes the backups.
@@ -237,7 +240,15 @@ impl Survivor {
         });
         if problems.is_some_and(|all| all.iter().any(|problem| problem.failed.contains("is behind its copy")))
         {
-            ask(if keeps { Request::Keep } else { Request::Failover { to: None, force: true } }).await;
+            // Skep refuses a failover that drops the writes of a running task, and then advises to keep the volume.
+            let is_in_use = view.node_tasks(home).any(|task| task.status.state == TaskState::Running)
+                && self.written_data().await.is_some();
+            ask(if keeps || is_in_use {
+                Request::Keep
+            } else {
+                Request::Failover { to: None, force: false }
+            })
+            .await;
             return;
         }
         match (self.errors().first(), self.world.agents.of_node(home)) {

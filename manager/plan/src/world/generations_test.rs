@@ -252,3 +252,22 @@ fn the_copy_of_a_holder_counts_although_it_has_another_branch_of_the_volume() {
     world.boots_with(5);
     assert!(world.waits_for("lacks writes"));
 }
+
+#[test]
+fn a_restored_order_does_not_replace_a_copy_whose_holder_has_yet_to_report() {
+    let mut world = World::copied(copies(1, false));
+    world.change_node(3, |node| node.manager = Some(ManagerStatus::default()));
+    world.wait(MINUTE);
+    assert_eq!(world.duties_of(1).orders.len(), 1);
+    world.set_state(2, NodeState::Unknown);
+    assert_eq!(world.duties_of(1).orders, []);
+}
+
+#[test]
+fn the_operator_is_not_asked_again_about_an_earlier_state_of_an_overruled_copy() {
+    let mut world = World::copied(copies(1, false));
+    world.boots_with(3);
+    world.request(Request::Keep).unwrap();
+    world.connects(2, Some(generation(4)));
+    assert!(!world.volume_problems().contains("is behind its copy"));
+}

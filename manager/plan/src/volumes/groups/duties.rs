@@ -7,7 +7,7 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::holders::{behind_copy, expendable_up_to, judge_copies, unfit_for_backup};
+use super::holders::{expendable_up_to, judge_copies, newer_copy, unfit_for_backup};
 use super::members::{Members, tasks_using};
 use crate::release::version_after;
 use crate::volumes::task_data;
@@ -19,7 +19,7 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
     for group in view.volume_groups().filter(|group| group.nodes().any(|own| own == node)) {
         // The order may have been given before the node came back with an old disk.
         let orders = group.orders().filter(|order| match order.step {
-            VolumeStep::Copy => behind_copy(view, group).is_none(),
+            VolumeStep::Copy => newer_copy(view, group).is_none(),
             VolumeStep::Backup => unfit_for_backup(view, group).is_none(),
             _ => true,
         });

@@ -85,11 +85,16 @@ fn is_worth_listing(view: &View, group: &VolumeGroup, copy: &HeldCopy) -> bool {
     let may_be_newest = |held: &Generation| {
         held.is_known()
             && group.volumes.iter().any(|volume| held.data.is_or_supersedes(volume.data))
-            && !group.overruled.contains(held)
+            && !is_overruled(group, *held)
             && expendable_up_to(view, Some(group.node), *held).is_none()
     };
     copy.generations.iter().any(may_be_newest)
         && Members::of(view, group.node, group.names()).policy().copies > 0
+}
+
+/// Whether the operator has chosen to go on without this snapshot, or without a later one of its run.
+fn is_overruled(group: &VolumeGroup, held: Generation) -> bool {
+    group.overruled.iter().any(|overruled| overruled.includes(held))
 }
 
 fn correct(record: &mut VolumeCopy, held: Option<&HeldCopy>, volumes: &[GroupVolume]) {
@@ -120,7 +125,7 @@ pub(super) fn copies_ahead<'g>(view: &View, group: &'g VolumeGroup, name: &'g st
         held.is_known()
             && held.data.is_or_supersedes(volume.id)
             && !volume.lineage.includes(*held)
-            && !group.overruled.contains(held)
+            && !is_overruled(group, *held)
     };
     let counts = |copy: &&VolumeCopy| view.node(copy.node).is_some_and(|holder| binds(view, holder));
     group.copies_of(name).filter(|copy| copy.generations.iter().any(is_ahead)).filter(counts).collect()

@@ -9,7 +9,7 @@ use skep_model::{
 };
 
 use super::group_plan::GroupPlan;
-use super::holders::{behind_copy, newer_copy, unfit_for_backup};
+use super::holders::{newer_copy, unfit_for_backup};
 use super::members::{has_running_task, tasks_using};
 use super::planner::is_saved;
 
@@ -30,7 +30,7 @@ impl GroupPlan<'_> {
         for order in ended.into_iter().flatten() {
             self.note_end(&order, "");
         }
-        if behind_copy(self.view, &self.group).is_some() {
+        if newer_copy(self.view, &self.group).is_some() {
             self.drop_open_copies();
         }
         if let Some(reason) = unfit_for_backup(self.view, &self.group) {
