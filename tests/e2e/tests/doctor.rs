@@ -131,7 +131,8 @@ mod tests {
         assert!(refused.code == 1 && refused.out.contains("only a manager"), "{refused:?}");
 
         cluster.set_cut(2, true);
-        let lines = until_found(&cluster, 0, "managers", &["host2"]);
+        let lines = until_found(&cluster, 0, "managers", &["host2", "swarm"]);
+        assert!(lines[1].contains("only one manager"), "{lines:?}");
         assert!(lines[0].contains(&addresses[2].to_string()), "{lines:?}");
         // The disconnected host cannot ask any manager, and reports what it finds itself.
         let lines = until_found(&cluster, 2, "managers", &["host2"]);
