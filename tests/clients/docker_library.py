@@ -278,7 +278,7 @@ def configs(client):
 def service_with_everything(client):
     secret, config = client.secrets.get("key"), client.configs.get("site")
     client.services.create(
-        "busybox", command=["sh", "-c", "cat /run/secrets/key /site; echo; echo $A; exec sleep 1000"], name="web", env=["A=1"],
+        "busybox", command=["sh", "-c", "cat /run/secrets/key /site; echo ,$A; exec sleep 1000"], name="web", env=["A=1"],
         networks=["net"], mode=docker.types.ServiceMode("replicated", replicas=2), labels={"app": "web"},
         container_labels={"x": "y"}, secrets=[docker.types.SecretReference(secret.id, "key")],
         configs=[docker.types.ConfigReference(config.id, "site", filename="/site")],
@@ -303,7 +303,8 @@ def service_with_everything(client):
 def service_logs(client):
     service = client.services.get("web")
     logs = lambda: b"".join(service.logs(stdout=True))
-    until(lambda: logs().count(b"s3cretport = 80\n1\n") == 2, "the output of both tasks")
+    # Each task prints one line, since the lines of several tasks are merged by time.
+    until(lambda: logs() == b"s3cretport = 80,1\n" * 2, "the output of both tasks")
 
 
 @call
