@@ -136,7 +136,7 @@ async fn keep_session(
         let error = match managers.pick().await {
             Ok(manager) => {
                 current.set(Some(Arc::clone(&manager)));
-                session::run(shared, manager, tasks).await
+                stay_with(shared, manager, tasks).await
             }
             Err(error) => error,
         };
@@ -169,5 +169,19 @@ async fn keep_session(
             _ => backoff.next_wait(shared.env.random()),
         };
         shared.env.sleep(wait).await;
+    }
+}
+
+/// Runs sessions with one manager until it fails. A session that ends for this node's own sake is no reason to try another
+/// manager: that one may be down, and the node would miss its heartbeats while it waits.
+async fn stay_with(shared: &TaskContext, manager: Arc<dyn Manager>, tasks: &mut Tasks) -> SessionError {
+    loop {
+        let error = session::run(shared, Arc::clone(&manager), tasks).await;
+        if !matches!(error, SessionError::DescriptionChanged) {
+            return error;
+        }
+        tracing::info!(%error, "session ended");
+        shared.swarm.set(None);
+        shared.env.sleep(RECONNECT_FIRST).await;
     }
 }

@@ -234,6 +234,7 @@ async fn managers_hear_of_a_new_key_in_another_session() {
     let reported =
         tokio::time::timeout(Duration::from_secs(20), reported).await.expect("another session is opened");
     assert_eq!(reported, [None, Some(key)]);
+    assert_eq!(bench.script.picked.get(), 1, "it stays with its manager");
     assert_eq!(bench.executor.containers().len(), 1, "what runs goes on");
     bench.shutdown.cancel();
     agent.join().await.unwrap().unwrap();
