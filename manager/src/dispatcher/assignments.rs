@@ -92,8 +92,8 @@ pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<Se
     };
     let mut acknowledged = 0;
     let mut sent_at = None;
-    // Ignore checkups that were requested before this session.
-    let mut asked = checkups.asked().get_versioned().0;
+    // A checkup that is under way is sent too, because its answer may have been lost with the node's last session.
+    let mut asked = 0;
     let mut calls_sent = 0;
     // Read what has changed before the state, so that a change in between ends the wait below.
     while let Some(delta) = sessions.take_pending(node, session.id) {

@@ -374,6 +374,9 @@ async fn nodes_are_asked_how_they_are_and_the_silent_ones_are_named() {
     let asking = Arc::clone(&dispatcher);
     let asked = env.spawn("asking", async move { asking.doctor(false).await });
     let checkup = updates.next().await.unwrap().checkup.expect("it is asked");
+    let mut updates = dispatcher.session(NODE, arrival(&env)).await.unwrap();
+    let first = updates.next().await.unwrap();
+    assert_eq!(first.checkup.as_ref(), Some(&checkup), "a new session is asked again");
     let report = NodeReport { clock: env.now(), ..NodeReport::default() };
     let ends = Timestamp::from_nanos(u64::MAX);
     let session = first.session.id;

@@ -31,6 +31,15 @@ pub(crate) struct Checkups {
     turn: tokio::sync::Mutex<()>,
 }
 
+/// Ends a checkup also if its caller goes away. Otherwise each new session would be asked for it.
+struct WithdrawOnDrop<'a>(&'a Latest<Option<Checkup>>);
+
+impl Drop for WithdrawOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.set(None);
+    }
+}
+
 impl Default for Checkups {
     fn default() -> Self {
         Self {
@@ -60,10 +69,10 @@ impl Checkups {
         let id = env.random().number().max(1);
         self.answers.set(Answers { checkup: id, nodes: BTreeMap::new() });
         self.asked.set(Some(Checkup { id, ..checkup }));
+        let _withdrawal = WithdrawOnDrop(&self.asked);
         let all = self.answers.wait_for(|answers| nodes.iter().all(|node| answers.nodes.contains_key(node)));
         // Nodes that have not answered by then count as silent.
         let _ = env.timeout(limits::DOCTOR_DEADLINE, all).await;
-        self.asked.set(None);
         let mut answered = BTreeMap::new();
         self.answers.update(|answers| answered = std::mem::take(answers).nodes);
         answered
