@@ -12,6 +12,7 @@ fn one_server_grows_into_a_swarm_that_outlasts_it() {
     site.laptop.append("password", Server::PASSWORD);
     the_first_daemon_becomes_a_service(&site);
     hosts_are_added_one_at_a_time(&site);
+    a_manager_without_a_quorum_is_repaired(&site);
     a_pipeline_is_let_in(&site);
     the_first_host_is_lost(&site);
 }
@@ -52,6 +53,12 @@ fn hosts_are_added_one_at_a_time(site: &Site) {
     assert!(said.contains("visitors cannot reach the routes on this host: ufw blocks 443/tcp"), "{said}");
     assert_eq!(site.nodes().matches("Reachable").count(), 3);
     assert!(!site.laptop.run("skep node inspect host2").ok().contains("skep.promotable"));
+}
+
+fn a_manager_without_a_quorum_is_repaired(site: &Site) {
+    site.servers[0].run("systemctl stop skep; ufw --force reset; ufw allow 22/tcp; ufw --force enable").ok();
+    site.laptop.run("skep node add ann@host1 ann@host2 < password").ok();
+    assert_eq!(site.nodes().matches("Reachable").count(), 3);
 }
 
 fn a_pipeline_is_let_in(site: &Site) {

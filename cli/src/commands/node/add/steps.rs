@@ -140,7 +140,7 @@ async fn join(
     }
     if own.role == Role::WorkerByDefault {
         change_node(manager, &node_id(host).await?, |spec| {
-            drop(spec.labels.insert(PROMOTABLE.into(), "true".into()))
+            spec.labels.insert(PROMOTABLE.into(), "true".into());
         })
         .await?;
     }

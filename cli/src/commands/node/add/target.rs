@@ -1,5 +1,6 @@
 //! Which swarm hosts are added to, and its context.
 
+use futures::future::select_ok;
 use skep_client::contexts::{CONTEXT_VARIABLE, Context, Contexts, HOST_VARIABLE};
 use skep_client::{Client, Failure, Shell};
 use skep_rest::{Info, Node, Swarm, SwarmInfo};
@@ -64,15 +65,9 @@ impl Target {
             true => manages_swarm_of(host, &context),
             false => is_entrance(host),
         };
-        let as_root = hosts.iter().filter(|host| managed_swarm(host).is_some()).find(is_way_in);
-        let manager = as_root.map_or(&chosen, |host| &host.client).clone();
-        let mut target = Self {
-            swarm: Some(existing(&manager).await?),
-            manager,
-            context_name,
-            context,
-            chosen: Some(chosen),
-        };
+        let as_root = hosts.iter().filter(|host| managed_swarm(host).is_some()).filter(is_way_in);
+        let (manager, swarm) = first_with_quorum(as_root.collect(), &chosen).await?;
+        let mut target = Self { swarm: Some(swarm), manager, context_name, context, chosen: Some(chosen) };
         target.renew_destinations().await?;
         Ok(target)
     }
@@ -186,6 +181,19 @@ impl Target {
     }
 }
 
+/// A manager that the user has named may be the very one that needs a repair, so the context's other managers come next.
+async fn first_with_quorum(named: Vec<&Host>, chosen: &Client) -> Result<(Client, Existing), Failure> {
+    let ask = async |client: Client| existing(&client).await.map(|swarm| (client, swarm));
+    if named.is_empty() {
+        return ask(chosen.clone()).await;
+    }
+    match select_ok(named.iter().map(|host| Box::pin(ask(host.client.clone())))).await {
+        Ok((found, _)) => Ok(found),
+        Err(failure) if chosen.can_fail_over() => ask(chosen.clone()).await.or(Err(failure)),
+        Err(failure) => Err(failure),
+    }
+}
+
 /// A context may still know nodes of an earlier swarm, so its id counts first.
 fn manages_swarm_of(host: &Host, context: &Context) -> bool {
     if context.swarm_id.is_empty() {
@@ -204,7 +212,7 @@ pub(super) async fn existing(manager: &Client) -> Result<Existing, Failure> {
     let advice = |failure| {
         let place = manager.host();
         refuse(&[format!(
-            "The swarm at {place} cannot take new nodes: {failure}\nFor a new swarm, add --name CONTEXT."
+            "The swarm at {place} cannot take new nodes: {failure}\n\"skep doctor\" on its managers may tell why. For a new swarm, add --name CONTEXT."
         )])
     };
     let swarm: Swarm = manager.get("/swarm").await.map_err(advice)?;
