@@ -63,7 +63,7 @@ pub fn without_managers(
     } else {
         let first = Finding::fault(Check::Managers, format!("no manager answers, so only this node was checked: {reason}"))
             .cause("there is no leader, the managers are down, or this node cannot reach them")
-            .fix("run \"skep node ls\" and \"skep doctor\" on a manager; allow incoming TCP port 2377 on all managers");
+            .fix("run \"skep node ls\" and \"skep doctor\" on a manager; allow incoming TCP port 2377 on all managers; if all have new addresses, run \"skep swarm join\" here again");
         (first, "run \"skep doctor\" on a manager, which knows both sides")
     };
     let mut findings = vec![first];

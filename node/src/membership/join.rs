@@ -10,8 +10,9 @@ use skep_model::limits;
 use skep_rest::SwarmJoin;
 
 use super::enter::{description, enter_new, until_ready};
-use super::errors::{already_member, internal, invalid};
+use super::errors::{internal, invalid};
 use super::old_log::remove_raft;
+use super::rejoin::rejoin;
 use crate::keys::Secrets;
 use crate::member::address;
 use crate::member::record::Membership;
@@ -22,7 +23,7 @@ use crate::state::node::Node;
 pub(crate) async fn join(node: &Node, request: SwarmJoin) -> Result<(), HostError> {
     let _alone = node.state.changing.lock().await;
     if !matches!(node.state.get(), LocalNodeState::Inactive) {
-        return Err(already_member());
+        return rejoin(node, &request).await;
     }
     let data_path = address::data_path(&request.data_path_addr, &address::of_host()).map_err(invalid)?;
     if request.remote_addrs.is_empty() {
@@ -114,7 +115,7 @@ async fn addresses(request: &SwarmJoin, remote: &str) -> Result<(SocketAddr, Soc
     Ok((listen, (own, listen.port()).into()))
 }
 
-fn with_port(address: &str) -> String {
+pub(super) fn with_port(address: &str) -> String {
     if let Ok(ip) = address.parse::<IpAddr>() {
         return SocketAddr::new(ip, limits::CLUSTER_PORT_DEFAULT).to_string();
     }

@@ -11,6 +11,7 @@ pub(crate) mod old_log;
 mod readdress;
 pub(crate) mod reconcile;
 pub(crate) mod recover;
+mod rejoin;
 pub(crate) mod removed;
 pub(crate) mod restore;
 pub(crate) mod resume;

@@ -135,4 +135,20 @@ mod tests {
             if ran.code == 0 { Ok(()) } else { Err(ran.err) }
         });
     }
+
+    #[test]
+    fn a_worker_keeps_its_id_when_it_joins_its_only_manager_at_a_new_address() {
+        let mut cluster = Cluster::new(1, 1);
+        let nodes = skep(cluster.host(0), "node ls -q").ok();
+        let manager = cluster.host_mut(0);
+        manager.kill_everything();
+        let [a, b, c, _] = manager.namespaces().address().octets();
+        manager.namespaces_mut().move_to([a, b, c, 77].into());
+        manager.start();
+        until_shown(cluster.host(0), "node inspect self", &format!("{a}.{b}.{c}.77:2377"));
+        until_shown(cluster.host(1), "doctor", "swarm join");
+        cluster.join(1, "worker");
+        cluster.until_ready();
+        assert_eq!(skep(cluster.host(0), "node ls -q").ok(), nodes);
+    }
 }
