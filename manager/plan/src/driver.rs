@@ -6,70 +6,14 @@ use skep_model::Timestamp;
 use skep_runtime::{Backoff, Env, Latest};
 use skep_store::{ProposeError, StoreWriter, WriteError};
 
-use crate::allocator::Allocator;
-use crate::comeback::UnhealthyTasks;
 use crate::delays::Delays;
-use crate::enforcer::Enforcer;
-use crate::global::Global;
-use crate::history::StackHistory;
-use crate::jobs::Jobs;
-use crate::orphans::Orphans;
-use crate::readdress::Readdress;
-use crate::reaper::Reaper;
-use crate::rebalance::Rebalance;
-use crate::reconciler::ROUND_OBJECTS_MAX;
-use crate::reconciler::Reconciler;
-use crate::removed_services::RemovedServices;
-use crate::replicated::Replicated;
-use crate::restart::Restart;
-use crate::root_rotation::RootRotations;
+use crate::reconciler::{ROUND_OBJECTS_MAX, Reconciler};
 use crate::round::Round;
-use crate::runs::Schedules;
-use crate::scheduler::Scheduler;
-use crate::shared_network::SharedNetworks;
-use crate::steps::Steps;
-use crate::update::Updater;
-use crate::volumes::VolumeRecords;
-use crate::volumes::groups::VolumeGroups;
-use crate::{Handovers, Pruning, Recovery, ReleaseStates};
 
 /// Delay before the first retry after a failed write. Conflicts are retried at once.
 const RETRY_FIRST: Duration = Duration::from_millis(50);
 /// Longest delay between retries.
 const RETRY_LONGEST: Duration = Duration::from_secs(5);
-
-/// All planners, in the order in which one uses the decisions of the one before. A new service thus gets its
-/// tasks, and the tasks their nodes, in one round and one transaction.
-pub fn planners(leading_since: Timestamp) -> Vec<Box<dyn Reconciler>> {
-    vec![
-        Box::new(RemovedServices),
-        Box::new(ReleaseStates),
-        Box::new(VolumeRecords),
-        Box::new(VolumeGroups),
-        Box::new(Rebalance),
-        Box::new(Enforcer),
-        Box::new(Readdress),
-        Box::new(SharedNetworks),
-        Box::new(Replicated),
-        Box::new(Global),
-        Box::new(Schedules),
-        Box::new(Jobs),
-        Box::new(Steps),
-        Box::new(Updater { leading_since }),
-        Box::new(ReleaseStates),
-        Box::new(Recovery),
-        Box::new(UnhealthyTasks),
-        Box::new(Restart),
-        Box::new(Pruning),
-        Box::new(Allocator),
-        Box::new(Scheduler),
-        Box::new(Handovers { leading_since }),
-        Box::new(Orphans),
-        Box::new(StackHistory),
-        Box::new(Reaper),
-        Box::new(RootRotations),
-    ]
-}
 
 /// Waits for changes or for a planned time, runs all planners in turn, and writes the result as one
 /// transaction.

@@ -3,16 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use skep_model::{
-    Change, Kind, Node, Reservations, Service, ServiceId, ServiceMode, StopReason, Task, TaskState,
-    Timestamp, limits,
-};
+use skep_model::{Kind, Node, Reservations, ServiceId, StopReason, Task, TaskState, Timestamp, limits};
 use skep_store::View;
 
-use crate::new_task::{dismiss, replacement};
 use crate::node_matcher::NodeMatcher;
 use crate::reconciler::{Plan, Reconciler};
-use crate::release::version_after;
+use crate::replacement::evict;
 use crate::scheduler::FreeGenericResources;
 use crate::slots::takes_tasks;
 
@@ -122,7 +118,7 @@ fn enforce(view: &View, now: Timestamp, node: &Node, allowed: &mut PlacementCach
             Some(unmet) => unmet,
         };
         if let Some(service) = view.service(task.service).filter(|_| !crate::runs::has_begun(view, task)) {
-            plan.group(moved(view, now, service, task, &why));
+            plan.group(evict(view, now, service, task, &why));
         }
     }
 }
@@ -149,22 +145,6 @@ impl FreeResources {
         (self.nano_cpus, self.memory_bytes) = (nano_cpus, memory_bytes);
         Some(())
     }
-}
-
-/// Ends a task and, for a replicated service, creates its replacement. For global services and jobs, their
-/// own orchestrators decide whether there is one.
-pub(crate) fn moved(
-    view: &View,
-    now: Timestamp,
-    service: &Service,
-    task: &Arc<Task>,
-    why: &StopReason,
-) -> Vec<Change> {
-    let version = version_after(view, service, task);
-    let next = matches!(service.spec.mode, ServiceMode::Replicated { .. })
-        .then(|| replacement(view, now, service, task, version, now));
-    let next = next.map(|next| Change::Create(next.into()));
-    dismiss(task, TaskState::Shutdown, now, why).into_iter().chain(next).collect()
 }
 
 #[cfg(test)]

@@ -1,6 +1,8 @@
 //! Tests of the constraint enforcer.
 
-use skep_model::{Change, Node, NodeId, NodeState, ServiceSpec, StopReason, Task, TaskId, TaskState};
+use skep_model::{
+    Change, Node, NodeId, NodeState, ServiceMode, ServiceSpec, StopReason, Task, TaskId, TaskState,
+};
 
 use super::*;
 use crate::scheduler::fixture::{Fixture, WEB};

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Dismissal, Meta, Object, RestartHistory, Service, StopReason, Task, TaskId, TaskMessage,
-    TaskState, TaskStatus, Timestamp,
+    Change, Dismissal, Meta, Object, Service, StopReason, Task, TaskId, TaskMessage, TaskState, TaskStatus,
+    Timestamp,
 };
 use skep_store::View;
 
@@ -23,30 +23,6 @@ pub(crate) fn new_task(view: &View, now: Timestamp, service: &Service, slot_key:
             service.spec_version,
             slot_key.slot,
         )
-    }
-}
-
-/// A task that replaces `old` with this version of the spec. It starts at `not_before`, but not until `old`
-/// has ended.
-pub(crate) fn replacement(
-    view: &View,
-    now: Timestamp,
-    service: &Service,
-    old: &Task,
-    spec_version: u64,
-    not_before: Timestamp,
-) -> Task {
-    let slot_key = SlotKey::of(old);
-    let before = old.restarts.as_deref().filter(|_| old.spec_version == spec_version);
-    let attempts = before.map_or(0, |history| history.attempts);
-    let recent = before.map_or_else(Vec::new, |history| history.recent.clone());
-    let history = RestartHistory { attempts, recent, replaces: Some(old.id), not_before };
-    Task {
-        id: derive_id(view, now, service, slot_key, Some((old.id, spec_version))),
-        spec_version,
-        desired: TaskState::Ready,
-        restarts: Some(Box::new(history)),
-        ..new_task(view, now, service, slot_key)
     }
 }
 
@@ -74,7 +50,7 @@ pub(crate) fn dismiss(
 /// Derives an id that looks random from what the planner sees, because planners must not draw random numbers.
 /// The view's version and the time make it unique. If the id did exist, the store would refuse the
 /// transaction. `old` has the successor's spec version: one round may give a task a successor in each release.
-fn derive_id(
+pub(crate) fn derive_id(
     view: &View,
     now: Timestamp,
     service: &Service,

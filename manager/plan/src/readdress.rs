@@ -6,8 +6,8 @@ use std::net::Ipv4Addr;
 use skep_model::{Change, Kind, Network, NetworkId, Service, StopReason, Subnet, Timestamp};
 use skep_store::View;
 
-use crate::enforcer::moved;
 use crate::reconciler::{Plan, Reconciler};
+use crate::replacement::evict;
 
 /// Replaces the tasks, and drops the virtual addresses, whose address is outside their network's subnet because the
 /// network was moved, or is one at which a node is reached. The allocator and the scheduler then give new ones.
@@ -42,7 +42,7 @@ impl Reconciler for Readdress {
                     return plan;
                 }
                 if let Some(why) = task.networks.iter().find_map(|place| why(place.network, place.address)) {
-                    plan.group(moved(view, now, service, task, &why));
+                    plan.group(evict(view, now, service, task, &why));
                 }
             }
         }

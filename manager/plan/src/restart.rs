@@ -12,9 +12,10 @@ use skep_store::View;
 use crate::allocator::lacks_static_address;
 use crate::comeback::was_dependency_down;
 use crate::handover::{config_of, stays_for_now};
-use crate::new_task::{dismiss, goal, replacement};
+use crate::new_task::{dismiss, goal};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
 use crate::release::version_after;
+use crate::replacement::{Replacement, start_afresh};
 use crate::runs::runs_only_once;
 use crate::slots::{emptied_because, in_same_slot, is_stopped, may_run};
 use crate::volumes::stopping_writer;
@@ -50,8 +51,9 @@ impl Reconciler for Restart {
                 };
                 if let Some(service) = view.service(task.service).filter(moves) {
                     // The task is not to blame, so there is no delay and the restart does not count.
-                    let next = replacement(view, now, service, task, version_after(view, service, task), now);
-                    replace(task, next, &emptied_because(view, node), &mut plan);
+                    plan.group(
+                        Replacement::of(view, now, service, task).replace_now(&emptied_because(view, node)),
+                    );
                 }
             }
         }
@@ -173,44 +175,27 @@ fn restart(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, pla
         return;
     }
     if task.was_killed_with_host() {
-        let next = replacement(view, now, service, task, version_after(view, service, task), now);
-        replace(task, next, &StopReason::NodeRestarted, plan);
+        plan.group(Replacement::of(view, now, service, task).replace_now(&StopReason::NodeRestarted));
         return;
     }
     let version = version_after(view, service, task);
-    let specs =
-        view.task_spec(task).zip(view.release(service.id, version)).filter(|_| service.has_open_update());
-    if specs.is_some_and(|(own, next)| own.task.container != next.spec.task.container) {
+    let next = Replacement::of_version(view, now, service, task, version);
+    if service.has_open_update()
+        && let Some(old_spec) = view.task_spec(task)
+        && let Some(release) = view.release(service.id, version)
+        && old_spec.task.container != release.spec.task.container
+    {
         // Another release is not to blame for this end.
-        return replace(
-            task,
-            replacement(view, now, service, task, version, now),
-            &StopReason::OtherRelease,
-            plan,
-        );
+        plan.group(next.replace_now(&StopReason::OtherRelease));
+        return;
     }
     // A replacement that was rejected before its own delay was over must not make the next one start earlier.
-    let own = task.restarts.as_deref().map_or(Timestamp::NEVER, |history| history.not_before);
-    if waits_until(task, own, now, plan) {
+    let delayed_until = task.restarts.as_deref().map_or(Timestamp::NEVER, |history| history.not_before);
+    if waits_until(task, delayed_until, now, plan) {
         return;
     }
-    let not_before = task.status.at.max(own).plus(policy.delay);
-    let mut next = replacement(view, now, service, task, version, not_before);
-    count_attempt(view, &policy, task, &mut next);
-    replace(task, next, &StopReason::RestartPolicy, plan);
-}
-
-/// Notes in the replacement of `failed` that it uses an attempt, unless that could cost it one for another service's outage.
-pub(crate) fn count_attempt(view: &View, policy: &RestartPolicy, failed: &Task, next: &mut Task) {
-    if policy.attempts_max != 0 && was_dependency_down(view, failed, failed.status.at) {
-        return;
-    }
-    if let Some(history) = next.restarts.as_deref_mut() {
-        history.attempts = history.attempts.saturating_add(1);
-        history.recent.push(next.meta.created_at);
-        let kept = usize::try_from(policy.attempts_max).unwrap_or(usize::MAX).min(history.recent.len());
-        history.recent.drain(..history.recent.len() - kept);
-    }
+    let not_before = task.status.at.max(delayed_until).plus(policy.delay);
+    plan.group(next.not_before(not_before).using_attempt(&policy).replace_now(&StopReason::RestartPolicy));
 }
 
 /// Whether the task still waits for this time, which was set when it was created. If so, the planners run
@@ -220,11 +205,6 @@ fn waits_until(task: &Task, not_before: Timestamp, now: Timestamp, plan: &mut Pl
     let end = created.wait_end(not_before.since(created), now);
     end.into_iter().for_each(|end| plan.wake(end));
     end.is_some()
-}
-
-pub(crate) fn replace(task: &Arc<Task>, next: Task, why: &StopReason, plan: &mut Plan) {
-    let old = dismiss(task, TaskState::Shutdown, next.meta.created_at, why);
-    plan.group(old.into_iter().chain([Change::Create(next.into())]));
 }
 
 /// When the oldest restart leaves the policy's window, if the task waits for that: another restart is then allowed.
@@ -265,12 +245,7 @@ fn start(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan:
     let stopping = others.iter().filter(|old| !old.is_wanted() && may_run(view, old));
     match stopping.map(give_up).max().filter(|end| now < *end) {
         Some(end) => plan.wake(end),
-        None if lacks_static_address(view, task) => {
-            let again = replacement(view, now, service, task, task.spec_version, now);
-            let again = Task { desired: goal(service), restarts: task.restarts.clone(), ..again };
-            let removed = dismiss(task, TaskState::Remove, now, &StopReason::Surplus);
-            plan.group(removed.into_iter().chain([Change::Create(again.into())]));
-        }
+        None if lacks_static_address(view, task) => plan.group(start_afresh(view, now, service, task)),
         None => plan.group([Change::Update(Task { desired: goal(service), ..Task::clone(task) }.into())]),
     }
 }

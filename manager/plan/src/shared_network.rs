@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use skep_model::{Kind, Service, StopReason, Task, TaskId, TaskState, Timestamp};
 use skep_store::View;
 
-use crate::enforcer::moved;
 use crate::reconciler::{Plan, Reconciler};
+use crate::replacement::evict;
 use crate::scheduler::has_run;
 
 /// Replaces a task when the owner of its network namespace ends or is to stop: the namespace then loses its links. The
@@ -33,7 +33,7 @@ impl Reconciler for SharedNetworks {
         };
         for task in view.tasks_sharing_network().filter(|task| !has_owner(task)).take(plan.room()) {
             if let Some(service) = view.service(task.service) {
-                plan.group(moved(view, now, service, task, &StopReason::SharedNetworkStopped));
+                plan.group(evict(view, now, service, task, &StopReason::SharedNetworkStopped));
             }
         }
         plan

@@ -11,10 +11,10 @@ use skep_store::View;
 
 use super::dependencies::{dependencies_up_since, is_proven};
 use crate::handover::has_data;
-use crate::new_task::replacement;
 use crate::reconciler::{Plan, Reconciler};
-use crate::release::{stores_releases, version_after};
-use crate::restart::{count_attempt, replace, should_restart};
+use crate::release::stores_releases;
+use crate::replacement::Replacement;
+use crate::restart::should_restart;
 use crate::scheduler::has_run;
 use crate::update::is_left_unhealthy;
 
@@ -66,9 +66,8 @@ fn try_again(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, p
         return;
     };
     if plan.has_passed(task.status.at, allowed, now) && plan.has_passed(up_since, SETTLED, now) {
-        let mut next = replacement(view, now, service, task, version_after(view, service, task), now);
-        count_attempt(view, &policy, task, &mut next);
-        replace(task, next, &StopReason::StillUnhealthy, plan);
+        let next = Replacement::of(view, now, service, task).using_attempt(&policy);
+        plan.group(next.replace_now(&StopReason::StillUnhealthy));
     }
 }
 

@@ -9,7 +9,6 @@ use skep_model::{
 };
 use skep_store::{Scratch, View};
 
-use crate::new_task::{goal, replacement};
 use crate::scheduler::{SuitableNodes, fixed_ports};
 use crate::slots::may_run;
 use crate::volumes::user_of;
@@ -51,19 +50,6 @@ pub(crate) fn order_of_moves(view: &View, service: &Service) -> UpdateOrder {
         Some(_) => UpdateOrder::StopFirst,
         None => config_of(view, service).order,
     }
-}
-
-/// The task that is to take over from a running one.
-pub(crate) fn successor(
-    view: &View,
-    now: Timestamp,
-    service: &Service,
-    old: &Task,
-    version: u64,
-    order: UpdateOrder,
-) -> Task {
-    let desired = if order == UpdateOrder::StartFirst { goal(service) } else { TaskState::Ready };
-    Task { desired, ..replacement(view, now, service, old, version, now) }
 }
 
 /// How long a successor must run beside the old task. A program that crashes at its start is also running for a moment.

@@ -11,10 +11,11 @@ use skep_model::{
 use skep_store::View;
 
 use super::node::must_move;
-use super::rules::{blocks_successor, config_of, is_node_connecting, order_of_moves, proof_time, successor};
+use super::rules::{blocks_successor, config_of, is_node_connecting, order_of_moves, proof_time};
 use crate::new_task::{dismiss, goal};
 use crate::reconciler::Plan;
 use crate::release::{has_taken_over, is_halted, only_serving_release, version_after};
+use crate::replacement::Replacement;
 use crate::restart::gave_up;
 use crate::runs::has_begun;
 use crate::scheduler::{SuitableNodes, has_run};
@@ -164,7 +165,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         None
     }
 
-    fn begin(&mut self, old: &Task) {
+    fn begin(&mut self, old: &Arc<Task>) {
         let Self { view, now, service, .. } = *self;
         if self.moving >= self.parallelism || self.plan.is_full() {
             return;
@@ -172,8 +173,8 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         let version = version_after(view, service, old);
         if !in_same_slot(view, old).any(|other| other.is_wanted() && self.is_like(other, version)) {
             self.moving += 1;
-            let next = successor(view, now, service, old, version, order_of_moves(view, service));
-            self.plan.group([Change::Create(next.into())]);
+            let next = Replacement::of_version(view, now, service, old, version);
+            self.plan.group([next.in_order(order_of_moves(view, service)).create()]);
         }
     }
 

@@ -8,6 +8,7 @@ use skep_store::View;
 use super::moves::{may_move, moves};
 use crate::handover;
 use crate::new_task::dismiss;
+use crate::replacement::Replacement;
 
 /// The next changes for the first task in the service's `rebalance` list; none while its successor is
 /// starting. If the situation has changed since the list was made, the task stays and the next one follows.
@@ -58,11 +59,8 @@ fn start(view: &View, now: Timestamp, service: &Arc<Service>, old: &Arc<Task>) -
     let target = moves(view, service, now).into_iter().find(|each| Some(each.from) == old.node);
     let Some(target) = target else { return vec![done(service)] };
     let order = handover::order_of_moves(view, service);
-    let next = Task {
-        node: Some(target.to),
-        ..handover::successor(view, now, service, old, service.spec_version, order)
-    };
-    vec![Change::Create(next.into())]
+    let next = Replacement::of_version(view, now, service, old, service.spec_version);
+    vec![next.in_order(order).on_node(target.to).create()]
 }
 
 /// Removes the first task from the list.

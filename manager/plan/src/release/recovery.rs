@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, Kind, Service, StopReason, Task, TaskState, Timestamp};
+use skep_model::{Kind, Service, StopReason, Task, TaskState, Timestamp};
 use skep_store::View;
 
 use super::fallback::{is_halted, stand_in};
 use super::opened_data::data_owner;
 use super::rotations::is_same_release;
-use crate::new_task::{dismiss, replacement};
+use crate::new_task::dismiss;
 use crate::reconciler::{Plan, Reconciler};
+use crate::replacement::Replacement;
 use crate::runs::has_begun;
 use crate::slots::{is_stopped, wanted_tasks_by_slot};
 use crate::update::{Staleness, is_interchangeable};
@@ -69,8 +70,7 @@ fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &m
         let (obsolete, others): (Vec<_>, Vec<_>) = tasks.into_iter().partition(is_obsolete);
         let Some(last) = obsolete.last().filter(|_| !plan.is_full()) else { continue };
         let is_filled = others.iter().any(|task| task.is_given() || task.spec_version == version);
-        let next =
-            (!is_filled).then(|| Change::Create(replacement(view, now, service, last, version, now).into()));
+        let next = (!is_filled).then(|| Replacement::of_version(view, now, service, last, version).create());
         let why = if has_ended_before_restart(view, last, version) {
             StopReason::ServiceRestarted
         } else {

@@ -9,10 +9,10 @@ use skep_store::View;
 
 use super::overlap::{Overlap, is_left_unhealthy};
 use super::staleness::Staleness;
-use crate::handover::successor;
 use crate::new_task::{dismiss, goal};
 use crate::reconciler::Plan;
 use crate::release::has_taken_over;
+use crate::replacement::Replacement;
 use crate::slots::{SlotKey, is_reached, takes_tasks, wanted_tasks_by_slot};
 
 /// The wanted tasks of one slot.
@@ -181,12 +181,13 @@ impl<'a> Slot<'a> {
             self.stale.iter().min_by_key(|task| (task.spec_version != by.service.proven, task.spec_version));
         let Some(old) = running.or(oldest) else { return };
         let order = if running.is_some() { by.order } else { UpdateOrder::StopFirst };
-        let next = successor(by.view, by.now, by.service, old, by.service.spec_version, order);
+        let next = Replacement::of_version(by.view, by.now, by.service, old, by.service.spec_version)
+            .in_order(order);
         let stays = (running.is_some() || by.overlap.heals).then_some(old.id);
         let others = self.stale.iter().chain(&self.fresh).filter(|task| Some(task.id) != stays);
         let why = StopReason::Updated { version: by.service.spec_version };
         let retired = others.filter_map(|task| dismiss(task, TaskState::Shutdown, by.now, &why));
-        plan.group(retired.chain([Change::Create(next.into())]));
+        plan.group(retired.chain([next.create()]));
     }
 
     /// Adapts a slot that has an old and a new task to the update order, which may have changed since the new one was created.

@@ -7,8 +7,8 @@ use skep_model::{OperationKind, StopReason, Task, TaskState, VolumeOperation, Vo
 
 use super::group_plan::GroupPlan;
 use super::members::tasks_using;
-use crate::enforcer::moved;
 use crate::new_task::dismiss;
+use crate::replacement::evict;
 use crate::runs::has_begun;
 
 impl GroupPlan<'_> {
@@ -101,7 +101,7 @@ impl GroupPlan<'_> {
                 .service(task.service)
                 .filter(|_| !has_successor && slots.insert((task.service, task.slot)))
             {
-                Some(service) => self.changes.extend(moved(view, now, service, task, &why)),
+                Some(service) => self.changes.extend(evict(view, now, service, task, &why)),
                 None => self.changes.extend(dismiss(task, TaskState::Shutdown, now, &why)),
             }
         }
