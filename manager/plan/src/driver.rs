@@ -45,13 +45,15 @@ impl Driver {
     pub async fn run(self) {
         let mut backoff = Backoff::new(RETRY_FIRST, RETRY_LONGEST);
         let mut room = ROUND_OBJECTS_MAX;
-        let (mut settled, mut alone) = (Vec::new(), false);
+        let mut settled = Vec::new();
+        let mut must_plan_alone = false;
         loop {
             let began = self.env.uptime();
             self.writer.until_calm().await;
-            let draft = self.writer.draft(std::mem::take(&mut alone)).await;
+            let draft = self.writer.draft(std::mem::take(&mut must_plan_alone)).await;
             let round = Round::plan(&self.planners, draft.view(), self.env.now(), room, &settled);
-            let (seen, wake_at) = (draft.view().version(), round.wake_at);
+            let seen = draft.view().version();
+            let wake_at = round.wake_at;
             let transaction = round.scratch.into_transaction();
             if transaction.changes.is_empty() {
                 drop(draft);
@@ -67,7 +69,7 @@ impl Driver {
                     backoff.reset();
                     room = (room * 2).min(ROUND_OBJECTS_MAX);
                 }
-                Err(error) if error.is_conflict() => alone = error.is_outdated(),
+                Err(error) if error.is_conflict() => must_plan_alone = error.is_outdated(),
                 // The transaction is too large, for example because many failed tasks carry their last lines
                 // of output. Plan less.
                 Err(WriteError::Propose(ProposeError::TooLarge { .. })) if planned > 1 && room > 1 => {

@@ -35,7 +35,7 @@ impl Reconciler for Enforcer {
 
     fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
-        let mut allowed = PlacementCache { view, fits: BTreeMap::new() };
+        let mut placements = PlacementCache { view, fits: BTreeMap::new() };
         let changed: Vec<&Arc<Node>> = match view.nodes_changed_since(settled) {
             Some(ids) => ids.into_iter().filter_map(|id| view.node(id)).collect(),
             None => view.nodes().collect(),
@@ -45,8 +45,8 @@ impl Reconciler for Enforcer {
             node.meta.version > settled && now.since(node.meta.updated_at) < limits::NODE_ENFORCED_WITHIN
         };
         for node in changed.into_iter().filter(|node| is_new(node) && takes_tasks(node)) {
-            if may_have_to_go(view, node, &mut allowed) {
-                enforce(view, now, node, &mut allowed, &mut plan);
+            if may_have_to_go(view, node, &mut placements) {
+                enforce(view, now, node, &mut placements, &mut plan);
             }
         }
         plan
@@ -61,13 +61,13 @@ struct PlacementCache<'v> {
 
 /// Whether the node changed after the service's current spec was written. If not, an update is responsible
 /// for moving the tasks.
-fn is_newer(view: &View, node: &Node, service: ServiceId) -> bool {
+fn has_changed_since_release(view: &View, node: &Node, service: ServiceId) -> bool {
     let release = view.service(service).and_then(|known| view.release(service, known.spec_version));
     release.is_some_and(|release| node.meta.version > release.meta.version)
 }
 
 impl PlacementCache<'_> {
-    fn on(&mut self, service: ServiceId, node: &Node) -> bool {
+    fn fits(&mut self, service: ServiceId, node: &Node) -> bool {
         self.unmet(service, node).is_none()
     }
 
@@ -80,20 +80,21 @@ impl PlacementCache<'_> {
         });
         // The tasks of a removed service are ended by another planner.
         let fits = fits.as_ref().filter(|fits| !fits.node(node))?;
-        is_newer(view, node, service).then(|| fits.stop_reason(node))
+        has_changed_since_release(view, node, service).then(|| fits.stop_reason(node))
     }
 }
 
 /// A quick check whether any task on the node may have to go. It looks only at the specs in use, which are
 /// fewer than the tasks.
-fn may_have_to_go(view: &View, node: &Node, allowed: &mut PlacementCache<'_>) -> bool {
-    let (mut nano_cpus, mut memory_bytes) = (0_u64, 0_u64);
+fn may_have_to_go(view: &View, node: &Node, placements: &mut PlacementCache<'_>) -> bool {
+    let mut nano_cpus = 0_u64;
+    let mut memory_bytes = 0_u64;
     for (service, version, count) in view.specs_on_node(node.id) {
         let Some(release) = view.release(service, version) else { continue };
         let reserved = &release.spec.task.resources.reservations;
         nano_cpus = nano_cpus.saturating_add(reserved.nano_cpus.saturating_mul(u64::from(count)));
         memory_bytes = memory_bytes.saturating_add(reserved.memory_bytes.saturating_mul(u64::from(count)));
-        if !reserved.generic.is_empty() || !allowed.on(service, node) {
+        if !reserved.generic.is_empty() || !placements.fits(service, node) {
             return true;
         }
     }
@@ -102,7 +103,7 @@ fn may_have_to_go(view: &View, node: &Node, allowed: &mut PlacementCache<'_>) ->
 
 /// Checks the node's tasks, oldest first. If the resources are not enough for all, the newest tasks have to
 /// go.
-fn enforce(view: &View, now: Timestamp, node: &Node, allowed: &mut PlacementCache<'_>, plan: &mut Plan) {
+fn enforce(view: &View, now: Timestamp, node: &Node, placements: &mut PlacementCache<'_>, plan: &mut Plan) {
     let runs = |task: &&Arc<Task>| {
         (TaskState::Assigned..=TaskState::Running).contains(&task.status.state) && task.is_wanted()
     };
@@ -112,12 +113,14 @@ fn enforce(view: &View, now: Timestamp, node: &Node, allowed: &mut PlacementCach
     for task in tasks {
         let Some(spec) = view.task_spec(task) else { continue };
         let host = &node.description.hostname;
-        let why = match allowed.unmet(task.service, node) {
+        let why = match placements.unmet(task.service, node) {
             None if left.take(&spec.task.resources.reservations, task).is_some() => continue,
             None => StopReason::NodeTooSmall { host: host.clone() },
             Some(unmet) => unmet,
         };
-        if let Some(service) = view.service(task.service).filter(|_| !crate::runs::has_begun(view, task)) {
+        if let Some(service) = view.service(task.service)
+            && !crate::runs::is_job_under_way(view, task)
+        {
             plan.group(evict(view, now, service, task, &why));
         }
     }
@@ -133,7 +136,8 @@ struct FreeResources {
 impl FreeResources {
     fn of(node: &Node) -> Self {
         let description = &node.description;
-        let (nano_cpus, memory_bytes) = (description.nano_cpus, description.memory_bytes);
+        let nano_cpus = description.nano_cpus;
+        let memory_bytes = description.memory_bytes;
         Self { nano_cpus, memory_bytes, stock: FreeGenericResources::whole(node) }
     }
 
@@ -142,7 +146,8 @@ impl FreeResources {
         let nano_cpus = self.nano_cpus.checked_sub(reserved.nano_cpus)?;
         let memory_bytes = self.memory_bytes.checked_sub(reserved.memory_bytes)?;
         self.stock.take_again(&task.generic)?;
-        (self.nano_cpus, self.memory_bytes) = (nano_cpus, memory_bytes);
+        self.nano_cpus = nano_cpus;
+        self.memory_bytes = memory_bytes;
         Some(())
     }
 }

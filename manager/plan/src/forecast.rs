@@ -11,7 +11,7 @@ use skep_store::{Scratch, View};
 
 use crate::handover::has_volumes;
 use crate::reconciler::Reconciler;
-use crate::runs::has_begun;
+use crate::runs::is_job_under_way;
 use crate::update::Staleness;
 use crate::{Allocator, Global, Jobs, Replicated, Scheduler};
 
@@ -33,10 +33,9 @@ pub fn unplaceable(
         .filter(|id| view.owner(*id).is_none())
         .flat_map(|id| view.service_tasks(id));
     scratch.apply(gone.map(|task| Change::Remove { key: ObjectKey::Task(task.id), version: 0 }));
-    services
-        .iter()
-        .filter_map(|id| view.service(*id))
-        .for_each(|service| scratch.apply(at_the_end(view, service)));
+    for service in services.iter().filter_map(|id| view.service(*id)) {
+        scratch.apply(finish_update(view, service));
+    }
     let planners: [&dyn Reconciler; 5] = [&Replicated, &Global, &Jobs, &Allocator, &Scheduler];
     for round in 0..ROUNDS_MAX {
         // The ids of new tasks follow from the time.
@@ -63,23 +62,23 @@ pub fn unplaceable(
 /// The services that would have no task after this node is drained, and why. Those that move with their data or with another
 /// service are left out, and so are those whose release is in doubt.
 pub fn stranded_by_drain(view: &View, node: &Node, now: Timestamp) -> BTreeMap<ServiceId, String> {
-    let is_plain = |task: &Task, service: &Service| {
+    let moves_freely = |task: &Task, service: &Service| {
         matches!(service.spec.mode, ServiceMode::Replicated { .. })
             && task.status.state == TaskState::Running
             && task.network_of.is_none()
             && view.network_sharers(&service.spec.name).next().is_none()
             && !has_volumes(view, task)
-            && !has_begun(view, task)
+            && !is_job_under_way(view, task)
             && !service.has_open_update()
     };
     let leaving = || {
         view.node_wanted(node.id)
-            .filter(|task| view.service(task.service).is_some_and(|it| is_plain(task, it)))
+            .filter(|task| view.service(task.service).is_some_and(|service| moves_freely(task, service)))
     };
     let mut scratch = Scratch::new(view.clone());
     scratch.apply(leaving().map(|task| Change::Remove { key: ObjectKey::Task(task.id), version: 0 }));
     // A drain waits for the nodes that are still connecting to a new leader.
-    for other in view.nodes().filter(|it| it.status.state == NodeState::Unknown) {
+    for other in view.nodes().filter(|other| other.status.state == NodeState::Unknown) {
         let mut other = Node::clone(other);
         other.status.state = NodeState::Ready;
         scratch.apply([Change::Update(other.into())]);
@@ -95,7 +94,9 @@ pub fn stranded_by_drain(view: &View, node: &Node, now: Timestamp) -> BTreeMap<S
         .collect()
 }
 
-fn at_the_end(view: &View, service: &Service) -> Vec<Change> {
+/// The changes that put a service into its state at the end of its update: its old tasks are gone, and nothing holds new
+/// ones back.
+fn finish_update(view: &View, service: &Service) -> Vec<Change> {
     let staleness = Staleness::new(view, service);
     let old =
         view.wanted_tasks(service.id).filter(|task| staleness.is_stale(task) || service.spec.mode.is_job());

@@ -7,9 +7,9 @@ use crate::new_task::{dismiss, new_task};
 use crate::reconciler::{Plan, Reconciler};
 use crate::release::{stand_in, version_for_new_slot};
 use crate::restart::gave_up;
-use crate::runs::has_begun;
-use crate::slots::{SlotKey, free_slots, may_run};
-use crate::update::{Staleness, is_possible};
+use crate::runs::is_job_under_way;
+use crate::slots::{SlotKey, free_slots, may_be_running};
+use crate::update::{Staleness, may_have_stale_tasks};
 
 /// Dismisses the tasks of a job's earlier runs. For a replicated job, also creates tasks until there are as
 /// many slots as completions are wanted, while limiting how many run at the same time. The tasks of global
@@ -50,7 +50,7 @@ impl Reconciler for Jobs {
                 continue;
             }
             if service.spec.schedule.is_some()
-                && is_possible(view, service)
+                && may_have_stale_tasks(view, service)
                 && stand_in(view, service).is_none()
             {
                 renew_waiting(view, now, service, &mut plan);
@@ -71,11 +71,11 @@ fn dismiss_earlier(view: &View, now: Timestamp, service: &Service, since: u64, p
         .as_ref()
         .and_then(|runs| runs.last_run())
         .is_some_and(|run| run.since_spec_version == since);
-    let of_earlier = view.wanted_versions(service.id).any(|(version, _)| version < since);
-    let wanted = of_earlier.then(|| view.wanted_tasks(service.id)).into_iter().flatten();
+    let has_earlier_tasks = view.wanted_versions(service.id).any(|(version, _)| version < since);
+    let wanted = has_earlier_tasks.then(|| view.wanted_tasks(service.id)).into_iter().flatten();
     let retired = (!is_kept).then(|| view.retired_tasks(service.id)).into_iter().flatten();
     let desired = if is_kept { TaskState::Shutdown } else { TaskState::Remove };
-    let wanted = wanted.filter(|task| !has_begun(view, task));
+    let wanted = wanted.filter(|task| !is_job_under_way(view, task));
     for task in wanted.chain(retired).filter(|task| task.spec_version < since).take(plan.room()) {
         plan.group(dismiss(task, desired, now, &StopReason::JobStartedAgain));
     }
@@ -115,15 +115,19 @@ struct ReplicatedRun<'a> {
     service: &'a Service,
     max_concurrent: u64,
     total_completions: u64,
+    /// The spec version with which the run began. Tasks with a lower one belong to earlier runs.
     since: u64,
 }
 
 impl ReplicatedRun<'_> {
     fn plan(&self, plan: &mut Plan) {
-        let (view, service) = (self.view, self.service.id);
+        let view = self.view;
+        let service = self.service.id;
         // Runs never overlap.
-        let is_stopping =
-            || view.service_tasks(service).any(|task| task.spec_version < self.since && may_run(view, task));
+        let is_stopping = || {
+            view.service_tasks(service)
+                .any(|task| task.spec_version < self.since && may_be_running(view, task))
+        };
         if view.wanted_versions(service).any(|(version, _)| version < self.since)
             || (view.task_counts(service).slots == 0 && is_stopping())
         {
@@ -136,7 +140,9 @@ impl ReplicatedRun<'_> {
                 view.wanted_tasks(service).filter(|task| u64::from(task.slot) > self.total_completions);
             let surplus = surplus.take(plan.room());
             let why = StopReason::JobScaled { completions: self.total_completions };
-            surplus.for_each(|task| plan.group(dismiss(task, TaskState::Remove, self.now, &why)));
+            for task in surplus {
+                plan.group(dismiss(task, TaskState::Remove, self.now, &why));
+            }
             return;
         }
         let given_up = view.service_unsettled(service).filter(|task| gave_up(view, task)).count();

@@ -99,7 +99,7 @@ pub use history::{
 };
 pub use jobs::Jobs;
 pub use node_matcher::NodeMatcher;
-pub use obstacles::{missing, taken_port};
+pub use obstacles::{missing_reference, taken_port};
 pub use orphans::Orphans;
 pub use phases::planners;
 pub use project_home::{ProjectOrigin, give_homes};
@@ -123,7 +123,7 @@ pub use runs::{Schedules, cancelled_tasks, current_run, started, unfinished_task
 pub use scheduler::{Filter, MissingResource, NodeUsage, Refusal, Refusals, Scheduler, Verdict, explain};
 pub use shared_network::SharedNetworks;
 pub use steps::{Steps, cancelled_step};
-pub use take_back::taken_back;
+pub use take_back::readopt_tasks;
 pub use update::{Staleness, Updater, judge_canary};
 pub use volumes::{
     VolumeRecords, copied_files, fit_together, fits_elsewhere, groups, is_host_path, task_data, user_of,

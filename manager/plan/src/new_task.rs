@@ -15,7 +15,7 @@ pub(crate) fn new_task(view: &View, now: Timestamp, service: &Service, slot_key:
     Task {
         meta: Meta { created_at: now, updated_at: now, ..Meta::default() },
         node: slot_key.node,
-        desired: goal(service),
+        desired: running_state(service),
         status: TaskStatus { at: now, message: TaskMessage::Created, ..TaskStatus::default() },
         ..Task::new(
             derive_id(view, now, service, slot_key, None),
@@ -26,8 +26,8 @@ pub(crate) fn new_task(view: &View, now: Timestamp, service: &Service, slot_key:
     }
 }
 
-/// The desired state that a task of this service finally gets.
-pub(crate) fn goal(service: &Service) -> TaskState {
+/// The desired state that lets a task of this service run: a job's task runs to its completion.
+pub(crate) fn running_state(service: &Service) -> TaskState {
     if service.spec.mode.is_job() { TaskState::Complete } else { TaskState::Running }
 }
 
@@ -58,7 +58,7 @@ pub(crate) fn derive_id(
     old: Option<(TaskId, u64)>,
 ) -> TaskId {
     let node = slot_key.node.map_or(0, |node| node.value());
-    TaskId::new(derived(
+    TaskId::new(derive_id_value(
         view,
         now,
         &[
@@ -71,7 +71,7 @@ pub(crate) fn derive_id(
 }
 
 /// The value of such an id, for any kind of object.
-pub(crate) fn derived(view: &View, now: Timestamp, parts: &[u128]) -> u128 {
+pub(crate) fn derive_id_value(view: &View, now: Timestamp, parts: &[u128]) -> u128 {
     let mut state = mix(view.version()) ^ mix(now.as_nanos()).rotate_left(17);
     for &part in parts {
         state = mix(mix(state ^ part as u64) ^ (part >> 64) as u64);

@@ -31,7 +31,7 @@ impl NodeMatcher {
 
     /// Whether the node has one of the platforms.
     pub fn platform(&self, node: &Node) -> bool {
-        self.platforms.is_empty() || self.platforms.iter().any(|platform| is_of(node, platform))
+        self.platforms.is_empty() || self.platforms.iter().any(|platform| has_platform(node, platform))
     }
 
     /// The first constraint that the node does not meet; none if it meets all, or if one of them is invalid.
@@ -54,14 +54,16 @@ impl NodeMatcher {
     /// The platforms, for users.
     pub fn platform_words(&self) -> String {
         let word = |text: &str| if text.is_empty() { "any".to_owned() } else { text.to_owned() };
-        let words =
-            self.platforms.iter().map(|each| format!("{}/{}", word(&each.os), word(&each.architecture)));
+        let words = self
+            .platforms
+            .iter()
+            .map(|platform| format!("{}/{}", word(&platform.os), word(&platform.architecture)));
         words.collect::<Vec<_>>().join(" or ")
     }
 }
 
 /// Whether the node has this platform. Empty fields of a platform match everything.
-fn is_of(node: &Node, platform: &Platform) -> bool {
+fn has_platform(node: &Node, platform: &Platform) -> bool {
     let same = |wanted: &str, has: &str| wanted.is_empty() || canonical(wanted) == canonical(has);
     same(&platform.architecture, &node.description.architecture) && same(&platform.os, &node.description.os)
 }

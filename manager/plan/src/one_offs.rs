@@ -15,7 +15,7 @@ use skep_store::View;
 use crate::new_task::{dismiss, new_task};
 use crate::reconciler::Plan;
 use crate::release::{data_owner, stand_in};
-use crate::slots::{SlotKey, emptied_because, may_run, node_lost};
+use crate::slots::{SlotKey, is_node_lost, may_be_running, reason_to_leave};
 
 /// Time between two looks at a command: neither a lost node nor a lost client changes its task.
 const PERIOD: Duration = Duration::from_secs(10);
@@ -38,7 +38,8 @@ pub fn created(
     spec.task.placement.constraints.extend(node_with_files(view, service).map(|id| format!("node.id=={id}")));
     let id = service.id.one_offs();
     // With the store's version, a number is not used again after its revision was deleted.
-    let spec_version = view.service_releases(id).map(|it| it.spec_version).fold(view.version(), u64::max) + 1;
+    let spec_version =
+        view.service_releases(id).map(|release| release.spec_version).fold(view.version(), u64::max) + 1;
     let owner = Service { id, spec_version, spec: Arc::new(spec), ..service.clone() };
     let desired = if one_off.detached { TaskState::Complete } else { TaskState::Ready };
     let task = Task { desired, ..new_task(view, now, &owner, SlotKey::slot(1)) };
@@ -49,9 +50,12 @@ pub fn created(
 
 /// The node of the service's first task, if that mounts something there. The scheduler follows only recorded volumes.
 fn node_with_files(view: &View, service: &Service) -> Option<NodeId> {
-    service.spec.task.container.mounts.iter().find(|it| !matches!(it.kind, MountKind::Tmpfs { .. }))?;
-    let mut first = view.wanted_in_slot(service.id, u32::from(!service.spec.mode.is_global()));
-    first.find(|task| task.status.state >= TaskState::Starting && may_run(view, task))?.node
+    if service.spec.task.container.mounts.iter().all(|mount| matches!(mount.kind, MountKind::Tmpfs { .. })) {
+        return None;
+    }
+    let first_slot = if service.spec.mode.is_global() { 0 } else { 1 };
+    let mut first = view.wanted_in_slot(service.id, first_slot);
+    first.find(|task| task.status.state >= TaskState::Starting && may_be_running(view, task))?.node
 }
 
 /// The change that ends a command. One that had a node stays in the history, with its log.
@@ -59,6 +63,7 @@ pub fn stopped(task: &Arc<Task>, now: Timestamp, why: &StopReason) -> Option<Cha
     dismiss(task, if task.is_given() { TaskState::Shutdown } else { TaskState::Remove }, now, why)
 }
 
+/// Dismisses the service's one-off commands that have ended, have lost their node, or were never started.
 pub(crate) fn watch(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
     for task in view.wanted_tasks(service.id.one_offs()) {
         match end_reason(view, now, task) {
@@ -72,8 +77,8 @@ fn end_reason(view: &View, now: Timestamp, task: &Task) -> Option<StopReason> {
     if task.status.state.is_ended() {
         return Some(StopReason::CommandEnded);
     }
-    if node_lost(view, task) {
-        return Some(emptied_because(view, task.node?));
+    if is_node_lost(view, task) {
+        return Some(reason_to_leave(view, task.node?));
     }
     let waits =
         !task.is_given() || (task.desired == TaskState::Ready && task.status.state == TaskState::Ready);

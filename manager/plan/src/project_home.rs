@@ -44,8 +44,8 @@ pub fn give_homes(view: &View, stack: &mut StackSpec, origin: ProjectOrigin) -> 
                 )),
             }
         }
-        let own = view.service_named(&spec.name).and_then(|deployed| own_home(view, deployed));
-        if let Some(home) = own.or(of_project) {
+        let of_service = view.service_named(&spec.name).and_then(|deployed| own_home(view, deployed));
+        if let Some(home) = of_service.or(of_project) {
             spec.labels.entry(HOME_LABEL.into()).or_insert_with(|| home.to_string());
         }
     }
@@ -57,12 +57,16 @@ fn may_stay_home(view: &View, node: NodeId) -> bool {
     view.node(node).is_some_and(|node| node.spec.availability != Availability::Drain)
 }
 
-/// A service that had no home keeps its node, so that no later release moves it. So does one that may need that node's paths.
+/// The home of a deployed service. One that had none keeps the node on which it runs, so that no later release moves it.
+/// So does one that may need that node's paths.
 fn own_home(view: &View, service: &Service) -> Option<NodeId> {
     let spec = &service.spec;
     let keeps_its_node = !spec.labels.contains_key(HOME_LABEL) || spec.uses_its_host();
-    let home = spec.home().filter(|home| may_stay_home(view, *home));
-    home.or_else(|| node_of(view, service).filter(|_| keeps_its_node && spec.is_single()))
+    match spec.home() {
+        Some(home) if may_stay_home(view, home) => Some(home),
+        _ if keeps_its_node && spec.is_single() => last_node_as_home(view, service),
+        _ => None,
+    }
 }
 
 /// Whether its program has run. A successor that was only prepared has written nothing.
@@ -79,7 +83,7 @@ pub(crate) fn last_node(view: &View, service: ServiceId) -> Option<NodeId> {
 }
 
 /// The same, if that node can be a home.
-fn node_of(view: &View, service: &Service) -> Option<NodeId> {
+fn last_node_as_home(view: &View, service: &Service) -> Option<NodeId> {
     last_node(view, service.id).filter(|node| may_stay_home(view, *node))
 }
 
@@ -89,42 +93,44 @@ fn present_home(view: &View, stack: &str) -> Option<NodeId> {
     services.retain(|service| !service.spec.mode.is_global());
     let homes = services.iter().filter_map(|service| service.spec.home());
     most_common(homes.filter(|home| may_stay_home(view, *home)))
-        .or_else(|| most_common(services.iter().filter_map(|service| node_of(view, service))))
+        .or_else(|| most_common(services.iter().filter_map(|service| last_node_as_home(view, service))))
 }
 
 fn most_common(nodes: impl Iterator<Item = NodeId>) -> Option<NodeId> {
     let mut counts = BTreeMap::<NodeId, usize>::new();
-    nodes.for_each(|node| *counts.entry(node).or_default() += 1);
+    for node in nodes {
+        *counts.entry(node).or_default() += 1;
+    }
     counts.into_iter().max_by_key(|(node, count)| (*count, Reverse(*node))).map(|(node, _)| node)
 }
 
 /// The home of a stack that has no tasks.
 fn first_home(view: &View, stack: &StackSpec, origin: ProjectOrigin) -> Option<NodeId> {
-    let asked = origin.node.filter(|id| view.node(*id).is_some_and(|node| takes_tasks(node)));
+    let clients_node = origin.node.filter(|id| view.node(*id).is_some_and(|node| takes_tasks(node)));
     // After `skep down`, its volumes are still there.
-    let of_its_data = || {
-        let records = view.volumes().filter(|it| stack.services.iter().any(|spec| spec.name == it.service));
-        most_common(records.map(|record| record.node).filter(|node| may_stay_home(view, *node)))
-    };
-    let of_neighbours = || {
-        let mut others = view.services().filter(|other| other.spec.stack() != Some(&stack.name));
-        others.find_map(|other| {
-            let is_neighbour = stack.services.iter().any(|spec| belong_together(view, spec, &other.spec));
-            is_neighbour.then(|| own_home(view, other))?
-        })
-    };
+    let volumes =
+        view.volumes().filter(|record| stack.services.iter().any(|spec| spec.name == record.service));
+    let with_data = most_common(volumes.map(|record| record.node).filter(|node| may_stay_home(view, *node)));
+    if with_data.is_some() {
+        return with_data;
+    }
+    if clients_node.is_some() && origin.is_local {
+        return clients_node;
+    }
+    for other in view.services().filter(|other| other.spec.stack() != Some(&stack.name)) {
+        let is_neighbour = stack.services.iter().any(|spec| belong_together(view, spec, &other.spec));
+        if is_neighbour && let Some(home) = own_home(view, other) {
+            return Some(home);
+        }
+    }
     // The paths that its user has in mind are those of the host to which the client was pointed.
     let means_a_host =
         |spec: &ServiceSpec| spec.uses_its_host() || spec.task.network_mode == NetworkMode::Host;
-    let least_busy = || {
-        let nodes = view.nodes().filter(|node| takes_tasks(node) && !node.status.unreachable);
-        nodes.map(|node| node.id).min_by_key(|id| (view.active_on_node(*id), *id))
-    };
-    of_its_data()
-        .or(asked.filter(|_| origin.is_local))
-        .or_else(of_neighbours)
-        .or(asked.filter(|_| stack.services.iter().any(means_a_host)))
-        .or_else(least_busy)
+    if clients_node.is_some() && stack.services.iter().any(means_a_host) {
+        return clients_node;
+    }
+    let nodes = view.nodes().filter(|node| takes_tasks(node) && !node.status.unreachable);
+    nodes.map(|node| node.id).min_by_key(|id| (view.active_on_node(*id), *id))
 }
 
 /// Whether one writes what the other mounts, or one finds the other through Docker's socket, as Traefik does.

@@ -50,9 +50,10 @@ impl Reconciler for Readdress {
     }
 
     fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
-        match self.watches().iter().any(|kind| view.changed_at(*kind) > settled) {
-            true => self.plan(view, now),
-            false => Plan::default(),
+        if self.watches().iter().any(|kind| view.changed_at(*kind) > settled) {
+            self.plan(view, now)
+        } else {
+            Plan::default()
         }
     }
 }
@@ -68,7 +69,8 @@ struct AddressConflict<'v> {
 impl<'v> AddressConflict<'v> {
     /// Looks only at indexes, so that tasks are not visited while all is well.
     fn on(view: &View, network: &'v Network) -> Option<(NetworkId, Self)> {
-        let (id, subnet) = (network.id, network.subnet?);
+        let id = network.id;
+        let subnet = network.subnet?;
         let lowest = view.addresses_in_use(id, Ipv4Addr::UNSPECIFIED).next()?;
         let is_above = |address| !subnet.contains(address);
         let was_moved = lowest < subnet.address || view.addresses_in_use(id, subnet.last()).any(is_above);

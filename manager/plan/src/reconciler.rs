@@ -40,8 +40,9 @@ pub(crate) fn services_to_check(view: &View, settled: u64) -> Option<BTreeSet<Se
     let mut services = view.services_changed_since(settled)?;
     let nodes = view.nodes_changed_since(settled).filter(|nodes| nodes.len() <= SINGLE_NODES_MAX)?;
     let changed = |id: &NodeId| view.node(*id).is_none_or(|node| node.meta.version > settled);
-    services
-        .extend(nodes.into_iter().filter(changed).flat_map(|id| view.specs_on_node(id)).map(|spec| spec.0));
+    for node in nodes.into_iter().filter(changed) {
+        services.extend(view.specs_on_node(node).map(|(service, ..)| service));
+    }
     Some(services)
 }
 

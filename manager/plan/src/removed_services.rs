@@ -27,21 +27,20 @@ impl Reconciler for RemovedServices {
 
     fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
-        let changed = view.services_changed_since(settled);
-        let gone = changed
-            .unwrap_or_else(|| view.services_with_tasks().collect())
-            .into_iter()
-            .filter(|&id| view.owner(id).is_none())
-            .flat_map(|id| [id, id.steps(), id.one_offs()])
-            .collect::<BTreeSet<_>>()
-            .into_iter();
-        let mut gone: Vec<(u32, ServiceId)> = gone.map(|id| (view.task_counts(id).all, id)).collect();
-        gone.sort_unstable();
-        for (_, id) in gone {
+        let changed =
+            view.services_changed_since(settled).unwrap_or_else(|| view.services_with_tasks().collect());
+        // Ordered by their numbers of tasks, so that small services do not wait for large ones.
+        let mut removed = BTreeSet::<(u32, ServiceId)>::new();
+        for service in changed.into_iter().filter(|&id| view.owner(id).is_none()) {
+            for id in [service, service.steps(), service.one_offs()] {
+                removed.insert((view.task_counts(id).all, id));
+            }
+        }
+        for (_, id) in removed {
             let tasks = view.wanted_tasks(id).chain(view.retired_tasks(id)).take(plan.room());
-            tasks.for_each(|task| {
-                plan.group(dismiss(task, TaskState::Remove, now, &StopReason::ServiceRemoved))
-            });
+            for task in tasks {
+                plan.group(dismiss(task, TaskState::Remove, now, &StopReason::ServiceRemoved));
+            }
         }
         plan
     }

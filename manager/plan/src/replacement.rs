@@ -9,8 +9,8 @@ use skep_model::{
 use skep_store::View;
 
 use crate::comeback::was_dependency_down;
-use crate::new_task::{derive_id, dismiss, goal, new_task};
-use crate::release::version_after;
+use crate::new_task::{derive_id, dismiss, new_task, running_state};
+use crate::release::version_for_replacement;
 use crate::slots::SlotKey;
 
 /// The next task of a slot. By default it is only prepared, and the restart supervisor starts it when the old task has ended.
@@ -25,7 +25,7 @@ pub(crate) struct Replacement<'a> {
 impl<'a> Replacement<'a> {
     /// A replacement from the release that the slot is to run now.
     pub(crate) fn of(view: &'a View, now: Timestamp, service: &'a Service, old: &'a Arc<Task>) -> Self {
-        Self::of_version(view, now, service, old, version_after(view, service, old))
+        Self::of_version(view, now, service, old, version_for_replacement(view, service, old))
     }
 
     /// A replacement with this version of the spec. Another version than the old task's begins with no restarts counted.
@@ -80,7 +80,7 @@ impl<'a> Replacement<'a> {
     /// With `start-first`, it starts at once, beside the old task.
     pub(crate) fn in_order(mut self, order: UpdateOrder) -> Self {
         if order == UpdateOrder::StartFirst {
-            self.next.desired = goal(self.service);
+            self.next.desired = running_state(self.service);
         }
         self
     }
@@ -128,7 +128,7 @@ pub(crate) fn start_afresh(
     prepared: &Arc<Task>,
 ) -> Vec<Change> {
     let mut copy = Replacement::of_version(view, now, service, prepared, prepared.spec_version);
-    copy.next.desired = goal(service);
+    copy.next.desired = running_state(service);
     copy.next.restarts.clone_from(&prepared.restarts);
     let mut changes = Vec::from_iter(dismiss(prepared, TaskState::Remove, now, &StopReason::Surplus));
     changes.push(copy.create());

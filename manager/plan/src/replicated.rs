@@ -41,7 +41,7 @@ impl Reconciler for Replicated {
             (difference > 0 && !service.is_finished()).then_some((difference, service, wanted))
         });
         let mut uneven: Vec<(usize, &Arc<Service>, usize)> = uneven.collect();
-        uneven.sort_by_key(|each| each.0);
+        uneven.sort_by_key(|(difference, ..)| *difference);
         for (_, service, replicas) in uneven {
             if plan.is_full() {
                 break;
@@ -72,10 +72,11 @@ fn plan_service(view: &View, now: Timestamp, service: &Service, replicas: usize,
         let has_data = !spec.binding_volumes(service.id, 1).is_empty()
             || ((spec.has_named_volumes() || spec.keeps_data())
                 && view.wanted_slots(service.id, 1).any(is_bound));
-        let surplus = match has_data {
-            false => surplus_slots(view, service.id, count),
-            // Slots are filled from 1, so after a stop these would come back with other data.
-            true => view.wanted_slots(service.id, 1).skip(slots - count).collect(),
+        let surplus = if has_data {
+            // The highest slots go. Slots are filled from 1, so with a gap, replicas would come back from a stop with other data.
+            view.wanted_slots(service.id, 1).skip(slots - count).collect()
+        } else {
+            surplus_slots(view, service.id, count)
         };
         for slot in surplus {
             let tasks = view.wanted_in_slot(service.id, slot);
@@ -90,13 +91,14 @@ fn plan_service(view: &View, now: Timestamp, service: &Service, replicas: usize,
 fn surplus_slots(view: &View, service: ServiceId, count: usize) -> Vec<u32> {
     let mut slots: Vec<(u32, bool, Option<NodeId>)> = Vec::new();
     for (slot, node, task) in view.wanted_entries(service) {
-        let runs = node.is_some() && view.task(task).is_some_and(|it| it.status.state == TaskState::Running);
+        let runs =
+            node.is_some() && view.task(task).is_some_and(|task| task.status.state == TaskState::Running);
         match slots.last_mut() {
-            Some(last) if last.0 == slot => last.1 |= runs,
+            Some((last_slot, last_runs, _)) if *last_slot == slot => *last_runs |= runs,
             _ => slots.push((slot, runs, node)),
         }
     }
-    let (running, other): (Vec<_>, Vec<_>) = slots.into_iter().partition(|each| each.1);
+    let (running, other): (Vec<_>, Vec<_>) = slots.into_iter().partition(|(_, runs, _)| *runs);
     let mut on_node: BTreeMap<NodeId, u32> = BTreeMap::new();
     let ranked = running.into_iter().chain(other).enumerate().map(|(position, (slot, _, node))| {
         let rank = node.map_or(u32::MAX, |node| {

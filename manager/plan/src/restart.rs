@@ -11,13 +11,13 @@ use skep_store::View;
 
 use crate::allocator::lacks_static_address;
 use crate::comeback::was_dependency_down;
-use crate::handover::{config_of, stays_for_now};
-use crate::new_task::{dismiss, goal};
+use crate::handover::{stays_for_now, update_config_of};
+use crate::new_task::{dismiss, running_state};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
-use crate::release::version_after;
+use crate::release::version_for_replacement;
 use crate::replacement::{Replacement, start_afresh};
 use crate::runs::runs_only_once;
-use crate::slots::{emptied_because, in_same_slot, is_stopped, may_run};
+use crate::slots::{in_same_slot, is_stopped, may_be_running, reason_to_leave};
 use crate::volumes::stopping_writer;
 
 /// Creates replacements (with desired state `Ready`) for tasks that ended or lost their node. Lets them start
@@ -52,7 +52,7 @@ impl Reconciler for Restart {
                 if let Some(service) = view.service(task.service).filter(moves) {
                     // The task is not to blame, so there is no delay and the restart does not count.
                     plan.group(
-                        Replacement::of(view, now, service, task).replace_now(&emptied_because(view, node)),
+                        Replacement::of(view, now, service, task).replace_now(&reason_to_leave(view, node)),
                     );
                 }
             }
@@ -60,15 +60,17 @@ impl Reconciler for Restart {
         let mut services = view.unsettled_services();
         let changed = services_to_check(view, settled);
         // A task with a volume may wait for one of another service, and a dependency may turn out to have been down.
-        let shares = |id| {
-            view.service(id).is_some_and(|it| {
-                it.spec.has_named_volumes() || it.spec.follows_data() || !it.spec.depends_on.is_empty()
+        let depends_on_others = |id| {
+            view.service(id).is_some_and(|service| {
+                service.spec.has_named_volumes()
+                    || service.spec.follows_data()
+                    || !service.spec.depends_on.is_empty()
             })
         };
-        services.retain(|each| {
-            changed.as_ref().is_none_or(|changed| changed.contains(&each.0)) || shares(each.0)
+        services.retain(|(id, _)| {
+            changed.as_ref().is_none_or(|changed| changed.contains(id)) || depends_on_others(*id)
         });
-        services.sort_by_key(|each| each.1);
+        services.sort_by_key(|(_, task_count)| *task_count);
         for (id, _) in services {
             let Some(service) = view.service(id).filter(|service| !is_stopped(service)) else { continue };
             for task in view.service_unsettled(id) {
@@ -150,7 +152,7 @@ pub(crate) fn is_server(view: &View, service: &Service) -> bool {
     let stack = spec.stack().map(|name| view.stack_services(name)).unwrap_or_default();
     let is_awaited = |condition| {
         let mut dependencies = stack.iter().flat_map(|other| &other.spec.depends_on);
-        dependencies.any(|it| it.service == spec.name && it.condition == condition)
+        dependencies.any(|dependency| dependency.service == spec.name && dependency.condition == condition)
     };
     (spec.uses_ingress() || !spec.endpoint.ports.is_empty() || is_awaited(DependencyCondition::Healthy))
         && !is_awaited(DependencyCondition::CompletedSuccessfully)
@@ -166,6 +168,8 @@ fn wants_restart(policy: &RestartPolicy, task: &Task) -> bool {
     }
 }
 
+/// Replaces a task that has ended, if its restart policy allows that. Only a failure of its own costs the delay and an
+/// attempt.
 fn restart(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan: &mut Plan) {
     let policy = view.task_spec(task).map_or(service.spec.task.restart, |spec| spec.task.restart);
     if !should_restart(view, &policy, task, now) {
@@ -178,7 +182,7 @@ fn restart(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, pla
         plan.group(Replacement::of(view, now, service, task).replace_now(&StopReason::NodeRestarted));
         return;
     }
-    let version = version_after(view, service, task);
+    let version = version_for_replacement(view, service, task);
     let next = Replacement::of_version(view, now, service, task, version);
     if service.has_open_update()
         && let Some(old_spec) = view.task_spec(task)
@@ -202,9 +206,7 @@ fn restart(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, pla
 /// again then.
 fn waits_until(task: &Task, not_before: Timestamp, now: Timestamp, plan: &mut Plan) -> bool {
     let created = task.meta.created_at;
-    let end = created.wait_end(not_before.since(created), now);
-    end.into_iter().for_each(|end| plan.wake(end));
-    end.is_some()
+    !plan.has_passed(created, not_before.since(created), now)
 }
 
 /// When the oldest restart leaves the policy's window, if the task waits for that: another restart is then allowed.
@@ -217,16 +219,19 @@ pub(crate) fn next_attempt(view: &View, task: &Task, now: Timestamp) -> Option<T
     ends.filter(|&end| end > now).min()
 }
 
+/// Lets a prepared replacement run, once its delay is over and the tasks before it in its slot have stopped. One that
+/// does not stop is waited for only for a limited time, unless it writes to the same volume.
 fn start(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan: &mut Plan) {
     let not_before = task.restarts.as_deref().map_or(Timestamp::NEVER, |history| history.not_before);
     if waits_until(task, not_before, now, plan) {
         return;
     }
     let replaces = task.restarts.as_deref().and_then(|history| history.replaces);
-    let stops_first = config_of(view, service).order == UpdateOrder::StopFirst;
+    let stops_first = update_config_of(view, service).order == UpdateOrder::StopFirst;
     let others: Vec<_> =
         in_same_slot(view, task).filter(|other| stops_first || Some(other.id) == replaces).collect();
-    let turn = |it: &Task| (it.desired == TaskState::Ready, it.spec_version, it.meta.created_at, it.id);
+    let turn =
+        |task: &Task| (task.desired == TaskState::Ready, task.spec_version, task.meta.created_at, task.id);
     if others
         .iter()
         .any(|other| other.is_wanted() && !other.status.state.is_ended() && turn(other) < turn(task))
@@ -234,18 +239,20 @@ fn start(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan:
         // The slot has not been handed over yet.
         return;
     }
-    if task.node.filter(|_| task.is_given()).is_some_and(|node| stopping_writer(view, task, node).is_some()) {
+    if task.is_given() && task.node.is_some_and(|node| stopping_writer(view, task, node).is_some()) {
         return;
     }
-    let give_up = |old: &&Arc<Task>| {
+    let wait_ends_at = |old: &&Arc<Task>| {
         let grace = view.task_spec(old).and_then(|spec| spec.task.container.stop_grace).unwrap_or_default();
-        let stopped_at = old.dismissed.as_ref().map_or(not_before, |it| it.at);
+        let stopped_at = old.dismissed.as_ref().map_or(not_before, |dismissal| dismissal.at);
         stopped_at.plus(limits::RESTART_OLD_TASK_WAIT_MAX.max(2 * grace))
     };
-    let stopping = others.iter().filter(|old| !old.is_wanted() && may_run(view, old));
-    match stopping.map(give_up).max().filter(|end| now < *end) {
+    let stopping = others.iter().filter(|old| !old.is_wanted() && may_be_running(view, old));
+    match stopping.map(wait_ends_at).max().filter(|end| now < *end) {
         Some(end) => plan.wake(end),
         None if lacks_static_address(view, task) => plan.group(start_afresh(view, now, service, task)),
-        None => plan.group([Change::Update(Task { desired: goal(service), ..Task::clone(task) }.into())]),
+        None => {
+            plan.group([Change::Update(Task { desired: running_state(service), ..Task::clone(task) }.into())])
+        }
     }
 }

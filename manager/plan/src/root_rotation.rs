@@ -38,22 +38,28 @@ impl Reconciler for RootRotations {
         let Some(cluster) = view.cluster() else { return plan };
         if cluster.root_rotation.is_some() && may_end(view, cluster) {
             // They have the old root's fingerprint, so no host would accept the swarm with them.
-            let dead = view.credentials().filter(|it| it.kind.joins_as().is_some());
-            let dead =
-                dead.map(|it| Change::Remove { key: ObjectKey::Credential(it.id), version: it.meta.version });
-            plan.group(dead.chain([Change::Update(Cluster::clone(cluster).root_rotated().into())]));
+            let join_tokens = view.credentials().filter(|credential| credential.kind.joins_as().is_some());
+            let join_tokens = join_tokens.map(|token| Change::Remove {
+                key: ObjectKey::Credential(token.id),
+                version: token.meta.version,
+            });
+            plan.group(join_tokens.chain([Change::Update(Cluster::clone(cluster).root_rotated().into())]));
         } else if !cluster.issuing_root().issuer.public_key.is_empty() {
-            ask(view, cluster, now, &mut plan);
+            ask_for_renewals(view, cluster, now, &mut plan);
         }
         plan
     }
 
     fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
-        let same = view.cluster().filter(|own| own.meta.version <= settled && own.root_rotation.is_none());
-        let calm = same.zip(view.nodes_changed_since(settled)).is_some_and(|(cluster, nodes)| {
-            !nodes.into_iter().filter_map(|id| view.node(id)).any(|node| is_behind(node, cluster))
-        });
-        if calm { Plan::default() } else { self.plan(view, now) }
+        if let Some(cluster) = view.cluster()
+            && cluster.meta.version <= settled
+            && cluster.root_rotation.is_none()
+            && let Some(changed) = view.nodes_changed_since(settled)
+            && !changed.into_iter().filter_map(|id| view.node(id)).any(|node| is_behind(node, cluster))
+        {
+            return Plan::default();
+        }
+        self.plan(view, now)
     }
 }
 
@@ -64,27 +70,27 @@ impl Reconciler for RootRotations {
 /// that trust only the new root reject the others, and without a majority no certificate could be renewed.
 fn may_end(view: &View, cluster: &Cluster) -> bool {
     let issuer = &cluster.issuing_root().issuer;
-    let renewed = |node: &Node| node.certificate.as_ref().is_some_and(|own| own.is_of(issuer));
+    let renewed =
+        |node: &Node| node.certificate.as_ref().is_some_and(|certificate| certificate.is_of(issuer));
     view.nodes().filter(|node| node.may_be_there()).all(|node| renewed(node))
         && view.managers().filter(|node| renewed(node)).count() * 2 > view.managers().count()
 }
 
 /// Asks the next nodes that use a certificate from another root. Only a few at a time, because each of them
 /// requests a new certificate from a manager.
-fn ask(view: &View, cluster: &Cluster, now: Timestamp, plan: &mut Plan) {
-    let (mut asked, mut waiting) = (Vec::new(), Vec::new());
+fn ask_for_renewals(view: &View, cluster: &Cluster, now: Timestamp, plan: &mut Plan) {
+    let mut asked = Vec::new();
+    let mut waiting = Vec::new();
     for node in view.nodes().filter(|node| node.may_be_there() && is_behind(node, cluster)) {
-        match node.certificate.as_ref().and_then(|own| own.renewal_asked_at) {
+        match node.certificate.as_ref().and_then(|certificate| certificate.renewal_asked_at) {
             Some(at) => asked.push(at.plus(limits::RENEWAL_PERIOD)),
             None => waiting.push(node),
         }
     }
     asked.retain(|end| *end > now);
     let free = limits::RENEWALS_AT_A_TIME.saturating_sub(asked.len());
-    if waiting.len() > free
-        && let Some(end) = asked.into_iter().min().or(Some(now.plus(limits::RENEWAL_PERIOD)))
-    {
-        plan.wake(end);
+    if waiting.len() > free {
+        plan.wake(asked.into_iter().min().unwrap_or(now.plus(limits::RENEWAL_PERIOD)));
     }
     for node in waiting.into_iter().take(free) {
         plan.group([Change::Update(asked_node(node, now).into())]);
@@ -93,12 +99,12 @@ fn ask(view: &View, cluster: &Cluster, now: Timestamp, plan: &mut Plan) {
 
 /// Whether the node uses a certificate from another root.
 fn is_behind(node: &Node, cluster: &Cluster) -> bool {
-    node.certificate.as_ref().is_some_and(|own| !own.is_of(&cluster.issuing_root().issuer))
+    node.certificate.as_ref().is_some_and(|certificate| !certificate.is_of(&cluster.issuing_root().issuer))
 }
 
 fn asked_node(node: &Node, now: Timestamp) -> Node {
-    let own = node.certificate.clone().unwrap_or_default();
-    Node { certificate: Some(NodeCertificate { renewal_asked_at: Some(now), ..own }), ..node.clone() }
+    let certificate = node.certificate.clone().unwrap_or_default();
+    Node { certificate: Some(NodeCertificate { renewal_asked_at: Some(now), ..certificate }), ..node.clone() }
 }
 
 #[cfg(test)]
@@ -185,15 +191,17 @@ mod tests {
         let mut scratch = Scratch::new(view.clone());
         for id in ids {
             let known = view.node(NodeId::new(id)).unwrap();
-            let own = NodeCertificate { issuer: root(issuer).issuer, ..NodeCertificate::default() };
-            scratch.apply([Change::Update(Node { certificate: Some(own), ..Node::clone(known) }.into())]);
+            let certificate = NodeCertificate { issuer: root(issuer).issuer, ..NodeCertificate::default() };
+            scratch.apply([Change::Update(
+                Node { certificate: Some(certificate), ..Node::clone(known) }.into(),
+            )]);
         }
         scratch.view()
     }
 
     fn asked(view: &View) -> usize {
         let asked = |node: &&std::sync::Arc<Node>| {
-            node.certificate.as_ref().is_some_and(|own| own.renewal_asked_at.is_some())
+            node.certificate.as_ref().is_some_and(|certificate| certificate.renewal_asked_at.is_some())
         };
         view.nodes().filter(asked).count()
     }

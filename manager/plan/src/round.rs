@@ -29,11 +29,8 @@ impl Round {
         let mut round = Self { scratch: Scratch::new(view.clone()), wake_at: None, settled: Vec::new() };
         for (planner, &since) in planners.iter().zip(settled.iter().chain(std::iter::repeat(&0))) {
             let plan = planner.plan_since(&round.scratch.view(), now, since);
-            round.settled.push(if plan.groups.is_empty() && plan.wake_at.is_none() {
-                view.version()
-            } else {
-                since
-            });
+            let is_idle = plan.groups.is_empty() && plan.wake_at.is_none();
+            round.settled.push(if is_idle { view.version() } else { since });
             round.wake_at = [round.wake_at, plan.wake_at].into_iter().flatten().min();
             round.take(plan.groups, room);
         }
@@ -48,10 +45,11 @@ impl Round {
         let left = room.saturating_sub(before);
         let most = before + left - left / 4;
         for group in groups {
-            let (now, new) = (self.scratch.len(), self.scratch.untouched(&group));
+            let used = self.scratch.len();
+            let needed = self.scratch.untouched(&group);
             // The first group is always accepted, otherwise a large group would wait forever.
-            let is_first = now == before && now + new <= limits::TRANSACTION_CHANGES_MAX;
-            if new > 0 && now + new > most && !is_first {
+            let is_first = used == before && used + needed <= limits::TRANSACTION_CHANGES_MAX;
+            if needed > 0 && used + needed > most && !is_first {
                 return;
             }
             self.scratch.apply(group);

@@ -29,7 +29,8 @@ impl SlotKey {
 
     /// The slot of this task.
     pub(crate) fn of(task: &Task) -> Self {
-        Self { slot: task.slot, node: task.node.filter(|_| task.slot == 0) }
+        let is_global = task.slot == 0;
+        Self { slot: task.slot, node: if is_global { task.node } else { None } }
     }
 }
 
@@ -44,9 +45,9 @@ pub(crate) fn wanted_tasks_by_slot(view: &View, service: ServiceId) -> BTreeMap<
 
 /// The other tasks of this one's slot, wanted or not.
 pub(crate) fn in_same_slot<'v>(view: &'v View, task: &Task) -> impl Iterator<Item = &'v Arc<Task>> + use<'v> {
-    let Task { id, service, slot, node, .. } = *task;
+    let Task { id, service, slot, .. } = *task;
     let numbered = (slot != 0).then(|| view.slot_tasks(service, slot));
-    let on_node = node.filter(|_| slot == 0).map(|node| view.node_tasks(node));
+    let on_node = SlotKey::of(task).node.map(|node| view.node_tasks(node));
     let all = numbered.into_iter().flatten().chain(on_node.into_iter().flatten());
     all.filter(move |other| other.service == service && other.id != id)
 }
@@ -65,13 +66,13 @@ pub(crate) fn free_slots(view: &View, service: ServiceId) -> impl Iterator<Item 
 }
 
 /// Whether the task's node is down or removed, so that nothing can be heard about the task.
-pub(crate) fn node_lost(view: &View, task: &Task) -> bool {
+pub(crate) fn is_node_lost(view: &View, task: &Task) -> bool {
     task.node.is_some_and(|id| view.node(id).is_none_or(|node| node.status.state == NodeState::Down))
 }
 
 /// Whether the task's program may be running on a node that can say when it has ended.
-pub(crate) fn may_run(view: &View, task: &Task) -> bool {
-    task.is_given() && !task.status.state.is_ended() && !node_lost(view, task)
+pub(crate) fn may_be_running(view: &View, task: &Task) -> bool {
+    task.is_given() && !task.status.state.is_ended() && !is_node_lost(view, task)
 }
 
 /// Whether clients are sent to the task. A node that is only reconnecting keeps its tasks ready.
@@ -81,7 +82,7 @@ pub(crate) fn is_ready(view: &View, task: &Task) -> bool {
 }
 
 /// Why a node does not keep its tasks, for users.
-pub(crate) fn emptied_because(view: &View, id: NodeId) -> StopReason {
+pub(crate) fn reason_to_leave(view: &View, id: NodeId) -> StopReason {
     let Some(node) = view.node(id) else { return StopReason::NodeRemoved { node: id.to_string() } };
     let host = node.description.hostname.clone();
     match node.status.state {
@@ -98,7 +99,7 @@ pub(crate) fn takes_tasks(node: &Node) -> bool {
 }
 
 /// Whether others connect to the tasks of a spec, over a network or a published port.
-pub(crate) fn is_reached(spec: &ServiceSpec) -> bool {
+pub(crate) fn accepts_connections(spec: &ServiceSpec) -> bool {
     !spec.task.networks.is_empty() || spec.uses_ingress()
 }
 

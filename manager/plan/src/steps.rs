@@ -15,7 +15,7 @@ use skep_store::View;
 
 use crate::new_task::{dismiss, new_task};
 use crate::reconciler::{Plan, Reconciler};
-use crate::slots::{SlotKey, emptied_because, may_run, node_lost};
+use crate::slots::{SlotKey, is_node_lost, may_be_running, reason_to_leave};
 
 /// Creates the task of each step once, and writes its result into the service. Also ends the tasks of one-off commands.
 #[derive(Clone, Copy, Debug, Default)]
@@ -47,7 +47,7 @@ impl Reconciler for Steps {
                 service.pre_start.as_deref().filter(|steps| steps.is_running() && service.pruned.is_none());
             match (view.wanted_tasks(service.id.steps()).next(), steps) {
                 (Some(task), _) => watch(view, now, service, task, &mut plan),
-                (None, Some(steps)) => begin(view, now, service, steps, &mut plan),
+                (None, Some(steps)) => begin_step(view, now, service, steps, &mut plan),
                 (None, None) => {}
             }
         }
@@ -55,15 +55,16 @@ impl Reconciler for Steps {
     }
 }
 
-fn begin(view: &View, now: Timestamp, service: &Service, steps: &PreStart, plan: &mut Plan) {
+/// Creates the task of the next step, once no earlier step runs any more.
+fn begin_step(view: &View, now: Timestamp, service: &Service, steps: &PreStart, plan: &mut Plan) {
     let id = service.id.steps();
-    if view.service_tasks(id).any(|task| may_run(view, task)) {
+    if view.service_tasks(id).any(|task| may_be_running(view, task)) {
         // Its node may be lost, which changes no task.
         return plan.wake(now.plus(limits::STOP_GRACE_DEFAULT));
     }
     let Some(step) = service.spec.pre_start.get(steps.done as usize) else { return };
-    let (spec_version, spec) =
-        (steps.version_of(steps.done), Arc::new(service.spec.of_step(service.id, step)));
+    let spec_version = steps.version_of(steps.done);
+    let spec = Arc::new(service.spec.of_step(service.id, step));
     // With a slot for each step, the history keeps the output of all. A shared network is found by the slot.
     let slot = if spec.task.network_of.is_empty() { steps.done + 1 } else { 1 };
     let owner = Service { id, spec_version, spec: Arc::clone(&spec), ..service.clone() };
@@ -75,50 +76,58 @@ fn begin(view: &View, now: Timestamp, service: &Service, steps: &PreStart, plan:
 fn watch(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan: &mut Plan) {
     if !task.is_given() {
         let is_lost = task.node.is_some_and(|node| view.node(node).is_none());
-        if running_as(service, task).is_none() || is_lost {
+        if steps_awaiting(service, task).is_none() || is_lost {
             plan.group(dismiss(task, TaskState::Remove, now, &StopReason::StepMoved));
         }
         return;
     }
-    let Some(result) = result(view, now, service, task, plan) else { return };
-    plan.group(ended(service, task, result, now));
+    let Some(result) = result_of_step(view, now, service, task, plan) else { return };
+    plan.group(end_step(service, task, result, now));
 }
 
 /// The changes that stop the step of this service that is running, of whichever release; none if there is none.
 pub fn cancelled_step(view: &View, service: &Service, now: Timestamp) -> Option<Vec<Change>> {
     let task = view.wanted_tasks(service.id.steps()).find(|task| !task.status.state.is_ended())?;
-    Some(ended(service, task, Err(TaskError::StepStopped), now))
+    Some(end_step(service, task, Err(TaskError::StepStopped), now))
 }
 
-fn ended(service: &Service, task: &Arc<Task>, result: Result<(), TaskError>, now: Timestamp) -> Vec<Change> {
-    let steps = running_as(service, task);
-    let why = result.as_ref().map_or_else(
-        |error| StopReason::StepFailed { error: Redactable::of(error) },
-        |()| StopReason::StepSucceeded,
-    );
-    let next = steps.map(|steps| match result {
-        Ok(()) => PreStart { done: steps.done + 1, ..steps.clone() },
+/// Dismisses the task of a step, and records its result unless the service has gone on to another release.
+fn end_step(
+    service: &Service,
+    task: &Arc<Task>,
+    result: Result<(), TaskError>,
+    now: Timestamp,
+) -> Vec<Change> {
+    let why = match &result {
+        Ok(()) => StopReason::StepSucceeded,
+        Err(error) => StopReason::StepFailed { error: Redactable::of(error) },
+    };
+    let mut changes = Vec::from_iter(dismiss(task, TaskState::Shutdown, now, &why));
+    let Some(mut steps) = steps_awaiting(service, task).cloned() else { return changes };
+    match result {
+        Ok(()) => steps.done += 1,
         Err(error) => {
-            let log_tail = task.status.container.as_ref().map(|it| it.log_tail.clone()).unwrap_or_default();
-            PreStart {
-                failure: Some(Box::new(UpdateFailure { task: Some(task.id), error, log_tail })),
-                ..steps.clone()
-            }
+            let log_tail = task
+                .status
+                .container
+                .as_ref()
+                .map(|container| container.log_tail.clone())
+                .unwrap_or_default();
+            steps.failure = Some(Box::new(UpdateFailure { task: Some(task.id), error, log_tail }));
         }
-    });
-    let noted = next
-        .map(|next| Change::Update(Service { pre_start: Some(Box::new(next)), ..service.clone() }.into()));
-    dismiss(task, TaskState::Shutdown, now, &why).into_iter().chain(noted).collect()
+    }
+    changes.push(Change::Update(Service { pre_start: Some(Box::new(steps)), ..service.clone() }.into()));
+    changes
 }
 
 /// The service's steps, if this task runs the next of them.
-fn running_as<'s>(service: &'s Service, task: &Task) -> Option<&'s PreStart> {
+fn steps_awaiting<'s>(service: &'s Service, task: &Task) -> Option<&'s PreStart> {
     let steps = service.pre_start.as_deref();
     steps.filter(|steps| steps.is_running() && steps.version_of(steps.done) == task.spec_version)
 }
 
 /// None while the step goes on.
-fn result(
+fn result_of_step(
     view: &View,
     now: Timestamp,
     service: &Service,
@@ -132,8 +141,10 @@ fn result(
             Err(task.status.error.as_deref().cloned().unwrap_or(TaskError::EndedEarly))
         });
     }
-    if let Some(node) = task.node.filter(|_| node_lost(view, task)) {
-        return Some(Err(TaskError::StepLost { cause: emptied_because(view, node).to_string() }));
+    if let Some(node) = task.node
+        && is_node_lost(view, task)
+    {
+        return Some(Err(TaskError::StepLost { cause: reason_to_leave(view, node).to_string() }));
     }
     let step = service.spec.pre_start.get((task.spec_version % limits::STEPS_MAX as u64) as usize);
     let limit = step.and_then(|step| step.timeout).unwrap_or(limits::STEP_TIMEOUT_DEFAULT);

@@ -186,7 +186,7 @@ impl ControlApi {
                         })
                     })?;
                 let spec = resolve_names(view, spec)?;
-                if let Some(gone) = skep_plan::missing(view, &spec) {
+                if let Some(gone) = skep_plan::missing_reference(view, &spec) {
                     let text = format!(
                         "service {} cannot be rolled back, because its previous spec's {gone}",
                         spec.name

@@ -298,7 +298,7 @@ impl Dispatcher {
                 // A node that said that it stops was told to stop its tasks.
                 let was_cut_off = known.status.message == NodeMessage::Silent && !arrival.leaving;
                 let mut changes = if was_cut_off {
-                    skep_plan::taken_back(view, known, &arrival.running_tasks, now)
+                    skep_plan::readopt_tasks(view, known, &arrival.running_tasks, now)
                 } else {
                     Vec::new()
                 };

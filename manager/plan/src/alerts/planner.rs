@@ -63,18 +63,18 @@ impl AlertPlanner {
         let mut room = limits::ALERTS_MAX.saturating_sub(history.alerts.iter().filter(is_open).count());
         let mut left_out = 0;
         for (finding, since) in due {
-            if open_alert(history, &finding.key()).is_none() {
-                let Some(left) = room.checked_sub(1) else {
+            if find_open_alert(history, &finding.key()).is_none() {
+                if room == 0 {
                     left_out += 1;
                     continue;
-                };
-                room = left;
+                }
+                room -= 1;
             }
             open(history, &finding, since, now);
         }
         let rest = too_many(left_out);
         if left_out > 0 {
-            if open_alert(history, &rest.key()).is_none() {
+            if find_open_alert(history, &rest.key()).is_none() {
                 open(history, &rest, now, now);
             }
             incidents.insert(rest.key(), &rest);
@@ -89,7 +89,7 @@ impl AlertPlanner {
             return finding.clone();
         }
         let mut variants = SHORTFALL_TOPICS.iter().map(|topic| finding.clone().about(*topic));
-        let open = variants.clone().find(|variant| open_alert(history, &variant.key()).is_some());
+        let open = variants.clone().find(|variant| find_open_alert(history, &variant.key()).is_some());
         open.or_else(|| variants.find(|variant| self.seen.contains_key(&variant.key())))
             .unwrap_or_else(|| finding.clone())
     }
@@ -103,9 +103,11 @@ impl AlertPlanner {
     ) -> Vec<(Finding, Timestamp)> {
         let mut due = Vec::new();
         for (key, finding) in incidents {
-            if let Some(alert) = open_alert(history, key) {
+            if let Some(alert) = find_open_alert(history, key) {
                 let is_worse = finding.is_fault() && !alert.is_fault;
-                due.extend(is_worse.then(|| (Finding::clone(finding), alert.began_at)));
+                if is_worse {
+                    due.push((Finding::clone(finding), alert.began_at));
+                }
                 self.seen.remove(key);
                 continue;
             }
@@ -149,7 +151,8 @@ impl AlertPlanner {
                 || alert.nodes.iter().any(|node| survey.unheard.contains(node));
             let wait = WAIT * 4_u32.pow(alert.relapses.min(RELAPSES_MAX));
             if !may_last && let Some(since) = has_been_away(&alert.key, wait) {
-                (alert.ended_at, alert.changed_at) = (Some(since), changed_at);
+                alert.ended_at = Some(since);
+                alert.changed_at = changed_at;
             }
         }
     }
@@ -167,20 +170,24 @@ fn incidents(findings: &[Finding]) -> BTreeMap<String, &Finding> {
     all
 }
 
-fn open_alert<'a>(history: &'a AlertHistory, key: &str) -> Option<&'a Alert> {
+fn find_open_alert<'a>(history: &'a AlertHistory, key: &str) -> Option<&'a Alert> {
     history.alerts.iter().find(|alert| alert.key == key && alert.ended_at.is_none())
 }
 
+/// Opens an alert in place of any earlier one with its key. If that has ended only lately, the new one counts as a
+/// relapse.
 fn open(history: &mut AlertHistory, finding: &Finding, began_at: Timestamp, now: Timestamp) {
-    let (key, changed_at) = (finding.key(), next_change(history, now));
+    let key = finding.key();
+    let changed_at = next_change(history, now);
     let relapses = match history.alerts.extract_if(.., |alert| alert.key == key).next() {
         Some(Alert { ended_at: None, relapses, .. }) => relapses,
         Some(old) if now.since(old.changed_at) < RELAPSE => old.relapses.saturating_add(1),
         _ => 0,
     };
     let [place, failed, cause, fix] =
-        [&finding.place, &finding.failed, &finding.cause, &finding.fix].map(|it| cut(it));
-    let (is_fault, nodes) = (finding.is_fault(), finding.nodes.clone());
+        [&finding.place, &finding.failed, &finding.cause, &finding.fix].map(|text| cut(text));
+    let is_fault = finding.is_fault();
+    let nodes = finding.nodes.clone();
     let alert = Alert {
         key,
         is_fault,
@@ -227,7 +234,9 @@ fn too_many(count: usize) -> Finding {
 fn prune(history: &mut AlertHistory, settings: &Alerting, now: Timestamp) {
     let unsent = settings.receivers.iter().flat_map(|receiver| history.unsent(receiver));
     let unsent: BTreeSet<String> = unsent.map(|alert| alert.key.clone()).collect();
-    history.deliveries.retain(|delivery| settings.receivers.iter().any(|it| it.id == delivery.receiver));
+    history
+        .deliveries
+        .retain(|delivery| settings.receivers.iter().any(|receiver| receiver.id == delivery.receiver));
     history.alerts.retain(|alert| {
         alert.ended_at.is_none() || now.since(alert.changed_at) < RELAPSE || unsent.contains(&alert.key)
     });

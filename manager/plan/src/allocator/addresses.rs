@@ -34,8 +34,15 @@ pub(crate) struct Addresses<'a> {
 impl<'a> Addresses<'a> {
     pub(crate) fn new(view: &'a View, now: Timestamp) -> Self {
         let networks = view.networks().map(|network| (network.id, Network::clone(network))).collect();
-        let (given, avoided, rested, short) = Default::default();
-        Self { view, now, networks, given, avoided, rested, short }
+        Self {
+            view,
+            now,
+            networks,
+            given: BTreeMap::new(),
+            avoided: BTreeMap::new(),
+            rested: BTreeMap::new(),
+            short: BTreeMap::new(),
+        }
     }
 
     /// A network's name for use in messages.
@@ -45,15 +52,15 @@ impl<'a> Addresses<'a> {
 
     /// Whether three quarters of a network's addresses are in use.
     pub(crate) fn is_scarce(&self, id: NetworkId) -> bool {
-        self.uses(id, 6, 0)
+        self.has_used_eighths(id, 6, 0)
     }
 
     /// Whether seven eighths are in use, counting the gateway's.
     pub(super) fn is_nearly_full(&self, id: NetworkId) -> bool {
-        self.uses(id, 7, 1)
+        self.has_used_eighths(id, 7, 1)
     }
 
-    fn uses(&self, id: NetworkId, eighths: u64, reserved: u64) -> bool {
+    fn has_used_eighths(&self, id: NetworkId, eighths: u64, reserved: u64) -> bool {
         let Some(all) = self.networks.get(&id).and_then(Network::assignable) else { return false };
         let size = u64::from(all.end().to_bits().saturating_sub(all.start().to_bits())) + 1;
         let used =
@@ -68,7 +75,8 @@ impl<'a> Addresses<'a> {
     /// Sets the IPv4 subnet. [`Self::give_subnets6`] adds the IPv6 subnet that goes with it.
     pub(super) fn set_subnet(&mut self, id: NetworkId, subnet: Subnet) {
         if let Some(network) = self.networks.get_mut(&id) {
-            (network.subnet, network.subnet6) = (Some(subnet), None);
+            network.subnet = Some(subnet);
+            network.subnet6 = None;
         }
     }
 
@@ -109,7 +117,9 @@ impl<'a> Addresses<'a> {
             match self.take(id) {
                 Ok(address) => taken.push((id, address, cursor)),
                 Err(shortage) => {
-                    taken.into_iter().rev().for_each(|held| self.give_back(held));
+                    for held in taken.into_iter().rev() {
+                        self.give_back(held);
+                    }
                     return Err((id, shortage));
                 }
             }
@@ -123,11 +133,12 @@ impl<'a> Addresses<'a> {
         task: &Task,
         TaskNetwork { network, address }: TaskNetwork,
     ) -> Result<(), TaskError> {
-        match !is_taken(self.view, task, network, address)
+        if !is_taken(self.view, task, network, address)
             && self.given.entry(network).or_default().insert(address)
         {
-            true => Ok(()),
-            false => Err(TaskError::AddressHeldByService { address }),
+            Ok(())
+        } else {
+            Err(TaskError::AddressHeldByService { address })
         }
     }
 
@@ -144,7 +155,8 @@ impl<'a> Addresses<'a> {
         let (subnet, all) = network.subnet.zip(network.assignable()).ok_or(Shortage::NoSubnet)?;
         self.avoided.entry(id).or_insert_with(|| AvoidedRanges::of(self.view, network));
         let base = subnet.address.to_bits() & subnet.mask();
-        let (first, last) = (all.start().to_bits(), all.end().to_bits());
+        let first = all.start().to_bits();
+        let last = all.end().to_bits();
         // If the cursor is outside the range (not set yet, or from a larger subnet), start from the
         // beginning.
         let next = base.saturating_add(network.address_cursor).saturating_add(1);

@@ -25,10 +25,12 @@ impl AvoidedRanges {
         };
         let ranges = || view.host_ranges_in(subnet).chain(reserved.iter().copied().map(Subnet::single));
         let all = Self::merged(ranges());
-        let (first, last) = (assignable.start().to_bits(), assignable.end().to_bits());
-        match all.0.iter().any(|range| range.0 <= first && last <= range.1) {
-            true => Self::merged(ranges().filter(|range| range.prefix_bits == 32)),
-            false => all,
+        let first = assignable.start().to_bits();
+        let last = assignable.end().to_bits();
+        if all.0.iter().any(|range| range.0 <= first && last <= range.1) {
+            Self::merged(ranges().filter(|range| range.prefix_bits == 32))
+        } else {
+            all
         }
     }
 

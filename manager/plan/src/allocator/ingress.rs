@@ -42,8 +42,10 @@ pub(super) fn room<'a>(
     addresses: &'a Addresses<'_>,
 ) -> Option<(&'a Network, Subnet, Subnet)> {
     let ingress = addresses.networks().find(|network| network.spec.ingress)?;
-    let subnet =
-        ingress.subnet.filter(|_| ingress.spec.subnet.is_none() && ingress.spec.subnet6.is_none())?;
+    if ingress.spec.subnet.is_some() || ingress.spec.subnet6.is_some() {
+        return None;
+    }
+    let subnet = ingress.subnet?;
     let pool = spec.address_pools.iter().find(|pool| pool.contains(subnet.address))?;
     // It keeps its first address, so it can double only as long as that is the first one of the larger subnet.
     let prefix_bits =

@@ -26,7 +26,8 @@ pub fn overlapping(view: &View, now: Timestamp) -> Vec<(Network, Subnet)> {
 /// # Errors
 /// The name of a network for which the pools have no room.
 pub fn relocations(view: &View, now: Timestamp, spec: &ClusterSpec) -> Result<Vec<Change>, String> {
-    let (mut addresses, mut search) = (Addresses::new(view, now), SubnetSearch::new(view, now, spec));
+    let mut addresses = Addresses::new(view, now);
+    let mut search = SubnetSearch::new(view, now, spec);
     let is_inside =
         |subnet: Subnet| spec.address_pools.iter().any(|pool| subnet.widened(pool.prefix_bits) == *pool);
     let is_misplaced = |subnet| !is_inside(subnet) || !Distance::Clear.is_kept(view, subnet);
@@ -38,7 +39,9 @@ pub fn relocations(view: &View, now: Timestamp, spec: &ClusterSpec) -> Result<Ve
             return Err(network.spec.name);
         }
     }
-    view.cluster().into_iter().for_each(|cluster| addresses.give_subnets6(cluster.id));
+    if let Some(cluster) = view.cluster() {
+        addresses.give_subnets6(cluster.id);
+    }
     Ok(addresses.into_changes())
 }
 
@@ -63,10 +66,9 @@ fn give_subnets(
     addresses: &mut Addresses<'_>,
     plan: &mut Plan,
 ) {
-    let requested = |network: &Network| {
-        Some((network.spec.subnet.filter(|_| network.subnet.is_none())?, network.clone()))
-    };
-    let chosen: Vec<_> = addresses.networks().filter_map(requested).collect();
+    let without_subnet = addresses.networks().filter(|network| network.subnet.is_none());
+    let chosen: Vec<_> =
+        without_subnet.filter_map(|network| Some((network.spec.subnet?, network.clone()))).collect();
     // A network that nothing uses can move without disturbing anybody.
     let open = movable(addresses, |network| {
         let is_in_the_way =
@@ -91,7 +93,9 @@ fn give_subnets(
             tracing::warn!(network = network.spec.name, "the address pools have no free subnet");
         }
     }
-    search.wake_at.into_iter().for_each(|end| plan.wake(end));
+    if let Some(end) = search.wake_at {
+        plan.wake(end);
+    }
 }
 
 /// The wanted networks among those whose subnet the user left open. The ingress network comes first, because it is

@@ -22,11 +22,13 @@ impl Ports {
                 here.push((*port, service.spec.name.clone()));
             }
         }
-        let grants =
-            view.all_stack_access().flat_map(|it| &it.grants).filter(|it| it.kind == GrantKind::Port);
+        let grants = view
+            .all_stack_access()
+            .flat_map(|access| &access.grants)
+            .filter(|grant| grant.kind == GrantKind::Port);
         Self {
             taken,
-            reserved: grants.filter_map(|it| it.value.trim_end_matches("/udp").parse().ok()).collect(),
+            reserved: grants.filter_map(|grant| grant.value.trim_end_matches("/udp").parse().ok()).collect(),
         }
     }
 

@@ -52,20 +52,24 @@ impl<'a> SubnetSearch<'a> {
     }
 
     fn give_at(&mut self, addresses: &mut Addresses<'_>, network: &Network, distance: Distance) -> bool {
-        let (view, spec) = (self.view, self.spec);
-        let bits = |pool| match network.subnet.filter(|_| network.spec.ingress) {
-            Some(before) => ingress::prefix_bits(spec, pool, before),
-            None => spec.subnet_prefix_bits,
+        let view = self.view;
+        let spec = self.spec;
+        let bits = |pool| match network.subnet {
+            Some(before) if network.spec.ingress => ingress::prefix_bits(spec, pool, before),
+            _ => spec.subnet_prefix_bits,
         };
         // The ingress network prefers a place from which it can grow, and others take that room last.
         let room = ingress::room(spec, addresses).map(|(_, _, room)| room);
-        let is_preferred = |(pool, subnet): &(Subnet, Subnet)| match network.spec.ingress {
-            true => subnet.widened(ingress::grown_bits(*pool)).address == subnet.address,
-            false => room.is_none_or(|room| !room.overlaps(*subnet)),
+        let is_preferred = |(pool, subnet): &(Subnet, Subnet)| {
+            if network.spec.ingress {
+                subnet.widened(ingress::grown_bits(*pool)).address == subnet.address
+            } else {
+                room.is_none_or(|room| !room.overlaps(*subnet))
+            }
         };
         let of_pool = |&pool: &Subnet| distance.subnets(view, pool, bits(pool)).map(move |part| (pool, part));
         let all = || spec.address_pools.iter().flat_map(of_pool);
-        let candidates = all().filter(is_preferred).chain(all().filter(|each| !is_preferred(each)));
+        let candidates = all().filter(is_preferred).chain(all().filter(|candidate| !is_preferred(candidate)));
         let found = self.first_free(candidates.map(|(_, subnet)| subnet));
         found.is_some_and(|subnet| self.give(addresses, network, subnet))
     }

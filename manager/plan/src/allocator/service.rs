@@ -21,7 +21,9 @@ pub(super) fn plan(view: &View, addresses: &mut Addresses<'_>, plan: &mut Plan) 
         return;
     }
     let mut ports = Ports::new(view);
-    services.iter().for_each(|service| ports.release(service));
+    for service in services.iter() {
+        ports.release(service);
+    }
     for service in services {
         let endpoint =
             allocate(view, service, ingress, addresses, ports.assign(service, &in_force.of(service)), plan);
@@ -34,8 +36,8 @@ pub(super) fn plan(view: &View, addresses: &mut Addresses<'_>, plan: &mut Plan) 
 
 /// Whether exactly these ports are allocated to it.
 fn publishes(service: &Service, wanted: &[PortConfig]) -> bool {
-    let is_allocated = |(own, wanted): (&PortConfig, &PortConfig)| {
-        own == wanted || PortConfig { published: 0, ..*own } == *wanted
+    let is_allocated = |(allocated, wanted): (&PortConfig, &PortConfig)| {
+        allocated == wanted || PortConfig { published: 0, ..*allocated } == *wanted
     };
     service.endpoint.ports.len() == wanted.len()
         && service.endpoint.ports.iter().zip(wanted).all(is_allocated)
@@ -57,8 +59,8 @@ fn networks(service: &Service, ingress: Option<NetworkId>) -> impl Iterator<Item
     };
     let mut specs = [&service.spec].into_iter().chain(service.spec_before());
     let is_published = specs.any(|spec| spec.endpoint.ingress_ports().next().is_some() || spec.is_proxied());
-    let own = attachments.iter().filter_map(|attachment| attachment.target.id());
-    own.chain(ingress.filter(|_| is_published))
+    let attached = attachments.iter().filter_map(|attachment| attachment.target.id());
+    attached.chain(if is_published { ingress } else { None })
 }
 
 fn allocate(
@@ -84,14 +86,13 @@ fn allocate(
         }
     }
     // Clients still reach the proven release on the networks that the wanted one leaves.
-    if let Some(proven) = view.release(service.id, service.proven).filter(|_| service.has_open_update()) {
-        let left = proven
-            .spec
-            .task
-            .networks
-            .iter()
-            .filter_map(|it| it.target.id())
-            .filter(|id| service.spec.task.networks.iter().all(|it| it.target.id() != Some(*id)));
+    if let Some(proven) = view.release(service.id, service.proven)
+        && service.has_open_update()
+    {
+        let left =
+            proven.spec.task.networks.iter().filter_map(|attachment| attachment.target.id()).filter(|id| {
+                service.spec.task.networks.iter().all(|attachment| attachment.target.id() != Some(*id))
+            });
         endpoint.vips.extend(left.filter_map(|id| Some((id, service.endpoint.vip(id)?))));
     }
     endpoint

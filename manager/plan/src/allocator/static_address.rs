@@ -11,28 +11,28 @@ use skep_store::View;
 
 use crate::obstacles::competes;
 use crate::release::stores_releases;
-use crate::slots::{in_same_slot, may_run};
+use crate::slots::{in_same_slot, may_be_running};
 
-/// Those of all services.
+/// The static addresses of all services.
 pub(super) fn reserved(view: &View) -> BTreeSet<Ipv4Addr> {
     view.services().flat_map(|service| reserved_by(view, service)).collect()
 }
 
 /// The proven release may need its addresses again.
 fn reserved_by<'v>(view: &'v View, service: &'v Service) -> impl Iterator<Item = Ipv4Addr> {
-    let proven = (service.proven != 0 && service.proven != service.spec_version)
-        .then(|| view.release(service.id, service.proven));
+    let has_older_release = service.proven != 0 && service.proven != service.spec_version;
+    let proven = if has_older_release { view.release(service.id, service.proven) } else { None };
     service
         .spec
         .static_addresses()
-        .chain(proven.flatten().into_iter().flat_map(|it| it.spec.static_addresses()))
+        .chain(proven.into_iter().flat_map(|release| release.spec.static_addresses()))
 }
 
 /// Why the service cannot have its static addresses; none if it can.
 pub(crate) fn address_conflict(view: &View, spec: &ServiceSpec) -> Option<String> {
     let mut networks = BTreeSet::new();
     spec.static_addresses().find_map(|address| {
-        let problem = match place(view, spec, address) {
+        let problem = match network_for_address(view, spec, address) {
             Ok(place) if networks.insert(place.network) => return None,
             Ok(_) => "it has another one on that network".to_owned(),
             Err(problem) => problem,
@@ -53,8 +53,9 @@ pub(crate) fn static_places(view: &View, task: &Task) -> Result<Vec<TaskNetwork>
         return Ok(Vec::new());
     }
     let take = |address| {
-        if let Some(holder) =
-            view.service_tasks(task.service).find(|it| holds(it, address) && may_run(view, it))
+        if let Some(holder) = view
+            .service_tasks(task.service)
+            .find(|other| holds(other, address) && may_be_running(view, other))
         {
             return Err(TaskError::AddressHeldByTask { task: holder.id, address });
         }
@@ -62,7 +63,8 @@ pub(crate) fn static_places(view: &View, task: &Task) -> Result<Vec<TaskNetwork>
         if task.desired == TaskState::Ready {
             return Err(TaskError::WaitingForTurn);
         }
-        place(view, spec, address).map_err(|detail| TaskError::AddressUnusable { address, detail })
+        network_for_address(view, spec, address)
+            .map_err(|detail| TaskError::AddressUnusable { address, detail })
     };
     spec.static_addresses().map(take).collect()
 }
@@ -77,37 +79,43 @@ pub(crate) fn lacks_static_address(view: &View, task: &Task) -> bool {
 
 /// The node that has prepared such a task in place of this one, and so has its image.
 pub(crate) fn prepared_node(view: &View, task: &Task) -> Option<NodeId> {
-    task.restarts.as_ref()?;
-    view.task_spec(task)?.static_addresses().next()?;
+    if task.restarts.is_none() || view.task_spec(task)?.static_addresses().next().is_none() {
+        return None;
+    }
     let mut same = in_same_slot(view, task).filter(|other| other.spec_version == task.spec_version);
     same.find(|other| other.status.state == TaskState::Ready && lacks_static_address(view, other))?.node
 }
 
-fn place(view: &View, spec: &ServiceSpec, address: Ipv4Addr) -> Result<TaskNetwork, String> {
-    let mut networks = spec.task.networks.iter().filter_map(|it| view.network(it.target.id()?));
+/// The network on which the service can have this static address, or why it cannot.
+fn network_for_address(view: &View, spec: &ServiceSpec, address: Ipv4Addr) -> Result<TaskNetwork, String> {
+    let mut networks =
+        spec.task.networks.iter().filter_map(|attachment| view.network(attachment.target.id()?));
     let (network, subnet) = networks
-        .find_map(|it| Some((it, it.spec.subnet.filter(|subnet| subnet.contains(address))?)))
+        .find_map(|network| Some((network, network.spec.subnet.filter(|subnet| subnet.contains(address))?)))
         .ok_or("none of its networks was created with a subnet that contains it")?;
-    let own = view.service_named(&spec.name).map(|it| it.id);
-    let mut others = view.services().filter(|it| competes(view, own, spec, it));
+    let own_id = view.service_named(&spec.name).map(|service| service.id);
+    let mut others = view.services().filter(|other| competes(view, own_id, spec, other));
     let holder = || {
-        own.into_iter()
+        own_id
+            .into_iter()
             .flat_map(|id| view.service_tasks(id))
             .chain(view.tasks())
-            .find(|it| holds(it, address))
+            .find(|task| holds(task, address))
     };
     let will_leave = |task: &Task| {
-        Some(task.service) == own
-            || view.task_spec(task).is_none_or(|it| it.static_addresses().any(|it| it == address))
+        Some(task.service) == own_id
+            || view.task_spec(task).is_none_or(|spec| spec.static_addresses().any(|fixed| fixed == address))
     };
     if address == subnet.address
         || address == subnet.last()
         || Some(address) == network.spec.gateway.or(subnet.host(1))
     {
         Err(format!("network {} needs it for itself", network.spec.name))
-    } else if view.host_ranges_in(subnet).any(|it| it.prefix_bits == 32 && it.address == address) {
+    } else if view.host_ranges_in(subnet).any(|range| range.prefix_bits == 32 && range.address == address) {
         Err("a node or its router has it".into())
-    } else if let Some(other) = others.find(|it| it.spec.static_addresses().any(|own| own == address)) {
+    } else if let Some(other) =
+        others.find(|other| other.spec.static_addresses().any(|taken| taken == address))
+    {
         Err(format!("service {} has it", other.spec.name))
     } else if view.address_in_use(network.id, address) && !holder().is_some_and(|task| will_leave(task)) {
         Err(format!(
@@ -121,7 +129,8 @@ fn place(view: &View, spec: &ServiceSpec, address: Ipv4Addr) -> Result<TaskNetwo
 
 /// Whether anything but an earlier task of this one's service has the address.
 pub(super) fn is_taken(view: &View, task: &Task, network: NetworkId, address: Ipv4Addr) -> bool {
-    view.address_in_use(network, address) && !view.service_tasks(task.service).any(|it| holds(it, address))
+    view.address_in_use(network, address)
+        && !view.service_tasks(task.service).any(|earlier| holds(earlier, address))
 }
 
 fn holds(task: &Task, address: Ipv4Addr) -> bool {

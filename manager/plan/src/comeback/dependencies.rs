@@ -11,7 +11,7 @@ use skep_store::View;
 
 use crate::release::has_finished;
 use crate::restart::is_server;
-use crate::slots::{in_same_slot, is_ready, is_stopped, may_run};
+use crate::slots::{in_same_slot, is_ready, is_stopped, may_be_running};
 
 /// The longest wait for dependencies. Many programs serve in part without them.
 const WAIT_MAX: Duration = Duration::from_secs(120);
@@ -28,13 +28,16 @@ pub(crate) struct DependencyWait {
 }
 
 impl DependencyWait {
+    /// The first dependency that is still on its way up, and how long it is waited for. One that has failed since the task
+    /// was created is not waited for: it may never come up.
     pub(crate) fn of(view: &View, task: &Task, now: Timestamp) -> Option<Self> {
         let replaced = task.restarts.as_ref()?.replaces;
+        // Most tasks have none, and need not pay for the checks below.
         dependencies(view, task).next()?;
         // An update has its own order, and nothing is gained by delaying the move of a running task.
         let is_updating =
             view.service(task.service)?.update.as_ref().is_some_and(|update| update.state.is_running());
-        if is_updating || in_same_slot(view, task).any(|other| may_run(view, other)) {
+        if is_updating || in_same_slot(view, task).any(|other| may_be_running(view, other)) {
             return None;
         }
         let killed = replaced.and_then(|id| view.task(id)).filter(|old| old.was_killed_with_host());
@@ -43,8 +46,9 @@ impl DependencyWait {
             if failures.any(|failed| !failed.was_killed_with_host()) {
                 return None;
             }
-            let waits =
-                view.wanted_tasks(service.id).map(|theirs| time_to_wait(view, theirs, condition, killed));
+            let waits = view
+                .wanted_tasks(service.id)
+                .map(|needed_task| time_to_wait(view, needed_task, condition, killed));
             let longest = waits.collect::<Option<Vec<Duration>>>()?.into_iter().max()?;
             let goal = if condition == DependencyCondition::Healthy { "be healthy" } else { "start" };
             let reason = TaskError::WaitingForDependency {
@@ -69,21 +73,21 @@ fn first_chance(view: &View, task: &Task, dependency: &Service) -> Timestamp {
 /// predecessor, if that has ended with its host.
 fn time_to_wait(
     view: &View,
-    theirs: &Task,
+    needed_task: &Task,
     condition: DependencyCondition,
     killed: Option<&Arc<Task>>,
 ) -> Option<Duration> {
-    let status = &theirs.status;
+    let status = &needed_task.status;
     if status.state == TaskState::Running
         || (status.state == TaskState::Starting && condition == DependencyCondition::Started)
     {
         // It may have lost its power too, and not have been reported yet.
         let killed = killed?;
-        let node = view.node(theirs.node?)?;
+        let node = view.node(needed_task.node?)?;
         if node.status.state != NodeState::Ready {
             return Some(WAIT_MAX);
         }
-        return (theirs.node == killed.node && status.at < killed.status.at).then_some(REPORT_TIME);
+        return (needed_task.node == killed.node && status.at < killed.status.at).then_some(REPORT_TIME);
     }
     let passes_by_itself =
         |kind: TaskErrorKind| kind.is_handover() || kind == TaskErrorKind::WaitingForDependency;
@@ -111,9 +115,10 @@ pub(super) fn dependencies_up_since(view: &View, task: &Task) -> Option<Timestam
         if !dependency.required || is_stopped(service) {
             continue;
         }
-        let ready = view.wanted_tasks(service.id).filter(|theirs| is_ready(view, theirs));
-        let since =
-            ready.filter_map(|theirs| Some(theirs.status.at.max(view.node(theirs.node?)?.status.since)));
+        let ready = view.wanted_tasks(service.id).filter(|needed_task| is_ready(view, needed_task));
+        let since = ready.filter_map(|needed_task| {
+            Some(needed_task.status.at.max(view.node(needed_task.node?)?.status.since))
+        });
         latest = latest.max(since.min()?);
     }
     Some(latest)
@@ -125,10 +130,11 @@ pub(super) fn is_proven(view: &View, task: &Task) -> bool {
     let proven = service.and_then(|service| view.release(service.id, service.proven));
     view.task_spec(task)
         .zip(proven)
-        .is_some_and(|(own, proven)| own.task.container == proven.spec.task.container)
+        .is_some_and(|(spec, proven)| spec.task.container == proven.spec.task.container)
 }
 
-/// This takes evidence of an outage: a history that has been cut short is none.
+/// Whether the service had no ready task at about this time. That needs evidence, such as a task that was starting or
+/// dead then: tasks that are merely missing from the history prove no outage.
 fn was_down(view: &View, service: &Service, at: Timestamp) -> bool {
     let is_within = |from: Timestamp, to: Option<Timestamp>| {
         from <= at.plus(OUTAGE_MARGIN) && to.is_none_or(|to| at <= to.plus(OUTAGE_MARGIN))

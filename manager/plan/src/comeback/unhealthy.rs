@@ -55,6 +55,8 @@ impl Reconciler for UnhealthyTasks {
     }
 }
 
+/// Replaces an unhealthy task of a proven release, once it has had its time and its dependencies have been up for a
+/// while.
 fn try_again(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan: &mut Plan) {
     let Some(policy) = view.task_spec(task).map(|spec| spec.task.restart) else { return };
     let is_alone = view.wanted_in_slot(service.id, task.slot).nth(1).is_none();
@@ -71,7 +73,8 @@ fn try_again(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, p
     }
 }
 
-/// None if the task may be filling an empty volume. Its successor would take half an import for a whole one.
+/// How long the task may stay unhealthy. None if it must not be replaced, because it may be filling an empty volume: its
+/// successor would take half an import for a whole one.
 fn time_allowed(view: &View, task: &Task) -> Option<Duration> {
     if task.status.container.as_ref().is_some_and(|container| container.fills_new_data) {
         return None;

@@ -14,8 +14,8 @@ use crate::node_matcher::NodeMatcher;
 use crate::reconciler::{Plan, Reconciler, SINGLE_NODES_MAX};
 use crate::release::version_for_new_slot;
 use crate::restart::gave_up;
-use crate::runs::has_begun;
-use crate::slots::{SlotKey, emptied_because, takes_tasks};
+use crate::runs::is_job_under_way;
+use crate::slots::{SlotKey, reason_to_leave, takes_tasks};
 
 /// Creates a task on every suitable node without one. Shuts down tasks whose node is no longer suitable or
 /// is down: tasks of global services cannot move to another node.
@@ -43,7 +43,9 @@ impl Reconciler for Global {
         for service in
             view.services().filter(|service| service.spec.mode.is_global() && !service.is_between_runs())
         {
-            if let Some(nodes) = changed.as_ref().filter(|_| service.meta.version <= settled) {
+            if let Some(nodes) = &changed
+                && service.meta.version <= settled
+            {
                 plan_nodes(view, now, service, nodes, &mut plan);
                 continue;
             }
@@ -52,7 +54,7 @@ impl Reconciler for Global {
             let target = targets.entry(key).or_insert_with(|| Target::new(view, placement));
             uneven.extend(target.difference(view, service).map(|places| (places, service)));
         }
-        uneven.sort_by_key(|each| each.0);
+        uneven.sort_by_key(|(difference, _)| *difference);
         for (_, service) in uneven {
             if plan.is_full() {
                 break;
@@ -69,7 +71,7 @@ impl Reconciler for Global {
 fn plan_nodes(view: &View, now: Timestamp, service: &Service, nodes: &BTreeSet<NodeId>, plan: &mut Plan) {
     let fits = LazyCell::new(|| NodeMatcher::new(&service.spec.task.placement));
     let version = LazyCell::new(|| version_for_new_slot(view, service));
-    let stays = |task: &Task| task.is_done() || has_begun(view, task) || stays_for_now(view, task);
+    let stays = |task: &Task| task.is_done() || is_job_under_way(view, task) || stays_for_now(view, task);
     for &id in nodes {
         let mut tasks = view.wanted_on_node(service.id, id).peekable();
         let node = view.node(id).filter(|node| node.keeps_tasks());
@@ -79,10 +81,12 @@ fn plan_nodes(view: &View, now: Timestamp, service: &Service, nodes: &BTreeSet<N
                 plan.group([Change::Create(task.into())]);
             }
             Some(_) => {}
-            None => tasks.filter(|task| !stays(task) && !has_run_once(view, task, id)).for_each(|task| {
-                let why = node.map_or_else(|| emptied_because(view, id), |node| fits.stop_reason(node));
-                plan.group(dismiss(task, TaskState::Shutdown, now, &why));
-            }),
+            None => {
+                for task in tasks.filter(|task| !stays(task) && !has_run_once(view, task, id)) {
+                    let why = node.map_or_else(|| reason_to_leave(view, id), |node| fits.stop_reason(node));
+                    plan.group(dismiss(task, TaskState::Shutdown, now, &why));
+                }
+            }
         }
     }
 }

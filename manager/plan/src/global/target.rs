@@ -20,7 +20,8 @@ pub(super) struct Target {
 impl Target {
     /// Collects the nodes that meet the placement now.
     pub(super) fn new(view: &View, placement: &Placement) -> Self {
-        let (fits, mut target) = (NodeMatcher::new(placement), Self::default());
+        let fits = NodeMatcher::new(placement);
+        let mut target = Self::default();
         for node in view.nodes().filter(|node| node.keeps_tasks() && fits.node(node)) {
             if takes_tasks(node) {
                 target.count += 1;
@@ -35,7 +36,8 @@ impl Target {
     /// Approximate number of nodes on which a task is missing or surplus; none if the service runs on exactly
     /// the right nodes.
     pub(super) fn difference(&self, view: &View, service: &Service) -> Option<u32> {
-        let (mut count, mut marks) = (self.count, self.marks);
+        let mut count = self.count;
+        let mut marks = self.marks;
         for &node in &self.keeping {
             if view.wanted_on_node(service.id, node).next().is_some() {
                 count += 1;

@@ -21,4 +21,4 @@ mod service;
 pub(crate) use node::{has_data, has_volumes, stays_for_now};
 pub use planner::Handovers;
 pub use rules::data_prevents_overlap;
-pub(crate) use rules::{config_of, order_of_moves, proof_time};
+pub(crate) use rules::{order_of_moves, proof_time, update_config_of};

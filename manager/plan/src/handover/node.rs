@@ -7,8 +7,8 @@ use skep_store::View;
 
 use crate::new_task::dismiss;
 use crate::reconciler::Plan;
-use crate::runs::has_begun;
-use crate::slots::{emptied_because, may_run};
+use crate::runs::is_job_under_way;
+use crate::slots::{may_be_running, reason_to_leave};
 use crate::volumes::groups::stays_for_move;
 use crate::volumes::{HoldingPath, Slot};
 
@@ -18,44 +18,49 @@ pub(crate) fn stays_for_now(view: &View, task: &Task) -> bool {
     // A database cannot leave a host that shuts down. It serves until the tasks that may need it are done.
     let is_needed = || {
         let is_busy = |other: &Task| {
-            has_begun(view, other)
-                || (other.status.state == TaskState::Running && must_move(view, other).is_some())
+            is_job_under_way(view, other)
+                || (other.status.state == TaskState::Running && reason_to_move(view, other).is_some())
         };
         node.status.shutting_down && view.node_wanted(node.id).any(|other| is_busy(other))
     };
-    has_begun(view, task)
+    is_job_under_way(view, task)
         || stays_for_move(view, task, node.id)
         || (task.status.state == TaskState::Running && (!has_data(view, task) || is_needed()))
 }
 
-/// Why a running task needs a successor on another node. One with data goes with that, and one that shares a network with the owner.
-pub(super) fn must_move(view: &View, task: &Task) -> Option<StopReason> {
-    let node = draining_node(view, task).filter(|_| task.slot != 0 && task.network_of.is_none())?;
-    (!has_data(view, task) && !has_begun(view, task)).then(|| emptied_because(view, node.id))
+/// Why a running task needs a successor on another node. None for a task with data, which moves together with its
+/// volumes, and for one that shares another task's network, which follows that task.
+pub(super) fn reason_to_move(view: &View, task: &Task) -> Option<StopReason> {
+    let node = draining_node(view, task)?;
+    let is_global = task.slot == 0;
+    if is_global || task.network_of.is_some() || has_data(view, task) || is_job_under_way(view, task) {
+        return None;
+    }
+    Some(reason_to_leave(view, node.id))
 }
 
 /// Stops the global tasks when the others have ended. A host that shuts down then counts as down.
-pub(super) fn finish(view: &View, now: Timestamp, node: &Node, plan: &mut Plan) {
-    let live = || view.node_tasks(node.id).filter(|task| may_run(view, task));
-    let is_global = |task: &Task| task.slot == 0 && !has_begun(view, task);
+pub(super) fn finish_drain(view: &View, now: Timestamp, node: &Node, plan: &mut Plan) {
+    let live = || view.node_tasks(node.id).filter(|task| may_be_running(view, task));
+    let is_global = |task: &Task| task.slot == 0 && !is_job_under_way(view, task);
     if live().all(|task| is_global(task) || task.network_of.is_some()) {
-        let why = emptied_because(view, node.id);
+        let why = reason_to_leave(view, node.id);
         let global = live().filter(|task| is_global(task));
-        global.for_each(|task| plan.group(dismiss(task, TaskState::Shutdown, now, &why)));
+        for task in global {
+            plan.group(dismiss(task, TaskState::Shutdown, now, &why));
+        }
     }
     if !node.status.shutting_down {
         return;
     }
     let is_busy =
         live().next().is_some() || view.node_tasks(node.id).any(|task| awaits_successor(view, node, task));
-    match node.status.since.wait_end(deadlines::SHUTDOWN_HANDOVER, now).filter(|_| is_busy) {
-        Some(end) => plan.wake(end),
-        None => {
-            let message = NodeMessage::ShuttingDown;
-            let status = NodeStatus { state: NodeState::Down, message, since: now, ..node.status.clone() };
-            plan.group([Change::Update(Node { status, ..node.clone() }.into())]);
-        }
+    if is_busy && !plan.has_passed(node.status.since, deadlines::SHUTDOWN_HANDOVER, now) {
+        return;
     }
+    let message = NodeMessage::ShuttingDown;
+    let status = NodeStatus { state: NodeState::Down, message, since: now, ..node.status.clone() };
+    plan.group([Change::Update(Node { status, ..node.clone() }.into())]);
 }
 
 /// Whether the task was stopped for the shutdown, and the next one is still starting.
@@ -63,10 +68,10 @@ fn awaits_successor(view: &View, node: &Node, old: &Task) -> bool {
     let starts = |next: &Task| {
         next.is_given()
             && next.status.state < TaskState::Running
-            && next.restarts.as_ref().is_some_and(|it| it.replaces == Some(old.id))
+            && next.restarts.as_ref().is_some_and(|history| history.replaces == Some(old.id))
     };
     old.slot != 0
-        && old.dismissed.as_ref().is_some_and(|it| it.at >= node.status.since)
+        && old.dismissed.as_ref().is_some_and(|dismissal| dismissal.at >= node.status.since)
         && view.wanted_in_slot(old.service, old.slot).any(|next| starts(next))
 }
 

@@ -34,11 +34,11 @@ impl Reconciler for Handovers {
         let mut leaving = BTreeSet::<ServiceId>::new();
         // A host that shuts down may have no tasks at all.
         let mut nodes =
-            view.nodes_changed_since(settled).unwrap_or_else(|| view.nodes().map(|it| it.id).collect());
+            view.nodes_changed_since(settled).unwrap_or_else(|| view.nodes().map(|node| node.id).collect());
         nodes.extend(view.emptied_nodes());
         for node in nodes.into_iter().filter_map(|id| view.node(id)).filter(|node| node.is_draining()) {
             leaving.extend(view.node_wanted(node.id).filter(|task| task.slot != 0).map(|task| task.service));
-            node::finish(view, now, node, &mut plan);
+            node::finish_drain(view, now, node, &mut plan);
         }
         let mut stopped_tasks = Vec::new();
         for service in view.services().filter(|service| !service.spec.mode.is_job()) {

@@ -10,11 +10,11 @@ use skep_model::{
 use skep_store::{Scratch, View};
 
 use crate::scheduler::{SuitableNodes, fixed_ports};
-use crate::slots::may_run;
+use crate::slots::may_be_running;
 use crate::volumes::user_of;
 
 /// The settings by which the service's tasks are replaced now.
-pub(crate) fn config_of(view: &View, service: &Service) -> UpdateConfig {
+pub(crate) fn update_config_of(view: &View, service: &Service) -> UpdateConfig {
     let mut update = service.spec.update.unwrap_or_default();
     if service.is_on_trial() {
         update.failure_action = FailureAction::Rollback;
@@ -22,7 +22,8 @@ pub(crate) fn config_of(view: &View, service: &Service) -> UpdateConfig {
     // A service that must not go down for an update must not for the way back either.
     let rollback =
         || service.spec.rollback.unwrap_or(UpdateConfig { order: update.order, ..UpdateConfig::default() });
-    let goes_back = service.update.as_ref().is_some_and(|it| it.state == UpdateState::RollbackStarted);
+    let goes_back =
+        service.update.as_ref().is_some_and(|update| update.state == UpdateState::RollbackStarted);
     let mut config = if goes_back { rollback() } else { update };
     if config.order == UpdateOrder::StartFirst && data_prevents_overlap(view, service) {
         config.order = UpdateOrder::StopFirst;
@@ -44,11 +45,12 @@ pub fn data_prevents_overlap(view: &View, service: &Service) -> bool {
     view.anonymous_volumes_of_service(&spec.name).any(|record| user_of(view, record).is_some())
 }
 
-/// A task may need those that share its network, and they follow only when it has stopped.
+/// The order in which the service's tasks move to other nodes. It is `stop-first` if other services share its network: a
+/// new task may need those to become ready, and they follow only when the old task has stopped.
 pub(crate) fn order_of_moves(view: &View, service: &Service) -> UpdateOrder {
     match view.network_sharers(&service.spec.name).next() {
         Some(_) => UpdateOrder::StopFirst,
-        None => config_of(view, service).order,
+        None => update_config_of(view, service).order,
     }
 }
 
@@ -93,7 +95,7 @@ pub(super) fn blocks_successor(view: &View, now: Timestamp, old: &Task, next: &T
 fn will_free_node(view: &View, service: ServiceId) -> bool {
     let mut slots = BTreeSet::new();
     view.service_tasks(service)
-        .filter(|task| may_run(view, task))
+        .filter(|task| may_be_running(view, task))
         .any(|task| !task.is_wanted() || !slots.insert(task.slot))
 }
 

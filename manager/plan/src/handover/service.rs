@@ -10,16 +10,16 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::node::must_move;
-use super::rules::{blocks_successor, config_of, is_node_connecting, order_of_moves, proof_time};
-use crate::new_task::{dismiss, goal};
+use super::node::reason_to_move;
+use super::rules::{blocks_successor, is_node_connecting, order_of_moves, proof_time, update_config_of};
+use crate::new_task::{dismiss, running_state};
 use crate::reconciler::Plan;
-use crate::release::{has_taken_over, is_halted, only_serving_release, version_after};
+use crate::release::{has_taken_over, is_halted, only_serving_release, version_for_replacement};
 use crate::replacement::Replacement;
 use crate::restart::gave_up;
-use crate::runs::has_begun;
+use crate::runs::is_job_under_way;
 use crate::scheduler::{SuitableNodes, has_run};
-use crate::slots::{in_same_slot, may_run, takes_tasks, wanted_tasks_by_slot};
+use crate::slots::{in_same_slot, may_be_running, takes_tasks, wanted_tasks_by_slot};
 use crate::update::{Staleness, is_interchangeable, most_at_once};
 use crate::volumes::{stopping_writer, write_together};
 
@@ -57,6 +57,8 @@ pub(super) struct ServiceHandover<'a, 'v> {
 }
 
 impl<'a, 'v> ServiceHandover<'a, 'v> {
+    /// Advances the handovers that are under way in the service's slots, then begins as many new ones as its parallelism
+    /// allows.
     pub(super) fn plan(
         view: &'v View,
         now: Timestamp,
@@ -66,15 +68,16 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         plan: &'a mut Plan,
     ) {
         let slots = wanted_tasks_by_slot(view, service.id);
-        let idle = slots.values().filter(|tasks| !tasks.iter().any(|task| runs(task)));
-        let down: Vec<_> = idle.filter_map(|tasks| tasks.iter().find(|task| may_run(view, task))).collect();
-        let mut own = Self {
+        let idle = slots.values().filter(|tasks| !tasks.iter().any(|task| is_running(task)));
+        let down: Vec<_> =
+            idle.filter_map(|tasks| tasks.iter().find(|task| may_be_running(view, task))).collect();
+        let mut handover = Self {
             view,
             now,
             leading_since,
             service,
             stand_in: only_serving_release(view, service),
-            parallelism: most_at_once(&config_of(view, service)),
+            parallelism: most_at_once(&update_config_of(view, service)),
             down: down.len(),
             starting: down.iter().filter(|task| is_next_up(view, task)).count(),
             moving: 0,
@@ -89,20 +92,27 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
             let (old, new): (Vec<_>, Vec<_>) =
                 tasks.iter().copied().partition(|task| is_halted(service) || staleness.is_stale(task));
             // No drain waits for a new task that may never get ready.
-            let takes_over =
-                |task: &&Arc<Task>| runs(task) || (task.desired == TaskState::Ready && may_run(view, task));
+            let takes_over = |task: &&Arc<Task>| {
+                is_running(task) || (task.desired == TaskState::Ready && may_be_running(view, task))
+            };
             let is_updated = new.iter().any(takes_over) && !service.is_on_trial();
-            if !own.update(&old, &new) {
-                due.extend(own.advance(&old).filter(|_| !is_updated));
+            let has_stopped_old = handover.stop_for_update(&old, &new);
+            if !has_stopped_old
+                && let Some(leaving) = handover.advance(&old)
+                && !is_updated
+            {
+                due.push(leaving);
             }
-            due.extend(own.advance(&new));
+            due.extend(handover.advance(&new));
         }
-        due.into_iter().for_each(|old| own.begin(old));
+        for old in due {
+            handover.begin(old);
+        }
     }
 
     /// Stops the old tasks of an update if they have to go first and the new one is prepared. Returns whether it has.
-    fn update(&mut self, old: &[&'v Arc<Task>], new: &[&'v Arc<Task>]) -> bool {
-        let next = match config_of(self.view, self.service).order {
+    fn stop_for_update(&mut self, old: &[&'v Arc<Task>], new: &[&'v Arc<Task>]) -> bool {
+        let next = match update_config_of(self.view, self.service).order {
             _ if old.is_empty() => None,
             UpdateOrder::StopFirst => {
                 new.iter().find(|task| task.desired == TaskState::Ready && !task.status.state.is_ended())
@@ -115,12 +125,12 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         };
         let Some(next) = next else { return false };
         let is_held = self.service.update.as_ref().is_some_and(|update| update.held);
-        let may_stop = match old.iter().find(|task| runs(task)) {
+        let may_stop = match old.iter().find(|task| is_running(task)) {
             Some(serving) => {
                 (!is_held || self.cause(serving).is_some())
-                    && !has_begun(self.view, serving)
+                    && !is_job_under_way(self.view, serving)
                     && self.starting < self.parallelism
-                    && self.stops_for(serving, next)
+                    && self.reserve_stop(serving, next)
             }
             None => !is_held && self.is_prepared(next),
         };
@@ -130,31 +140,31 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         may_stop
     }
 
-    /// Leaves one of these tasks, and its successor if it has to go. Returns it if it has to go and has none.
+    /// Advances one slot. It keeps one running task, and one successor if that task has to go; all others are dismissed. Returns
+    /// the running task if it has to go and has no successor yet.
     fn advance(&mut self, tasks: &[&'v Arc<Task>]) -> Option<&'v Arc<Task>> {
-        let running = tasks.iter().filter(|task| runs(task)).map(|task| (*task, self.cause(task)));
+        let running = tasks.iter().copied().filter(|task| is_running(task));
         let old =
-            running.min_by_key(|(task, cause)| (cause.is_none(), task.spec_version, task.meta.created_at));
-        let others =
-            || tasks.iter().copied().filter(|task| old.as_ref().is_none_or(|old| old.0.id != task.id));
-        let is_right = |task: &Task| self.is_like(task, version_after(self.view, self.service, task));
+            running.min_by_key(|task| (self.cause(task).is_none(), task.spec_version, task.meta.created_at));
+        let cause = old.and_then(|task| self.cause(task));
+        let others = || tasks.iter().copied().filter(|task| old.is_none_or(|old| old.id != task.id));
+        let has_right_version =
+            |task: &Task| self.matches_version(task, version_for_replacement(self.view, self.service, task));
         let best = others().min_by_key(|task| {
-            (
-                task.status.state.is_ended(),
-                !is_right(task),
-                Reverse((task.desired, task.status.state)),
-                task.meta.created_at,
-            )
+            let progress = (task.desired, task.status.state);
+            (task.status.state.is_ended(), !has_right_version(task), Reverse(progress), task.meta.created_at)
         });
-        let next =
-            best.filter(|task| old.as_ref().is_none_or(|(_, cause)| cause.is_some() && is_right(task)));
+        let next = best.filter(|task| old.is_none() || (cause.is_some() && has_right_version(task)));
         let surplus: Vec<_> = others().filter(|task| next.is_none_or(|next| next.id != task.id)).collect();
         self.dismiss(&surplus, &StopReason::Surplus);
-        let (old, Some(cause)) = old? else { return None };
+
+        let (Some(old), Some(cause)) = (old, cause) else { return None };
+        // The rebalancer creates its own successors, because it chooses their nodes.
         let Some(next) = next else { return (cause != Cause::Rebalance).then_some(old) };
         self.moving += 1;
         if self.may_stop(old, next, &cause) {
-            let host = next.node.and_then(|id| self.view.node(id)).map_or("", |it| &it.description.hostname);
+            let host =
+                next.node.and_then(|id| self.view.node(id)).map_or("", |node| &node.description.hostname);
             let why = match cause {
                 Cause::Drain(why) => why,
                 Cause::Restart => StopReason::ServiceRestarted,
@@ -165,35 +175,44 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         None
     }
 
+    /// Creates the successor of a running task, unless too many slots are moving or this one has a successor already.
     fn begin(&mut self, old: &Arc<Task>) {
         let Self { view, now, service, .. } = *self;
         if self.moving >= self.parallelism || self.plan.is_full() {
             return;
         }
-        let version = version_after(view, service, old);
-        if !in_same_slot(view, old).any(|other| other.is_wanted() && self.is_like(other, version)) {
+        let version = version_for_replacement(view, service, old);
+        if !in_same_slot(view, old).any(|other| other.is_wanted() && self.matches_version(other, version)) {
             self.moving += 1;
             let next = Replacement::of_version(view, now, service, old, version);
             self.plan.group([next.in_order(order_of_moves(view, service)).create()]);
         }
     }
 
+    /// Why the task has to be replaced; none if it may stay.
     fn cause(&self, task: &Task) -> Option<Cause> {
         let is_outdated = |proven: &Arc<ServiceRelease>| {
             task.spec_version < proven.spec_version
-                && !self.is_like(task, proven.spec_version)
-                && !self.is_like(task, self.service.spec_version)
+                && !self.matches_version(task, proven.spec_version)
+                && !self.matches_version(task, self.service.spec_version)
                 && task
                     .node
                     .and_then(|id| self.view.node(id))
-                    .is_some_and(|it| task.slot != 0 || takes_tasks(it))
+                    .is_some_and(|node| task.slot != 0 || takes_tasks(node))
         };
-        must_move(self.view, task)
-            .map(Cause::Drain)
-            .or_else(|| self.stand_in.is_some_and(is_outdated).then_some(Cause::Restart))
-            .or_else(|| (self.service.rebalance.first() == Some(&task.id)).then_some(Cause::Rebalance))
+        if let Some(why) = reason_to_move(self.view, task) {
+            Some(Cause::Drain(why))
+        } else if self.stand_in.is_some_and(is_outdated) {
+            Some(Cause::Restart)
+        } else if self.service.rebalance.first() == Some(&task.id) {
+            Some(Cause::Rebalance)
+        } else {
+            None
+        }
     }
 
+    /// Whether the old task may stop now. With `start-first` its successor must have served for a while, and with `stop-
+    /// first` it must be prepared. A successor that has failed for good is dismissed after a pause, so that another is tried.
     fn may_stop(&mut self, old: &'v Task, next: &'v Arc<Task>, cause: &Cause) -> bool {
         let Self { view, now, service, .. } = *self;
         if gave_up(view, next) {
@@ -208,21 +227,23 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
             (TaskState::Pending, Cause::Drain(_)) => !is_node_connecting(view),
             (TaskState::Pending, Cause::Rebalance) => false,
             (TaskState::Running, _) => {
-                let proof = view.task_spec(next).map(|spec| proof_time(spec, &config_of(view, service)));
+                let proof =
+                    view.task_spec(next).map(|spec| proof_time(spec, &update_config_of(view, service)));
                 has_taken_over(next, proof.unwrap_or_default(), self.leading_since, now, self.plan)
             }
             _ if order_of_moves(view, service) == UpdateOrder::StopFirst
                 || blocks_successor(self.view, self.now, old, next) =>
             {
-                self.down < self.parallelism && self.stops_for(old, next)
+                self.down < self.parallelism && self.reserve_stop(old, next)
             }
             _ => {
                 // The order has changed since the successor was made.
                 if next.desired == TaskState::Ready
-                    && next.restarts.as_ref().is_some_and(|it| it.replaces == Some(old.id))
+                    && next.restarts.as_ref().is_some_and(|history| history.replaces == Some(old.id))
                 {
-                    self.plan
-                        .group([Change::Update(Task { desired: goal(service), ..Task::clone(next) }.into())]);
+                    self.plan.group([Change::Update(
+                        Task { desired: running_state(service), ..Task::clone(next) }.into(),
+                    )]);
                 }
                 false
             }
@@ -230,13 +251,13 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
     }
 
     /// Whether the successor could start as soon as the old task has ended. If so, the slot counts as down from now on.
-    fn stops_for(&mut self, old: &'v Task, next: &Task) -> bool {
+    fn reserve_stop(&mut self, old: &'v Task, next: &Task) -> bool {
         let is_away = |task: &Task| {
             task.node
                 .and_then(|id| self.view.node(id))
-                .is_some_and(|it| it.status.state == NodeState::Unknown)
+                .is_some_and(|node| node.status.state == NodeState::Unknown)
         };
-        let delay = next.restarts.as_ref().map(|it| it.not_before.since(next.meta.created_at));
+        let delay = next.restarts.as_ref().map(|history| history.not_before.since(next.meta.created_at));
         if let Some(end) = next.meta.created_at.wait_end(delay.unwrap_or_default(), self.now) {
             self.plan.wake(end);
             return false;
@@ -250,7 +271,8 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         true
     }
 
-    /// A task that needs the old one's resources or ports cannot be prepared beside it.
+    /// Whether the successor can start without delay. One that needs the old task's resources or ports cannot be prepared
+    /// beside it, so it is enough that a node will fit.
     fn is_prepared(&mut self, next: &Task) -> bool {
         let Self { view, now, .. } = *self;
         match (next.status.state, view.release(next.service, next.spec_version)) {
@@ -269,21 +291,26 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
     fn shares_busy_volume(&self, old: &Task, next: &Task) -> bool {
         let view = self.view;
         let has_data = self.service.spec.has_named_volumes() || self.service.spec.follows_data();
-        let Some(node) = next.node.or(old.node).filter(|_| has_data) else { return false };
-        let starting =
-            view.node_wanted(node).filter(|it| it.status.state == TaskState::Ready && is_next_up(view, it));
-        let stopped = self.stopped_tasks.iter().copied().filter(|it| it.node == Some(node));
+        if !has_data {
+            return false;
+        }
+        let Some(node) = next.node.or(old.node) else { return false };
+        let starting = view
+            .node_wanted(node)
+            .filter(|task| task.status.state == TaskState::Ready && is_next_up(view, task));
+        let stopped = self.stopped_tasks.iter().copied().filter(|task| task.node == Some(node));
         stopping_writer(view, next, node).is_some()
             || starting
-                .map(|it| &**it)
+                .map(|task| &**task)
                 .chain(stopped)
-                .any(|it| it.service != old.service && write_together(view, it, old))
+                .any(|task| task.service != old.service && write_together(view, task, old))
     }
 
-    fn is_like(&self, task: &Task, version: u64) -> bool {
+    /// Whether the task has this version of the spec, or one that makes no difference to a task.
+    fn matches_version(&self, task: &Task, version: u64) -> bool {
         let specs = || self.view.task_spec(task).zip(self.view.release(task.service, version));
         task.spec_version == version
-            || specs().is_some_and(|(own, other)| is_interchangeable(own, &other.spec))
+            || specs().is_some_and(|(spec, release)| is_interchangeable(spec, &release.spec))
     }
 
     fn dismiss(&mut self, tasks: &[&Arc<Task>], why: &StopReason) {
@@ -294,12 +321,13 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
 /// Whether its slot is down until this task runs, and not because of a crash loop.
 fn is_next_up(view: &View, next: &Task) -> bool {
     let made_way = |old: &Arc<Task>| {
-        has_run(old) && old.dismissed.as_ref().is_some_and(|it| it.at > next.meta.created_at)
+        has_run(old) && old.dismissed.as_ref().is_some_and(|dismissal| dismissal.at > next.meta.created_at)
     };
-    (next.restarts.as_ref().is_none_or(|it| it.attempts == 0) || in_same_slot(view, next).any(made_way))
-        && !in_same_slot(view, next).any(|other| other.is_wanted() && runs(other))
+    (next.restarts.as_ref().is_none_or(|history| history.attempts == 0)
+        || in_same_slot(view, next).any(made_way))
+        && !in_same_slot(view, next).any(|other| other.is_wanted() && is_running(other))
 }
 
-fn runs(task: &Task) -> bool {
+fn is_running(task: &Task) -> bool {
     task.status.state == TaskState::Running
 }

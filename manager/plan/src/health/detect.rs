@@ -13,7 +13,7 @@ use super::Problem;
 use super::tasks::task_counts;
 use crate::release::is_unproven;
 use crate::restart::{dead_replicas, next_attempt};
-use crate::runs::{current_run, ending};
+use crate::runs::{current_run, result_of_run};
 use crate::update::Staleness;
 
 /// How long an ended task counts against its service.
@@ -25,7 +25,7 @@ const KILL_COUNTS: Duration = Duration::from_secs(30 * 60);
 /// How long it is a problem that a slot has left its data behind.
 const DATA_COUNTS: Duration = Duration::from_secs(24 * 3600);
 
-/// The gravest first.
+/// The problems of a service, the gravest first.
 pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> {
     // What has failed was rolled back.
     if service.is_finished() {
@@ -36,9 +36,11 @@ pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> 
     let left = abandoned_volumes(view, service).pop().filter(|(at, _)| now.since(*at) < DATA_COUNTS);
     let run = last_run(view, service);
     let has_ended = gave_up.is_some()
-        || (matches!(run, Some(Problem::RunFailed { .. })) && ending(view, service).is_some());
-    let failing = failing_tasks(view, service, now).filter(|_| !has_ended);
-    let stuck = stuck_task(view, service).filter(|_| !matches!(failing, Some(Problem::Rejected { .. })));
+        || (matches!(run, Some(Problem::RunFailed { .. })) && result_of_run(view, service).is_some());
+    let failing = if has_ended { None } else { failing_tasks(view, service, now) };
+    // A rejection already says why tasks do not start.
+    let is_rejected = matches!(failing, Some(Problem::Rejected { .. }));
+    let stuck = if is_rejected { None } else { stuck_task(view, service) };
     let all = [
         endpoint.map(|error| Problem::NoEndpoint { error: error.clone() }),
         service.failed_steps().and_then(|steps| steps.obstacle()).map(|error| Problem::StepFailed { error }),
@@ -65,27 +67,36 @@ fn last_run(view: &View, service: &Service) -> Option<Problem> {
     })
 }
 
-/// A rollback that a user has asked for is no problem.
+/// An update that a failure has paused or rolled back. A rollback that a user has asked for is no problem, and a failed
+/// step is reported as such.
 fn failed_update(service: &Service) -> Option<Problem> {
-    let update = service.update.as_deref().filter(|_| service.failed_steps().is_none())?;
+    if service.failed_steps().is_some() {
+        return None;
+    }
+    let update = service.update.as_deref()?;
     let failure = update.first_failure.as_ref();
     match update.state {
         state if state.is_paused() => Some(Problem::UpdatePaused { message: update.message.to_string() }),
         UpdateState::RollbackCompleted => {
-            failure.map(|it| Problem::RolledBack { message: it.error.to_string() })
+            failure.map(|failure| Problem::RolledBack { message: failure.error.to_string() })
         }
         _ => None,
     }
 }
 
-/// A service in a crash loop looks healthy each time that its tasks start again. An update judges its tasks by itself.
+/// Finds a crash loop, or a recent failure that leaves the service short of tasks. It looks at past failures, because a
+/// service in a loop seems healthy each time that its tasks start. An update judges its tasks by itself.
 fn failing_tasks(view: &View, service: &Service, now: Timestamp) -> Option<Problem> {
-    let is_judged = service.update.as_ref().is_some_and(|it| it.state.is_running() || it.state.is_paused());
+    let is_judged =
+        service.update.as_ref().is_some_and(|update| update.state.is_running() || update.state.is_paused());
+    if is_judged || service.is_between_runs() {
+        return None;
+    }
     let is_own =
         |task: &&Arc<Task>| task.spec_version == service.spec_version && !task.was_killed_with_host();
     let mut failed = Vec::from_iter(view.failed_tasks(service.id).filter(is_own));
     failed.sort_by_key(|task| task.status.at);
-    let last = failed.last().filter(|_| !is_judged && !service.is_between_runs())?;
+    let last = failed.last()?;
     let count = failed.iter().filter(|task| is_recent(service, task, now)).count();
     let is_looping = (count > 1 || is_slow_loop(&failed, now)) && !service.spec.mode.is_job();
     let (running, desired) = task_counts(view, service);
@@ -148,6 +159,7 @@ fn is_recent(service: &Service, task: &Task, now: Timestamp) -> bool {
     task.spec_version == service.spec_version && now.since(task.status.at) < FAILURE_COUNTS
 }
 
+/// The first task that does not get to run, for a reason that will not pass by itself.
 fn stuck_task(view: &View, service: &Service) -> Option<Problem> {
     let is_lasting = |kind: TaskErrorKind| match kind {
         TaskErrorKind::DependencyMissing
@@ -157,19 +169,22 @@ fn stuck_task(view: &View, service: &Service) -> Option<Problem> {
         TaskErrorKind::StepFailed => false,
         kind => !kind.is_waiting(),
     };
-    let mut waiting = view.wanted_tasks(service.id).filter(|task| task.status.state < TaskState::Running);
-    waiting.find_map(|task| match task.status.error.as_deref().filter(|error| is_lasting(error.kind())) {
-        Some(error) => Some(Problem::Blocked { error: error.clone() }),
-        None => {
-            (task.status.message.kind() == TaskMessageKind::NeverHealthy).then(|| Problem::NeverHealthy {
-                task: task.status.clone(),
-                is_outage: is_unproven(view, service) && view.task_counts(service.id).running == 0,
-            })
+    for task in view.wanted_tasks(service.id).filter(|task| task.status.state < TaskState::Running) {
+        if let Some(error) = task.status.error.as_deref()
+            && is_lasting(error.kind())
+        {
+            return Some(Problem::Blocked { error: error.clone() });
         }
-    })
+        if task.status.message.kind() == TaskMessageKind::NeverHealthy {
+            let is_outage = is_unproven(view, service) && view.task_counts(service.id).running == 0;
+            return Some(Problem::NeverHealthy { task: task.status.clone(), is_outage });
+        }
+    }
+    None
 }
 
-/// A global service's update does not wait for a node that can start no task.
+/// A node that still runs the old task of a global service, because its disk is full and the update has not waited for
+/// it.
 fn skipped_node(view: &View, service: &Service) -> Option<Problem> {
     if !service.spec.mode.is_global() || service.has_open_update() {
         return None;
@@ -182,12 +197,13 @@ fn skipped_node(view: &View, service: &Service) -> Option<Problem> {
     Some(Problem::Outdated { host: node.description.hostname.clone() })
 }
 
-/// One clean exit is none: many workers end themselves now and then.
+/// Whether its program has exited with 0 and been restarted at least twice lately. Once is no loop: many workers end
+/// themselves now and then.
 fn has_restart_loop(view: &View, service: &Service, now: Timestamp) -> bool {
     let was_restarted = |task: &Arc<Task>| {
         task.status.state == TaskState::Complete
             && is_recent(service, task, now)
-            && task.dismissed.as_ref().is_some_and(|it| it.at >= task.status.at)
+            && task.dismissed.as_ref().is_some_and(|dismissal| dismissal.at >= task.status.at)
     };
     !service.spec.mode.is_job()
         && service.spec.task.restart.condition == RestartCondition::Any

@@ -50,8 +50,12 @@ impl ServiceHealth {
     pub fn of(view: &View, service: &Service, now: Timestamp) -> Self {
         let problems = problems(view, service, now);
         let (state, count, cause) = match problems.first() {
-            Some(it @ Problem::NoEndpoint { .. }) => (ServiceState::Waiting, String::new(), it.to_string()),
-            Some(it @ Problem::StepFailed { .. }) => (ServiceState::Failing, String::new(), it.to_string()),
+            Some(problem @ Problem::NoEndpoint { .. }) => {
+                (ServiceState::Waiting, String::new(), problem.to_string())
+            }
+            Some(problem @ Problem::StepFailed { .. }) => {
+                (ServiceState::Failing, String::new(), problem.to_string())
+            }
             None if service.is_finished() => {
                 (ServiceState::Ok, String::new(), "it has run to its end".into())
             }
@@ -96,18 +100,21 @@ impl ServiceHealth {
 
     /// The problems that neither the state nor its cause tells of.
     pub fn other_problems(&self) -> impl Iterator<Item = &Problem> {
-        self.problems.iter().filter(|it| {
-            matches!(it, Problem::DataLeftBehind { .. } | Problem::RestartLoop | Problem::Outdated { .. })
+        self.problems.iter().filter(|problem| {
+            matches!(
+                problem,
+                Problem::DataLeftBehind { .. } | Problem::RestartLoop | Problem::Outdated { .. }
+            )
         })
     }
 
     /// The problem of tasks that have failed, unless an update has judged them.
     pub fn crash(&self) -> Option<&Problem> {
         let is_judged = matches!(self.state, ServiceState::Updating | ServiceState::Paused);
-        self.problems.iter().find(|it| {
+        self.problems.iter().find(|problem| {
             !is_judged
                 && matches!(
-                    it,
+                    problem,
                     Problem::Crashing { .. }
                         | Problem::Rejected { .. }
                         | Problem::NotRestarted { .. }
@@ -118,19 +125,22 @@ impl ServiceHealth {
     }
 }
 
-/// None if the service has a run, or is no job with a history.
+/// The state, count and cause of a job that has no run at the moment; none for any other service.
 fn between_runs(service: &Service, problem: Option<&Problem>) -> Option<(ServiceState, String, String)> {
-    let runs = service.runs.as_ref().filter(|_| service.is_between_runs())?;
+    if !service.is_between_runs() {
+        return None;
+    }
+    let runs = service.runs.as_ref()?;
     let ticks = service.schedule().and_then(|schedule| Ticks::of(schedule).ok());
     let next =
         ticks.map(|ticks| format!("; the next run is at {}", ticks.shown(runs.next_at))).unwrap_or_default();
     let (state, what) = match (problem, runs.last_run()) {
-        (Some(it @ Problem::RunFailed { run }), _) => {
-            (ServiceState::Failing, format!("run {} failed: {it}", run.run))
+        (Some(problem @ Problem::RunFailed { run }), _) => {
+            (ServiceState::Failing, format!("run {} failed: {problem}", run.run))
         }
-        (Some(it @ Problem::RunsMissed { runs }), _) => (
+        (Some(problem @ Problem::RunsMissed { runs }), _) => (
             ServiceState::Missed,
-            format!("{} of its scheduled runs did not start, because {it}", runs.ticks),
+            format!("{} of its scheduled runs did not start, because {problem}", runs.ticks),
         ),
         (_, Some(record)) => (ServiceState::Ok, format!("run {} {}", record.run, record.result)),
         (_, None) => (ServiceState::Ok, "it has not run yet".to_owned()),
@@ -138,8 +148,10 @@ fn between_runs(service: &Service, problem: Option<&Problem>) -> Option<(Service
     Some((state, String::new(), format!("{what}{next}")))
 }
 
+/// The state, count and cause, as the service's tasks and its update show them.
 fn of_tasks(view: &View, service: &Service) -> (ServiceState, String, String) {
-    let ((done, wanted), groups) = (task_counts(view, service), troubled_tasks(view, service));
+    let (done, wanted) = task_counts(view, service);
+    let groups = troubled_tasks(view, service);
     let is_done = service.spec.task.restart.condition != RestartCondition::Any
         && !service.spec.mode.is_job()
         && u64::from(view.task_counts(service.id).complete) >= wanted.max(1);

@@ -54,7 +54,8 @@ impl Shortfall {
         // A host may only be rebooting.
         let has_cause = lost_nodes.is_empty() && problems.iter().any(Problem::keeps_tasks_down);
         let is_overdue = |task: &&Task| {
-            gave_up(view, task) || now.since(missing_since(view, task)) >= allowed(view, service, task, ready)
+            gave_up(view, task)
+                || now.since(missing_since(view, task)) >= time_allowed(view, service, task, ready)
         };
         (has_cause || missing.iter().any(is_overdue)).then_some(Self { ready, wanted, lost_nodes })
     }
@@ -99,7 +100,8 @@ fn missing_since(view: &View, task: &Task) -> Timestamp {
     last.dismissed.as_ref().map_or(last.status.at, |dismissal| dismissal.at)
 }
 
-fn allowed(view: &View, service: &Service, task: &Task, ready: u64) -> Duration {
+/// How long the task's slot may be without a ready task. `ready` is the number of slots that have one.
+fn time_allowed(view: &View, service: &Service, task: &Task, ready: u64) -> Duration {
     let container = &service.spec.task.container;
     let start_period = container.health.as_ref().map(|health| health.start_period).unwrap_or_default();
     let is_new = task.restarts.is_none() && last_served(view, task).is_none();

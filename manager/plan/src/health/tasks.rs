@@ -10,7 +10,10 @@ use skep_store::View;
 /// If the task was alive when contact to its node was lost: that node. The task's real state is unknown then.
 pub fn lost_node<'a>(view: &'a View, task: &Task) -> Option<&'a Arc<Node>> {
     let alive = (TaskState::Assigned..=TaskState::Running).contains(&task.status.state);
-    let node = view.node(task.node.filter(|_| alive)?)?;
+    if !alive {
+        return None;
+    }
+    let node = view.node(task.node?)?;
     (node.status.state != NodeState::Ready).then_some(node)
 }
 
@@ -23,7 +26,8 @@ pub fn running_tasks(view: &View, service: &Service) -> u64 {
 /// The tasks that run, and those that should. Of a job, complete ones count.
 pub fn task_counts(view: &View, service: &Service) -> (u64, u64) {
     let counts = view.task_counts(service.id);
-    let (complete, slots) = (u64::from(counts.complete), u64::from(counts.slots));
+    let complete = u64::from(counts.complete);
+    let slots = u64::from(counts.slots);
     match service.spec.mode {
         // Alerts compare the two numbers, and nothing is missing.
         _ if service.is_between_runs() && service.spec.schedule.is_some() => (complete, complete),

@@ -20,25 +20,31 @@ pub(super) enum Progress {
     Failed(Redactable),
 }
 
+/// How far the revision has come: as far as the worst of the services that it has changed.
 pub(super) fn progress(view: &View, record: &StackRevision) -> Progress {
-    let watched = record.services.iter().filter(|it| it.watched);
-    let mut each: Vec<Progress> = watched.map(|recorded| of_service(view, record, recorded)).collect();
+    let watched = record.services.iter().filter(|recorded| recorded.watched);
+    let mut of_services: Vec<Progress> = watched.map(|recorded| of_service(view, record, recorded)).collect();
     // If somebody changes one service meanwhile, the others are still rolled back when they fail.
-    let is_latest =
-        !view.stack_revisions(&record.name).any(|it| it.cause.is_whole() && it.revision > record.revision);
+    let is_latest = !view
+        .stack_revisions(&record.name)
+        .any(|revision| revision.cause.is_whole() && revision.revision > record.revision);
     // But after its rollback, those that depend on it would wait forever.
     let is_rolled_back = || {
-        let mut changed = record.services.iter().filter(|it| it.watched).filter_map(|it| view.service(it.id));
+        let mut changed = record
+            .services
+            .iter()
+            .filter(|recorded| recorded.watched)
+            .filter_map(|recorded| view.service(recorded.id));
         changed.any(|service| follows_rollback(view, service))
     };
     if record.policy.rolls_back
         && is_latest
         && !is_rolled_back()
-        && each.iter().any(|it| matches!(it, Progress::Waiting(_)))
+        && of_services.iter().any(|progress| matches!(progress, Progress::Waiting(_)))
     {
-        each.retain(|it| *it != Progress::Superseded);
+        of_services.retain(|progress| *progress != Progress::Superseded);
     }
-    each.into_iter().max().unwrap_or(Progress::Done)
+    of_services.into_iter().max().unwrap_or(Progress::Done)
 }
 
 fn of_service(view: &View, record: &StackRevision, recorded: &RecordedService) -> Progress {
@@ -89,7 +95,7 @@ pub(super) fn is_in_effect(view: &View, record: &StackRevision) -> bool {
                 && is_same_release(view, &deployed.spec, &service.spec)
         })
     };
-    let watched = || record.services.iter().filter(|it| it.watched);
+    let watched = || record.services.iter().filter(|recorded| recorded.watched);
     match record.outcome {
         RevisionOutcome::Succeeded => true,
         RevisionOutcome::InProgress => false,
@@ -113,13 +119,13 @@ fn is_success(state: ReleaseState, record: &StackRevision, recorded: &RecordedSe
 /// The outcome of the last deployment or rollback that has changed the service; none if its stack has no history.
 pub(crate) fn deployment_outcome(view: &View, service: &Service) -> Option<RevisionOutcome> {
     let record = view.stack_revisions(service.spec.stack()?).rfind(|record| {
-        record.cause.is_whole() && record.service(&service.spec.name).is_some_and(|it| it.watched)
+        record.cause.is_whole() && record.service(&service.spec.name).is_some_and(|recorded| recorded.watched)
     })?;
     Some(record.outcome)
 }
 
 /// The change that gives a record its outcome.
-pub(super) fn ended(
+pub(super) fn end_revision(
     record: &StackRevision,
     outcome: RevisionOutcome,
     error: Redactable,

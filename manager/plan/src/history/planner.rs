@@ -7,8 +7,10 @@ use skep_model::{
 };
 use skep_store::{Scratch, View};
 
-use super::outcome::{Progress, ended, progress};
-use super::record::{NewRevision, is_unrecorded, recovered, removal, service_changes, successful_retry};
+use super::outcome::{Progress, end_revision, progress};
+use super::record::{
+    NewRevision, is_unrecorded, recovered, remove_revision, service_changes, successful_retry,
+};
 use super::rollback::roll_back;
 use super::target::{last_good, original};
 use crate::reconciler::{Plan, Reconciler};
@@ -40,7 +42,8 @@ impl Reconciler for StackHistory {
     }
 
     fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
-        let (mut plan, mut changed) = (Plan::default(), BTreeSet::new());
+        let mut plan = Plan::default();
+        let mut changed = BTreeSet::new();
         for record in view.open_stack_revisions() {
             if changed.contains(&record.name) {
                 continue;
@@ -48,9 +51,11 @@ impl Reconciler for StackHistory {
             let changes = if view.has_stack(&record.name) {
                 conclude(view, record, now, &mut plan)
             } else {
-                forgotten(view, &record.name)
+                forget_stack(view, &record.name)
             };
-            changed.extend((!changes.is_empty()).then(|| record.name.clone()));
+            if !changes.is_empty() {
+                changed.insert(record.name.clone());
+            }
             plan.group(changes);
         }
         for name in stacks_to_check(view, settled).difference(&changed) {
@@ -64,53 +69,64 @@ impl Reconciler for StackHistory {
 /// The stacks in which a service may have changed, or has recovered.
 fn stacks_to_check(view: &View, settled: u64) -> BTreeSet<String> {
     // The format may just have been raised.
-    let changed = view.services_changed_since(settled).filter(|_| view.changed_at(Kind::Cluster) <= settled);
+    let has_cluster_changed = view.changed_at(Kind::Cluster) > settled;
+    let changed = if has_cluster_changed { None } else { view.services_changed_since(settled) };
     let Some(changed) = changed else {
         let names = view.all_stack_revisions().map(|record| record.name.clone());
-        return names.chain(view.services().filter_map(|it| it.spec.stack().map(str::to_owned))).collect();
+        return names
+            .chain(view.services().filter_map(|service| service.spec.stack().map(str::to_owned)))
+            .collect();
     };
     let mut names = BTreeSet::new();
     for id in changed {
         let service = view.service(id);
-        let current = service.and_then(|it| {
-            it.spec.stack().filter(|stack| {
-                !names.contains(*stack)
-                    && (is_unrecorded(view, stack, it) || recovered(view, stack).is_some())
-            })
-        });
+        if let Some(service) = service
+            && let Some(stack) = service.spec.stack()
+            && !names.contains(stack)
+            && (is_unrecorded(view, stack, service) || recovered(view, stack).is_some())
+        {
+            names.insert(stack.to_owned());
+        }
         // A service that was removed, or has lost its label, has left the stack of an earlier spec.
         let earlier = view.service_releases(id).filter_map(|revision| revision.spec.stack());
-        let left = earlier.filter(|stack| service.is_none_or(|it| it.spec.stack() != Some(stack)));
-        names.extend(current.into_iter().chain(left).map(str::to_owned));
+        let left = earlier.filter(|stack| service.is_none_or(|service| service.spec.stack() != Some(stack)));
+        names.extend(left.map(str::to_owned));
     }
     names
 }
 
+/// Gives a revision its outcome once that is known, and rolls a failed one back if its policy says so. It does not time
+/// out while a user has paused one of its updates.
 fn conclude(view: &View, record: &StackRevision, now: Timestamp, plan: &mut Plan) -> Vec<Change> {
     if record.outcome != RevisionOutcome::InProgress {
         return Vec::new();
     }
     let error = match progress(view, record) {
-        Progress::Done => return vec![ended(record, RevisionOutcome::Succeeded, Redactable::default(), now)],
+        Progress::Done => {
+            return vec![end_revision(record, RevisionOutcome::Succeeded, Redactable::default(), now)];
+        }
         Progress::Superseded => {
-            return vec![ended(record, RevisionOutcome::Superseded, Redactable::default(), now)];
+            return vec![end_revision(record, RevisionOutcome::Superseded, Redactable::default(), now)];
         }
         Progress::Failed(error) => error,
-        Progress::Waiting(service) => match record.policy.timeout.filter(|_| !is_held(view, record)) {
-            Some(limit) if record.at.plus(limit) <= now => {
-                format!("service {service} was not ready after {limit:?}").into()
-            }
-            limit => {
-                limit.into_iter().for_each(|limit| plan.wake(record.at.plus(limit)));
+        Progress::Waiting(service) => {
+            let Some(limit) = record.policy.timeout else { return Vec::new() };
+            if is_held(view, record) {
                 return Vec::new();
             }
-        },
+            let deadline = record.at.plus(limit);
+            if now < deadline {
+                plan.wake(deadline);
+                return Vec::new();
+            }
+            format!("service {service} was not ready after {limit:?}").into()
+        }
     };
     if !record.policy.rolls_back {
-        return vec![ended(record, RevisionOutcome::Failed, error, now)];
+        return vec![end_revision(record, RevisionOutcome::Failed, error, now)];
     }
     roll_back_failed(view, record, &error, now).unwrap_or_else(|obstacle| {
-        vec![ended(
+        vec![end_revision(
             record,
             RevisionOutcome::Failed,
             error.before(&format!("; it cannot be rolled back: {obstacle}")),
@@ -120,7 +136,8 @@ fn conclude(view: &View, record: &StackRevision, now: Timestamp, plan: &mut Plan
 }
 
 fn is_held(view: &View, record: &StackRevision) -> bool {
-    let mut updates = record.services.iter().filter_map(|it| view.service(it.id)?.update.as_ref());
+    let mut updates =
+        record.services.iter().filter_map(|recorded| view.service(recorded.id)?.update.as_ref());
     updates.any(|update| update.held)
 }
 
@@ -133,7 +150,7 @@ fn roll_back_failed(
     let target =
         last_good(view, &failed.name, failed.revision).ok_or("there is no earlier revision that worked")?;
     let mut scratch = Scratch::new(view.clone());
-    scratch.apply([ended(failed, RevisionOutcome::RolledBack, error.clone(), now)]);
+    scratch.apply([end_revision(failed, RevisionOutcome::RolledBack, error.clone(), now)]);
     let message = format!("revision {} failed", failed.revision);
     let new =
         NewRevision { cause: RevisionCause::AutomaticRollback, message, at: now, ..NewRevision::default() };
@@ -142,13 +159,14 @@ fn roll_back_failed(
     Ok(scratch.into_transaction().changes)
 }
 
-/// Docker's client removes a stack object by object.
-fn forgotten(view: &View, name: &str) -> Vec<Change> {
+/// Deletes the history of a stack of which nothing is left. Docker's client removes a stack object by object, so no
+/// single call does that.
+fn forget_stack(view: &View, name: &str) -> Vec<Change> {
     let stack = view
         .stack_named(name)
-        .map(|it| Change::Remove { key: ObjectKey::Stack(it.id), version: it.meta.version });
+        .map(|stack| Change::Remove { key: ObjectKey::Stack(stack.id), version: stack.meta.version });
     view.stack_revisions(name)
-        .map(|record| removal(record))
+        .map(|record| remove_revision(record))
         .chain(stack)
         .chain(super::kept_revision(view, name))
         .collect()

@@ -12,8 +12,8 @@ use super::record::released_services;
 use crate::obstacles::taken_port;
 use crate::reconciler::{Plan, Reconciler};
 use crate::release::release_state;
-use crate::runs::has_begun;
-use crate::scheduler::{SuitableNodes, unmet, written_at};
+use crate::runs::is_job_under_way;
+use crate::scheduler::{SuitableNodes, unmet_dependency, written_at};
 use crate::slots::is_stopped;
 
 /// Runs after the steps and before the scheduler, so that a service is gone before another gets its data.
@@ -53,14 +53,14 @@ impl Reconciler for Pruning {
 
 /// Whether a pruned service has nothing to wait for. `view` is the state after its deployment.
 pub fn is_pruned_at_once(view: &View, service: &Service, now: Timestamp) -> bool {
-    let is_only_change = !service.spec.mode.is_job() && changed(view, service).next().is_none();
+    let is_only_change = !service.spec.mode.is_job() && changed_since_pruning(view, service).next().is_none();
     !runs_step(view, service)
         && (is_only_change || has_nothing_to_keep(view, service) || must_go(view, service, now))
 }
 
 /// Whether one of its `pre_start` steps is at work. Half a migration is worse than a whole one.
 pub(super) fn runs_step(view: &View, service: &Service) -> bool {
-    view.wanted_tasks(service.id.steps()).any(|task| has_begun(view, task))
+    view.wanted_tasks(service.id.steps()).any(|task| is_job_under_way(view, task))
 }
 
 /// The pruned service whose step another one's wanted release has to wait for, because it takes over its data, ports or addresses.
@@ -70,8 +70,8 @@ pub(crate) fn migrating_predecessor<'v>(view: &'v View, new: &Service) -> Option
     }
     let proven = view.release(new.id, new.proven);
     let is_taken_over = |old: &ServiceSpec| {
-        let is_shared = |place| proven.is_some_and(|proven| written(&proven.spec).any(|own| own == place));
-        written(old).any(|place| written(&new.spec).any(|own| own == place) && !is_shared(place))
+        let is_shared = |place| proven.is_some_and(|proven| writes_to(&proven.spec, place));
+        writable_places(old).any(|place| writes_to(&new.spec, place) && !is_shared(place))
             || has_same_port(old, &new.spec)
             || has_same_address(old, &new.spec)
     };
@@ -91,7 +91,10 @@ fn has_nothing_to_keep(view: &View, service: &Service) -> bool {
 }
 
 /// The services that have changed together with the pruning, or since.
-fn changed<'v>(view: &'v View, pruned: &Service) -> impl Iterator<Item = &'v Arc<Service>> + use<'v> {
+fn changed_since_pruning<'v>(
+    view: &'v View,
+    pruned: &Service,
+) -> impl Iterator<Item = &'v Arc<Service>> + use<'v> {
     let since = pruned.pruned;
     let all = released_services(view, pruned.spec.stack().unwrap_or_default());
     all.into_iter().filter(move |service| Some(written_at(view, service)) > since)
@@ -112,47 +115,51 @@ fn is_replaced(view: &View, pruned: &Service) -> bool {
     };
     !pruned.spec.mode.is_job()
         && deployment.is_some_and(|record| is_in_effect(view, record))
-        && changed(view, pruned).all(can_take_over)
+        && changed_since_pruning(view, pruned).all(can_take_over)
 }
 
 /// A job goes when its tasks have ended. Another service goes early if one that is about to start needs its data, ports or resources.
 fn must_go(view: &View, pruned: &Service, now: Timestamp) -> bool {
     if pruned.spec.mode.is_job() {
-        return !view.wanted_tasks(pruned.id).any(|task| has_begun(view, task));
+        return !view.wanted_tasks(pruned.id).any(|task| is_job_under_way(view, task));
     }
     let old = &pruned.spec;
     let needs_its_place = |new: &Arc<Service>| {
         let running = || view.wanted_tasks(new.id).filter(|task| task.status.state == TaskState::Running);
-        let has_port = has_same_port(old, &new.spec);
-        let is_shared = |place| {
-            running().filter_map(|task| view.task_spec(task)).any(|it| written(it).any(|it| it == place))
-        };
-        let has_data = !new.spec.mode.is_job()
-            && written(old).any(|place| written(&new.spec).any(|it| it == place) && !is_shared(place));
-        let has_address = has_same_address(old, &new.spec);
-        let has_room = || {
+        let needs_port = has_same_port(old, &new.spec);
+        let is_shared =
+            |place| running().filter_map(|task| view.task_spec(task)).any(|spec| writes_to(spec, place));
+        let needs_data = !new.spec.mode.is_job()
+            && writable_places(old).any(|place| writes_to(&new.spec, place) && !is_shared(place));
+        let needs_address = has_same_address(old, &new.spec);
+        let needs_room = || {
             old.task.resources.reservations != Default::default()
                 && view.task_counts(new.id).unplaced > 0
                 && SuitableNodes::new(view, new.id, new.spec_version, &new.spec, now).are_full()
         };
         // A service gets all its ports or none.
-        (has_port && running().next().is_some())
-            || (unmet(view, new.id, new.spec_version, &new.spec).is_none()
-                && (has_port || has_address || has_data || has_room()))
+        (needs_port && running().next().is_some())
+            || (unmet_dependency(view, new.id, new.spec_version, &new.spec).is_none()
+                && (needs_port || needs_address || needs_data || needs_room()))
     };
-    taken_port(view, Some(pruned.id), old).is_some() || changed(view, pruned).any(needs_its_place)
+    taken_port(view, Some(pruned.id), old).is_some()
+        || changed_since_pruning(view, pruned).any(needs_its_place)
 }
 
 fn has_same_port(old: &ServiceSpec, new: &ServiceSpec) -> bool {
-    old.endpoint.ports.iter().any(|port| new.endpoint.ports.iter().any(|own| own.clashes(port)))
+    old.endpoint.ports.iter().any(|port| new.endpoint.ports.iter().any(|wanted| wanted.clashes(port)))
 }
 
 fn has_same_address(old: &ServiceSpec, new: &ServiceSpec) -> bool {
-    old.static_addresses().any(|address| new.static_addresses().any(|own| own == address))
+    old.static_addresses().any(|address| new.static_addresses().any(|wanted| wanted == address))
+}
+
+fn writes_to(spec: &ServiceSpec, place: &str) -> bool {
+    writable_places(spec).any(|writable| writable == place)
 }
 
 /// The volumes and paths of the host that it may write.
-fn written(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
+fn writable_places(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
     spec.task.container.mounts.iter().filter(|mount| !mount.read_only).filter_map(|mount| match &mount.kind {
         MountKind::Bind { source, .. } => Some(source.as_str()),
         MountKind::Volume(volume) => Some(volume.name.as_str()).filter(|name| !name.is_empty()),

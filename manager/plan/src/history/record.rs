@@ -10,7 +10,7 @@ use skep_model::{
 };
 use skep_store::{Scratch, View};
 
-use super::outcome::{Progress, ended, is_in_effect, progress};
+use super::outcome::{Progress, end_revision, is_in_effect, progress};
 use crate::release::{releases_of, stores_releases};
 
 /// How far back in the audit log the user of a change is looked for. It is recorded at once.
@@ -40,7 +40,9 @@ pub fn keeps_history(view: &View, name: &str) -> bool {
 /// The number of the stack's revision, counting a change of services that has no record yet; 0 for a new stack.
 pub fn current_revision(view: &View, name: &str) -> u64 {
     match view.stack_revisions(name).next_back() {
-        Some(last) => last.revision + u64::from(keeps_history(view, name) && !changed(view, last).is_empty()),
+        Some(last) => {
+            last.revision + u64::from(keeps_history(view, name) && !changed_services(view, last).is_empty())
+        }
         None => match view.stack_named(name) {
             Some(stack) => stack.revision,
             None if is_new(view, name) => view.removed_revision(name) + 1,
@@ -76,25 +78,29 @@ pub fn record(view: &View, name: &str, revision: u64, new: NewRevision) -> Vec<C
     let left_out = new.left_out.clone();
     let restored = view.stack_revision(name, new.restores);
     let mut record = snapshot(view, name, revision, new);
-    for own in &mut record.services {
+    for recorded in &mut record.services {
         // A rollback leaves a service as it was scaled by hand, and the next one must still know that.
-        own.replicas = restored.and_then(|it| it.service(&own.name)).map_or(own.replicas, |it| it.replicas);
-        let numbers = |it: &RecordedService| (it.id, it.spec_version, it.replicas);
+        if let Some(earlier) = restored.and_then(|revision| revision.service(&recorded.name)) {
+            recorded.replicas = earlier.replicas;
+        }
+        let numbers = |recorded: &RecordedService| (recorded.id, recorded.spec_version, recorded.replicas);
         let is_same = last
-            .and_then(|last| last.service(&own.name))
-            .is_some_and(|before| numbers(before) == numbers(own));
-        let is_open = view.service(own.id).is_some_and(|service| {
+            .and_then(|last| last.service(&recorded.name))
+            .is_some_and(|before| numbers(before) == numbers(recorded));
+        let is_open = view.service(recorded.id).is_some_and(|service| {
             let releases = releases_of(view, service);
             releases.wanted.state.is_open() || releases.deferred.is_some()
         });
-        own.watched = (!is_same || is_open) && !left_out.contains(&own.name);
+        recorded.watched = (!is_same || is_open) && !left_out.contains(&recorded.name);
         if record.cause == RevisionCause::Deployment {
-            own.registry_login = view.service(own.id).map(|it| it.registry_login.clone()).unwrap_or_default();
+            recorded.registry_login =
+                view.service(recorded.id).map(|service| service.registry_login.clone()).unwrap_or_default();
         }
     }
     // An earlier revision that is still waiting for the same releases goes on, unless this one takes it back.
     let mut changes = Vec::new();
-    for open in view.stack_revisions(name).filter(|it| it.outcome == RevisionOutcome::InProgress) {
+    for open in view.stack_revisions(name).filter(|revision| revision.outcome == RevisionOutcome::InProgress)
+    {
         let (outcome, error) = match progress(view, open) {
             Progress::Failed(error) => (RevisionOutcome::Failed, error),
             Progress::Superseded => (RevisionOutcome::Superseded, Redactable::default()),
@@ -103,7 +109,7 @@ pub fn record(view: &View, name: &str, revision: u64, new: NewRevision) -> Vec<C
             }
             Progress::Done | Progress::Waiting(_) => continue,
         };
-        changes.push(ended(open, outcome, error, record.at));
+        changes.push(end_revision(open, outcome, error, record.at));
     }
     let mut closed = Scratch::new(view.clone());
     closed.apply(changes);
@@ -114,7 +120,7 @@ pub fn record(view: &View, name: &str, revision: u64, new: NewRevision) -> Vec<C
 /// The changes that record what was done to single services since the last revision.
 pub fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
     let Some(last) = view.stack_revisions(name).next_back() else { return first_record(view, name, now) };
-    let names = changed(view, last);
+    let names = changed_services(view, last);
     if names.is_empty() || !keeps_history(view, name) {
         return Vec::new();
     }
@@ -127,37 +133,41 @@ pub fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
     } else {
         RevisionCause::ServiceChange
     };
-    let was_changed = |name: &str| last.service(name).is_some_and(|it| it.watched);
-    let joined = Some(last).filter(|last| {
-        last.cause == cause
-            && last.outcome != RevisionOutcome::Succeeded
-            && now.since(last.at) < limits::REVISION_JOINED_WITHIN
-            && !names.iter().any(|name| was_changed(name))
-    });
+    let was_changed = |name: &str| last.service(name).is_some_and(|recorded| recorded.watched);
+    // Docker's client deploys a stack service by service. Changes in quick succession therefore make one revision.
+    let joins_last = last.cause == cause
+        && last.outcome != RevisionOutcome::Succeeded
+        && now.since(last.at) < limits::REVISION_JOINED_WITHIN
+        && !names.iter().any(|name| was_changed(name));
     let mut record =
         snapshot(view, name, last.revision + 1, NewRevision { cause, at: now, ..NewRevision::default() });
-    for own in &mut record.services {
-        own.replicas =
-            own.replicas.and(last.service(&own.name).and_then(|before| before.replicas)).or(own.replicas);
-        let releases = view.service(own.id).and_then(|service| service.releases.as_ref());
-        let has_same_release = releases.zip(last.service(&own.name)).is_some_and(|(releases, before)| {
-            before.id == own.id && releases.wanted.number <= before.spec_version
-        });
+    for recorded in &mut record.services {
+        // Scaling is no part of the history, so the number stays that of the last revision.
+        let deployed_replicas = last.service(&recorded.name).and_then(|before| before.replicas);
+        if recorded.replicas.is_some() && deployed_replicas.is_some() {
+            recorded.replicas = deployed_replicas;
+        }
+        let releases = view.service(recorded.id).and_then(|service| service.releases.as_ref());
+        let has_same_release =
+            releases.zip(last.service(&recorded.name)).is_some_and(|(releases, before)| {
+                before.id == recorded.id && releases.wanted.number <= before.spec_version
+            });
         // A rotation does not succeed or fail with a deployment beside it. It does with a rollback or rotation that it joins,
         // and with a release that has taken over the data, because no other one runs there.
-        let joins_release = releases.map(|it| &it.wanted).is_some_and(|wanted| {
+        let joins_release = releases.map(|releases| &releases.wanted).is_some_and(|wanted| {
             wanted.state.is_open()
                 && (wanted.cause != ReleaseCause::Update || !wanted.opened_slots.is_empty())
         });
-        let is_changed = names.contains(own.name.as_str());
-        let is_released = (is_changed && !has_same_release) || (joined.is_some() && was_changed(&own.name));
-        own.watched = is_released || (is_changed && joins_release);
-        own.rolled_back = is_released && releases.is_some_and(|it| it.wanted.cause == ReleaseCause::Rollback);
+        let is_changed = names.contains(recorded.name.as_str());
+        let is_released = (is_changed && !has_same_release) || (joins_last && was_changed(&recorded.name));
+        recorded.watched = is_released || (is_changed && joins_release);
+        recorded.rolled_back =
+            is_released && releases.is_some_and(|releases| releases.wanted.cause == ReleaseCause::Rollback);
     }
     if cause == RevisionCause::ServiceChange {
         record.user = changed_by(view, name, &names, last.at);
     }
-    with_oldest_dropped(view, record, joined)
+    with_oldest_dropped(view, record, joins_last.then_some(last))
 }
 
 /// The changes that record the success of a revision on a later attempt, as after `skep stack resume`. Without that,
@@ -171,17 +181,18 @@ pub(super) fn successful_retry(view: &View, name: &str, now: Timestamp) -> Vec<C
     let message = format!("revision {} has worked on a later attempt", failed.revision);
     let new = NewRevision { cause, restores, message, at: now, accepts_unhealthy, ..NewRevision::default() };
     let mut record = snapshot(view, name, current_revision(view, name) + 1, new);
-    for own in &mut record.services {
-        own.watched = failed.service(&own.name).is_some_and(|it| it.watched);
+    for recorded in &mut record.services {
+        recorded.watched = failed.service(&recorded.name).is_some_and(|earlier| earlier.watched);
     }
     with_oldest_dropped(view, record, None)
 }
 
 /// The stack's last deployment or last change, if it did not succeed but all its releases are proven by now.
 pub(super) fn recovered<'v>(view: &'v View, name: &str) -> Option<&'v Arc<StackRevision>> {
-    let whole = view.stack_revisions(name).rfind(|it| it.cause.is_whole());
-    whole.into_iter().chain(view.stack_revisions(name).next_back()).find(|it| {
-        matches!(it.outcome, RevisionOutcome::Failed | RevisionOutcome::Superseded) && is_in_effect(view, it)
+    let whole = view.stack_revisions(name).rfind(|revision| revision.cause.is_whole());
+    whole.into_iter().chain(view.stack_revisions(name).next_back()).find(|revision| {
+        matches!(revision.outcome, RevisionOutcome::Failed | RevisionOutcome::Superseded)
+            && is_in_effect(view, revision)
     })
 }
 
@@ -194,8 +205,8 @@ fn changed_by(view: &View, stack: &str, services: &BTreeSet<&str>, since: Timest
     };
     let versions: Option<BTreeSet<u64>> = services.iter().map(written).collect();
     let recent = view.audit(AuditClass::Change).rev().take(ENTRIES_SEARCHED);
-    let mut own = recent.filter(|entry| entry.stack == stack);
-    let found = own.find(|entry| match &versions {
+    let mut entries = recent.filter(|entry| entry.stack == stack);
+    let found = entries.find(|entry| match &versions {
         Some(versions) => versions.contains(&entry.meta.version),
         None => entry.meta.created_at >= since,
     });
@@ -218,8 +229,11 @@ fn first_record(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
         None => NewRevision { cause: RevisionCause::ServiceChange, at: now, ..NewRevision::default() },
     };
     let mut record = snapshot(view, name, current_revision(view, name), new);
-    record.services.iter_mut().for_each(|own| own.watched = true);
-    record.user = changed_by(view, name, &record.services.iter().map(|own| own.name.as_str()).collect(), now);
+    for recorded in &mut record.services {
+        recorded.watched = true;
+    }
+    record.user =
+        changed_by(view, name, &record.services.iter().map(|recorded| recorded.name.as_str()).collect(), now);
     vec![Change::Create(record.into())]
 }
 
@@ -233,28 +247,39 @@ pub(super) fn released_services<'v>(view: &'v View, name: &str) -> Vec<&'v Arc<S
 }
 
 /// The names of the services that were added, changed or removed since this record.
-fn changed<'a>(view: &'a View, last: &'a StackRevision) -> BTreeSet<&'a str> {
-    let now: BTreeMap<&str, &Arc<Service>> =
-        released_services(view, &last.name).into_iter().map(|it| (it.spec.name.as_str(), it)).collect();
-    let gone = last.services.iter().map(|it| it.name.as_str()).filter(|name| !now.contains_key(name));
-    let other =
-        now.iter().filter(|(name, it)| last.service(name).is_none_or(|before| differs(view, before, it)));
+fn changed_services<'a>(view: &'a View, last: &'a StackRevision) -> BTreeSet<&'a str> {
+    let now: BTreeMap<&str, &Arc<Service>> = released_services(view, &last.name)
+        .into_iter()
+        .map(|service| (service.spec.name.as_str(), service))
+        .collect();
+    let gone =
+        last.services.iter().map(|recorded| recorded.name.as_str()).filter(|name| !now.contains_key(name));
+    let other = now
+        .iter()
+        .filter(|(name, service)| last.service(name).is_none_or(|before| differs(view, before, service)));
     gone.chain(other.map(|(name, _)| *name)).collect()
 }
 
-/// Scaling and restarts are no part of the history.
+/// Whether the service has another spec than was recorded. Scaling and restarts do not count: they are no part of the
+/// history.
 fn differs(view: &View, recorded: &RecordedService, service: &Service) -> bool {
     (recorded.id, recorded.spec_version) != (service.id, service.spec_version)
         && recorded_spec(view, recorded).is_none_or(|spec| !spec.equals_apart_from_settings(&service.spec))
 }
 
+/// A new revision with the stack's services and networks as they are now. The caller marks the services whose outcome it
+/// awaits.
 fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRevision {
     let mut services = released_services(view, name);
     services.sort_by(|one, other| one.spec.name.cmp(&other.spec.name));
-    let used = services.iter().flat_map(|it| &it.spec.task.networks).filter_map(|it| it.target.id());
-    let own =
+    let used = services
+        .iter()
+        .flat_map(|service| &service.spec.task.networks)
+        .filter_map(|attachment| attachment.target.id());
+    let of_stack =
         view.stack_networks(name).into_iter().filter(|network| !network.removing).map(|network| network.id);
-    let networks = used.chain(own).collect::<BTreeSet<_>>().into_iter().filter_map(|id| view.network(id));
+    let networks =
+        used.chain(of_stack).collect::<BTreeSet<_>>().into_iter().filter_map(|id| view.network(id));
     let recorded = |service: &&Arc<Service>| RecordedService {
         name: service.spec.name.clone(),
         id: service.id,
@@ -282,7 +307,9 @@ fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRe
         policy,
         accepts_unhealthy: accepts_unhealthy && stores_releases(view),
         services: services.iter().map(recorded).collect(),
-        networks: networks.map(|it| RecordedNetwork { id: it.id, spec: it.spec.clone() }).collect(),
+        networks: networks
+            .map(|network| RecordedNetwork { id: network.id, spec: network.spec.clone() })
+            .collect(),
         outcome: RevisionOutcome::InProgress,
         error: Redactable::default(),
         ended_at: Timestamp::NEVER,
@@ -309,8 +336,9 @@ impl RevisionClass {
     }
 }
 
-/// The last revision that has succeeded always stays. So does a failed attempt that changes of single services build on: without
-/// it, they would seem to have worked.
+/// The changes that store a revision, and delete `replaced` and those beyond the limit. The last revision that has
+/// succeeded always stays. So does a failed attempt that changes of single services build on: without it, they would seem
+/// to have worked.
 fn with_oldest_dropped(
     view: &View,
     new: StackRevision,
@@ -319,29 +347,36 @@ fn with_oldest_dropped(
     let all = || {
         view.stack_revisions(&new.name)
             .rev()
-            .filter(|it| replaced.is_none_or(|replaced| replaced.revision != it.revision))
+            .filter(|revision| replaced.is_none_or(|replaced| replaced.revision != revision.revision))
     };
     let is_basis = |record: &StackRevision| {
-        let next = view.stack_revisions(&new.name).find(|it| it.revision > record.revision);
+        let next = view.stack_revisions(&new.name).find(|revision| revision.revision > record.revision);
         RevisionClass::of(record) == RevisionClass::FailedAttempt
             && next.is_some_and(|next| !next.cause.is_whole())
     };
-    let good = all().find(|it| it.outcome == RevisionOutcome::Succeeded).map(|it| it.revision);
-    let oldest =
-        |class| all().filter(move |it| RevisionClass::of(it) == class).skip(limits::STACK_REVISIONS_KEPT);
+    let good = all()
+        .find(|revision| revision.outcome == RevisionOutcome::Succeeded)
+        .map(|revision| revision.revision);
+    let oldest = |class| {
+        all().filter(move |revision| RevisionClass::of(revision) == class).skip(limits::STACK_REVISIONS_KEPT)
+    };
     let classes = if new.cause.is_whole() {
         &[RevisionClass::Release, RevisionClass::FailedAttempt][..]
     } else {
         &[RevisionClass::ServiceChange]
     };
-    let dropped =
-        classes.iter().copied().flat_map(oldest).filter(|it| Some(it.revision) != good && !is_basis(it));
-    let mut changes: Vec<Change> = dropped.chain(replaced).map(|it| removal(it)).collect();
+    let dropped = classes
+        .iter()
+        .copied()
+        .flat_map(oldest)
+        .filter(|revision| Some(revision.revision) != good && !is_basis(revision));
+    let mut changes: Vec<Change> =
+        dropped.chain(replaced).map(|revision| remove_revision(revision)).collect();
     changes.push(Change::Create(new.into()));
     changes
 }
 
-pub(super) fn removal(record: &StackRevision) -> Change {
+pub(super) fn remove_revision(record: &StackRevision) -> Change {
     Change::Remove {
         key: ObjectKey::StackRevision((record.stack, record.revision)),
         version: record.meta.version,

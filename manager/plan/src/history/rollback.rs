@@ -13,7 +13,7 @@ use skep_store::{Scratch, View};
 use super::pruning::runs_step;
 use super::record::{NewRevision, current_revision, record, recorded_spec, service_changes};
 use super::target::is_proven;
-use crate::new_task::derived;
+use crate::new_task::derive_id_value;
 use crate::obstacles::taken_port;
 use crate::release::{
     NoRollback, RollbackOptions, Transition, has_finished, inherited_pauses, is_migration_among,
@@ -41,8 +41,9 @@ pub fn roll_back(
     new: NewRevision,
     options: RollbackOptions,
 ) -> Result<RolledBack, String> {
-    let (name, now) = (&target.name, new.at);
-    let mut way = Rollback {
+    let name = &target.name;
+    let now = new.at;
+    let mut rollback = Rollback {
         view,
         target,
         new: &new,
@@ -52,12 +53,12 @@ pub fn roll_back(
         scratch: Scratch::new(view.clone()),
         warnings: Vec::new(),
     };
-    let still_restricted = way.services()?;
-    let Rollback { mut scratch, mut warnings, has_kept_rotation, route_secrets, .. } = way;
+    let still_restricted = rollback.services()?;
+    let Rollback { mut scratch, mut warnings, has_kept_rotation, route_secrets, .. } = rollback;
     // A client repeats a rollback if it loses its manager.
     let is_repeat = view
         .stack_revision(name, current_revision(view, name))
-        .is_some_and(|it| it.restores == target.revision);
+        .is_some_and(|current| current.restores == target.revision);
     if scratch.is_empty() && new.cause == RevisionCause::Rollback && !is_repeat {
         if !still_restricted.is_empty() {
             return Err(NoRollback::OnlyRestrictions(still_restricted).to_string());
@@ -85,8 +86,10 @@ pub fn roll_back(
         warnings.insert(0, format!("revision {} has failed: {}", target.revision, target.error));
     }
     let after = scratch.view();
-    if let Some(taken) =
-        after.stack_services(name).into_iter().find_map(|it| taken_port(&after, Some(it.id), &it.spec))
+    if let Some(taken) = after
+        .stack_services(name)
+        .into_iter()
+        .find_map(|service| taken_port(&after, Some(service.id), &service.spec))
     {
         return Err(taken);
     }
@@ -109,18 +112,22 @@ pub fn roll_back(
 
 /// The specs whose restrictions stay. A service that no successful revision has yet is left out.
 fn proven_specs<'v>(view: &'v View, stack: &str) -> Vec<&'v ServiceSpec> {
-    let last_success = view.stack_revisions(stack).rfind(|it| it.outcome == RevisionOutcome::Succeeded);
+    let last_success =
+        view.stack_revisions(stack).rfind(|revision| revision.outcome == RevisionOutcome::Succeeded);
     let all = view.stack_services(stack).into_iter().map(|service| &**service);
-    all.filter(|service| last_success.is_none_or(|it| it.service(&service.spec.name).is_some()))
+    all.filter(|service| last_success.is_none_or(|revision| revision.service(&service.spec.name).is_some()))
         .map(proven_restrictions)
         .collect()
 }
 
 /// Whether a deployment or rollback since the target has added, changed or removed this service.
 fn was_released(view: &View, target: &StackRevision, service: &str) -> bool {
-    let mut later =
-        view.stack_revisions(&target.name).filter(|it| it.cause.is_whole() && it.revision > target.revision);
-    later.any(|record| record.service(service).map_or(target.service(service).is_some(), |it| it.watched))
+    let mut later = view
+        .stack_revisions(&target.name)
+        .filter(|revision| revision.cause.is_whole() && revision.revision > target.revision);
+    later.any(|record| {
+        record.service(service).map_or(target.service(service).is_some(), |recorded| recorded.watched)
+    })
 }
 
 struct Rollback<'a> {
@@ -144,12 +151,15 @@ impl Rollback<'_> {
         let is_undone = |service: &str| {
             new.cause != RevisionCause::AutomaticRollback || was_released(view, target, service)
         };
-        let added =
-            view.stack_services(name).into_iter().filter(|it| target.service(&it.spec.name).is_none());
-        for service in added.filter(|it| is_undone(&it.spec.name)) {
+        let added = view
+            .stack_services(name)
+            .into_iter()
+            .filter(|service| target.service(&service.spec.name).is_none());
+        for service in added.filter(|service| is_undone(&service.spec.name)) {
             self.remove(service);
         }
-        let undone: Vec<&RecordedService> = target.services.iter().filter(|it| is_undone(&it.name)).collect();
+        let undone: Vec<&RecordedService> =
+            target.services.iter().filter(|recorded| is_undone(&recorded.name)).collect();
         let mut specs = Vec::new();
         for recorded in &undone {
             specs.push(
@@ -186,14 +196,17 @@ impl Rollback<'_> {
     fn networks(&mut self) -> Result<BTreeMap<NetworkId, NetworkId>, String> {
         let all = self.target.networks.iter().map(|recorded| Ok((recorded.id, self.network(recorded)?)));
         let ids: BTreeMap<NetworkId, NetworkId> = all.collect::<Result<_, String>>()?;
-        let own = self.view.stack_networks(&self.target.name).into_iter();
-        for network in own.filter(|it| !it.removing && !ids.values().any(|id| *id == it.id)) {
+        let of_stack = self.view.stack_networks(&self.target.name).into_iter();
+        for network in
+            of_stack.filter(|network| !network.removing && !ids.values().any(|id| *id == network.id))
+        {
             self.scratch
                 .apply([Change::Update(Network { removing: true, ..Network::clone(network) }.into())]);
         }
         Ok(ids)
     }
 
+    /// The id that a network of the revision has now. One of the stack's own is created again if it was removed.
     fn network(&mut self, RecordedNetwork { id, spec }: &RecordedNetwork) -> Result<NetworkId, String> {
         let is_own = spec.labels.get(STACK_LABEL) == Some(&self.target.name);
         match self.view.network_named(&spec.name) {
@@ -204,9 +217,9 @@ impl Rollback<'_> {
             }
             Some(network) => Ok(network.id),
             None if is_own => {
-                validate_no_overlap(spec, self.view.networks().map(|it| &**it))
+                validate_no_overlap(spec, self.view.networks().map(|network| &**network))
                     .map_err(|error| format!("network {}: {error}", spec.name))?;
-                let id = NetworkId::new(derived(self.view, self.new.at, &[id.value()]));
+                let id = NetworkId::new(derive_id_value(self.view, self.new.at, &[id.value()]));
                 self.scratch.apply([Change::Create(Network::new(id, spec.clone()).into())]);
                 Ok(id)
             }
@@ -222,14 +235,13 @@ impl Rollback<'_> {
     ) -> Result<ServiceSpec, String> {
         let view = self.view;
         let service = view.service_named(&recorded.name);
-        let spec = recorded_spec(view, recorded).ok_or("its spec is no longer stored")?;
-        let mut spec = view
-            .stack_services(&self.target.name)
-            .iter()
-            .fold(spec, |spec, it| spec.with_data_protection_of(&it.spec));
-        if service
-            .is_some_and(|it| it.spec.mode.word() != spec.mode.word() || it.spec.stack() != spec.stack())
-        {
+        let mut spec = recorded_spec(view, recorded).ok_or("its spec is no longer stored")?;
+        for deployed in view.stack_services(&self.target.name) {
+            spec = spec.with_data_protection_of(&deployed.spec);
+        }
+        if service.is_some_and(|service| {
+            service.spec.mode.word() != spec.mode.word() || service.spec.stack() != spec.stack()
+        }) {
             return Err("another service has that name now: remove it first".into());
         }
         if self.new.cause == RevisionCause::AutomaticRollback {
@@ -245,21 +257,16 @@ impl Rollback<'_> {
             spec = rotated;
         }
         for joined in &mut spec.task.networks {
-            joined.target = joined
-                .target
-                .id()
-                .and_then(|id| networks.get(&id))
-                .map_or(joined.target.clone(), |id| NetworkTarget::Id(*id));
+            if let Some(id) = joined.target.id().and_then(|id| networks.get(&id)) {
+                joined.target = NetworkTarget::Id(*id);
+            }
         }
-        let container = &mut spec.task.container;
-        container
-            .secrets
-            .iter_mut()
-            .try_for_each(|it| self.content("secret", view.secret_named(&it.name), it))?;
-        container
-            .configs
-            .iter_mut()
-            .try_for_each(|it| self.content("config", view.config_named(&it.name), it))?;
+        for reference in &mut spec.task.container.secrets {
+            self.repoint("secret", view.secret_named(&reference.name), reference)?;
+        }
+        for reference in &mut spec.task.container.configs {
+            self.repoint("config", view.config_named(&reference.name), reference)?;
+        }
         Ok(spec)
     }
 
@@ -268,12 +275,12 @@ impl Rollback<'_> {
         let Self { view, target, .. } = *self;
         let runs_steps = self.runs_steps(&spec);
         let has_run = self.has_run_once(recorded, &spec);
-        let id = ServiceId::new(derived(view, self.new.at, &[recorded.id.value()]));
+        let id = ServiceId::new(derive_id_value(view, self.new.at, &[recorded.id.value()]));
         let (mut service, version) =
             Transition::create(view, id, OperatorSettings::default().apply(spec), self.new.at);
         let logins = view
             .stack_revisions(&target.name)
-            .filter_map(|it| Some(&it.service(&recorded.name)?.registry_login));
+            .filter_map(|revision| Some(&revision.service(&recorded.name)?.registry_login));
         service.registry_login = logins.rev().find(|login| !login.0.is_empty()).cloned().unwrap_or_default();
         if !runs_steps {
             service.pre_start = None;
@@ -290,8 +297,9 @@ impl Rollback<'_> {
     fn has_run_once(&self, recorded: &RecordedService, spec: &ServiceSpec) -> bool {
         let view = self.view;
         let is_awaited = || {
-            let others = self.target.services.iter().filter_map(|it| view.release(it.id, it.spec_version));
-            is_migration_among(spec, others.map(|it| &*it.spec))
+            let others =
+                self.target.services.iter().filter_map(|other| view.release(other.id, other.spec_version));
+            is_migration_among(spec, others.map(|release| &*release.spec))
         };
         // Their revision has waited for their end.
         if ((spec.mode.is_job() && spec.schedule.is_none()) || is_awaited()) && is_proven(view, self.target) {
@@ -315,24 +323,26 @@ impl Rollback<'_> {
     /// Whether the spec has `pre_start` steps that are not known to have succeeded.
     fn runs_steps(&self, spec: &ServiceSpec) -> bool {
         let view = self.view;
-        let Some(own) = self.target.service(&spec.name).and_then(|it| recorded_spec(view, it)) else {
+        let Some(target_spec) =
+            self.target.service(&spec.name).and_then(|recorded| recorded_spec(view, recorded))
+        else {
             return false;
         };
         let is_same = |other: &ServiceSpec| {
-            (&other.task.container, &other.pre_start) == (&own.task.container, &own.pre_start)
+            (&other.task.container, &other.pre_start) == (&target_spec.task.container, &target_spec.pre_start)
         };
         let service = view.service_named(&spec.name);
-        let current = service.filter(|it| it.awaited_steps().is_none()).map(|it| &it.spec);
-        let proven = view.stack_revisions(&self.target.name).filter(|it| is_proven(view, it));
-        let mut proven = proven.filter_map(|it| recorded_spec(view, it.service(&spec.name)?));
-        !spec.pre_start.is_empty()
-            && !current
-                .into_iter()
-                .chain(service.and_then(|it| it.previous_spec.as_ref()))
-                .any(|it| is_same(it))
-            && !proven.any(|it| is_same(&it))
+        let current =
+            service.filter(|service| service.awaited_steps().is_none()).map(|service| &service.spec);
+        let proven = view.stack_revisions(&self.target.name).filter(|revision| is_proven(view, revision));
+        let mut proven = proven.filter_map(|revision| recorded_spec(view, revision.service(&spec.name)?));
+        let previous = service.and_then(|service| service.previous_spec.as_ref());
+        let has_run_lately = current.into_iter().chain(previous).any(|spec| is_same(spec));
+        !spec.pre_start.is_empty() && !has_run_lately && !proven.any(|spec| is_same(&spec))
     }
 
+    /// Returns an existing service to its spec in the revision. The operator's settings stay, and steps or migrations that
+    /// have succeeded do not run again.
     fn update(&mut self, recorded: &RecordedService, service: &Service, spec: ServiceSpec) {
         let Self { view, target, .. } = *self;
         let kept = Service { pruned: None, ..service.clone() };
@@ -375,7 +385,7 @@ impl Rollback<'_> {
     }
 
     /// Points a reference to the current content if its own was purged.
-    fn content<I: Copy + PartialEq>(
+    fn repoint<I: Copy + PartialEq>(
         &mut self,
         kind: &str,
         held: Option<&Arc<ContentObject<I>>>,
@@ -387,8 +397,11 @@ impl Rollback<'_> {
         if reference.id != Some(held.id) || held.content(reference.version).is_none() {
             let warning =
                 format!("{kind} {name} keeps its current content: that of the revision was deleted");
-            self.warnings.extend((!self.warnings.contains(&warning)).then_some(warning));
-            (reference.id, reference.version) = (Some(held.id), held.latest());
+            if !self.warnings.contains(&warning) {
+                self.warnings.push(warning);
+            }
+            reference.id = Some(held.id);
+            reference.version = held.latest();
         }
         Ok(())
     }

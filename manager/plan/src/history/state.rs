@@ -29,36 +29,47 @@ pub enum StackState {
 pub fn stack_state(view: &View, name: &str) -> StackState {
     let services = view.stack_services(name);
     let names = |fits: &dyn Fn(&Service) -> bool| {
-        let mut found: Vec<&str> =
-            services.iter().filter(|it| fits(it)).map(|it| it.spec.name.as_str()).collect();
+        let mut found: Vec<&str> = services
+            .iter()
+            .filter(|service| fits(service))
+            .map(|service| service.spec.name.as_str())
+            .collect();
         found.sort_unstable();
         found.join(", ")
     };
-    let stuck = names(&|it| it.update.as_ref().is_some_and(|update| update.state.is_paused()));
+    let stuck = names(&|service| service.update.as_ref().is_some_and(|update| update.state.is_paused()));
     if !stuck.is_empty() {
         let reason = format!("the update of {stuck} has failed and is paused");
         let is_partly_done = services.iter().any(|service| runs_new_version(view, name, service));
         return if is_partly_done { StackState::Mixed(reason) } else { StackState::Failed(reason) };
     }
-    if !names(&|it| it.update.as_ref().is_some_and(|update| update.held)).is_empty() {
+    if !names(&|service| service.update.as_ref().is_some_and(|update| update.held)).is_empty() {
         return StackState::Paused;
     }
     let mut records =
-        view.stack_revisions(name).rev().filter(|it| it.cause != RevisionCause::ServiceRollback);
+        view.stack_revisions(name).rev().filter(|revision| revision.cause != RevisionCause::ServiceRollback);
     let (Some(last), before) = (records.next(), records.next()) else { return StackState::Deployed };
-    let whole = view
+    let failed_deployment = view
         .stack_revisions(name)
-        .rfind(|it| it.cause.is_whole())
-        .filter(|it| it.outcome == RevisionOutcome::Failed);
-    let went_back = |it: &Service| {
-        it.update.as_ref().is_some_and(|update| update.state.is_rollback() && update.first_failure.is_some())
+        .rfind(|revision| revision.cause.is_whole())
+        .filter(|revision| revision.outcome == RevisionOutcome::Failed);
+    let went_back = |service: &Service| {
+        service
+            .update
+            .as_ref()
+            .is_some_and(|update| update.state.is_rollback() && update.first_failure.is_some())
     };
-    let of_whole =
-        |it: &Service| whole.and_then(|record| record.service(&it.spec.name)).is_some_and(|it| it.watched);
-    let is_back = |it: &Service| it.update.as_ref().is_some_and(|update| update.state.is_rollback());
+    let is_in_failed_deployment = |service: &Service| {
+        failed_deployment
+            .and_then(|record| record.service(&service.spec.name))
+            .is_some_and(|recorded| recorded.watched)
+    };
+    let is_back =
+        |service: &Service| service.update.as_ref().is_some_and(|update| update.state.is_rollback());
     // One that depends on a service which was rolled back still runs its old version.
-    let is_new = |it: &Service| !is_back(it) && stand_in(view, it).is_none();
-    let (old, new) = (names(&|it| of_whole(it) && is_back(it)), names(&|it| of_whole(it) && is_new(it)));
+    let is_new = |service: &Service| !is_back(service) && stand_in(view, service).is_none();
+    let old = names(&|service| is_in_failed_deployment(service) && is_back(service));
+    let new = names(&|service| is_in_failed_deployment(service) && is_new(service));
     let failure = |revision: u64, error: &str| format!("revision {revision} failed: {error}");
     match (last.outcome, last.cause) {
         _ if !old.is_empty() && !new.is_empty() => {
@@ -73,13 +84,13 @@ pub fn stack_state(view: &View, name: &str) -> StackState {
             StackState::RolledBack(failure(last.revision, &last.error))
         }
         (RevisionOutcome::Failed, _)
-            if services.iter().any(|it| release_state(view, it) == ReleaseState::Failed) =>
+            if services.iter().any(|service| release_state(view, service) == ReleaseState::Failed) =>
         {
             StackState::Failed(failure(last.revision, &last.error))
         }
-        (_, RevisionCause::AutomaticRollback) => {
-            StackState::RolledBack(before.map(|it| failure(it.revision, &it.error)).unwrap_or_default())
-        }
+        (_, RevisionCause::AutomaticRollback) => StackState::RolledBack(
+            before.map(|revision| failure(revision.revision, &revision.error)).unwrap_or_default(),
+        ),
         _ if is_stopped(view, &services) => StackState::Stopped,
         _ => StackState::Deployed,
     }
@@ -90,7 +101,7 @@ fn runs_new_version(view: &View, stack: &str, service: &Service) -> bool {
     if service.update.as_ref().is_some_and(|update| update.state.is_paused()) {
         return has_new_task(view, service);
     }
-    let deployment = view.stack_revisions(stack).rfind(|it| it.cause.is_whole());
+    let deployment = view.stack_revisions(stack).rfind(|revision| revision.cause.is_whole());
     let is_changed = deployment.is_some_and(|record| {
         record.outcome != RevisionOutcome::Succeeded
             && record.service(&service.spec.name).is_some_and(|recorded| recorded.watched)
@@ -100,10 +111,10 @@ fn runs_new_version(view: &View, stack: &str, service: &Service) -> bool {
 }
 
 fn is_stopped(view: &View, services: &[&Arc<Service>]) -> bool {
-    services.iter().any(|it| it.spec.labels.contains_key(STOPPED_LABEL))
-        && services
-            .iter()
-            .all(|it| it.spec.mode.replicas() == Some(0) || runs_once(view, it) || it.spec.mode.is_job())
+    services.iter().any(|service| service.spec.labels.contains_key(STOPPED_LABEL))
+        && services.iter().all(|service| {
+            service.spec.mode.replicas() == Some(0) || runs_once(view, service) || service.spec.mode.is_job()
+        })
 }
 
 impl StackState {

@@ -20,7 +20,8 @@ pub fn default_target<'v>(
     options: RollbackOptions,
 ) -> Option<&'v Arc<StackRevision>> {
     let current = view.stack_revisions(name).next_back()?.revision;
-    let target = candidates(view, name, current).find(|it| !is_current_release(view, it, options))?;
+    let target =
+        candidates(view, name, current).find(|revision| !is_current_release(view, revision, options))?;
     Some(original(view, target))
 }
 
@@ -29,20 +30,23 @@ pub fn last_good<'v>(view: &'v View, name: &str, before: u64) -> Option<&'v Arc<
     candidates(view, name, before).next()
 }
 
-/// Newest first. If no revision has been proven, those count that have not failed.
+/// The revisions before this one that a rollback may return to, newest first: those that have worked, and that no
+/// rollback has left. If none has been proven, those count that have not failed.
 fn candidates<'v>(
     view: &'v View,
     name: &str,
     before: u64,
 ) -> impl Iterator<Item = &'v Arc<StackRevision>> + use<'v> {
-    let is_earlier = |it: &&Arc<StackRevision>| {
-        it.revision < before && !it.services.is_empty() && it.cause != RevisionCause::ServiceRollback
+    let is_earlier = |revision: &&Arc<StackRevision>| {
+        revision.revision < before
+            && !revision.services.is_empty()
+            && revision.cause != RevisionCause::ServiceRollback
     };
     let earlier: Vec<_> = view.stack_revisions(name).rev().filter(is_earlier).collect();
-    let has_proven = earlier.iter().any(|it| is_proven(view, it));
-    earlier.into_iter().filter(move |it| {
-        let has_worked = if has_proven { is_proven(view, it) } else { may_have_worked(view, it) };
-        has_worked && !was_left(view, it)
+    let has_proven = earlier.iter().any(|revision| is_proven(view, revision));
+    earlier.into_iter().filter(move |revision| {
+        let has_worked = if has_proven { is_proven(view, revision) } else { may_have_worked(view, revision) };
+        has_worked && !was_left(view, revision)
     })
 }
 
@@ -57,22 +61,26 @@ fn may_have_worked(view: &View, record: &StackRevision) -> bool {
     !has_failed
         && record.services.iter().all(is_best_known)
         && (record.cause.is_whole()
-            || basis(view, record).is_none_or(|it| it.outcome == RevisionOutcome::Succeeded))
+            || basis(view, record).is_none_or(|revision| revision.outcome == RevisionOutcome::Succeeded))
 }
 
 fn has_served(view: &View, service: &Service, recorded: &RecordedService) -> bool {
     let release = service.releases.as_ref().and_then(|releases| releases.at(recorded.spec_version));
-    let Some(own) = view.release(recorded.id, recorded.spec_version) else { return false };
-    let proven = view.release(service.id, service.proven).map(|it| &it.spec);
+    let Some(stored) = view.release(recorded.id, recorded.spec_version) else { return false };
+    let proven = view.release(service.id, service.proven).map(|release| &release.spec);
     release.is_none_or(|release| release.state == ReleaseState::Proven)
-        || proven.into_iter().chain(&service.previous_spec).any(|spec| is_same_release(view, spec, &own.spec))
+        || proven
+            .into_iter()
+            .chain(&service.previous_spec)
+            .any(|spec| is_same_release(view, spec, &stored.spec))
 }
 
 /// Whether all its services have worked. A change of one service says nothing about the others.
 pub(super) fn is_proven(view: &View, record: &StackRevision) -> bool {
     let has_worked = |recorded: &RecordedService| {
-        let release =
-            view.service(recorded.id).and_then(|it| it.releases.as_ref()?.at(recorded.spec_version));
+        let release = view
+            .service(recorded.id)
+            .and_then(|service| service.releases.as_ref()?.at(recorded.spec_version));
         let is_doubtful = |release: &Release| {
             release.cause == ReleaseCause::Update
                 && !matches!(
@@ -82,32 +90,35 @@ pub(super) fn is_proven(view: &View, record: &StackRevision) -> bool {
         };
         recorded.watched || !release.is_some_and(is_doubtful)
     };
-    let has_succeeded = |it: &StackRevision| it.outcome == RevisionOutcome::Succeeded;
+    let has_succeeded = |revision: &StackRevision| revision.outcome == RevisionOutcome::Succeeded;
     // A rollback that was interrupted still leads the other services to what has worked.
-    let is_interrupted_rollback = |it: &StackRevision| {
-        it.cause != RevisionCause::Deployment && it.outcome == RevisionOutcome::Superseded
+    let is_interrupted_rollback = |revision: &StackRevision| {
+        revision.cause != RevisionCause::Deployment && revision.outcome == RevisionOutcome::Superseded
     };
     has_succeeded(record)
-        && basis(view, record).is_none_or(|it| has_succeeded(it) || is_interrupted_rollback(it))
+        && basis(view, record)
+            .is_none_or(|revision| has_succeeded(revision) || is_interrupted_rollback(revision))
         && record.services.iter().all(has_worked)
 }
 
 /// The deployment or rollback that a revision is, or builds on.
 fn basis<'v>(view: &'v View, record: &StackRevision) -> Option<&'v Arc<StackRevision>> {
-    view.stack_revisions(&record.name).rfind(|it| it.cause.is_whole() && it.revision <= record.revision)
+    view.stack_revisions(&record.name)
+        .rfind(|revision| revision.cause.is_whole() && revision.revision <= record.revision)
 }
 
 /// Whether a user's later rollback has taken one of its services away from the release that it has here.
 fn was_left(view: &View, record: &StackRevision) -> bool {
     let since: Vec<_> =
-        view.stack_revisions(&record.name).filter(|it| it.revision >= record.revision).collect();
+        view.stack_revisions(&record.name).filter(|revision| revision.revision >= record.revision).collect();
     since.iter().zip(since.iter().skip(1)).any(|(from, to)| {
         let is_stack_rollback = to.cause == RevisionCause::Rollback;
-        let has_left = |own: &RecordedService| {
+        let has_left = |recorded: &RecordedService| {
             let has_it = |revision: &StackRevision| {
-                revision.service(&own.name).is_some_and(|it| is_same(view, own, it))
+                revision.service(&recorded.name).is_some_and(|other| is_same(view, recorded, other))
             };
-            let is_rollback = is_stack_rollback || to.service(&own.name).is_some_and(|it| it.rolled_back);
+            let is_rollback =
+                is_stack_rollback || to.service(&recorded.name).is_some_and(|other| other.rolled_back);
             is_rollback && has_it(from) && !has_it(to)
         };
         // The rollback of a stack leaves all revisions after its target.
@@ -150,7 +161,7 @@ fn is_current_release(view: &View, record: &StackRevision, options: RollbackOpti
             keep_restrictions(&[&service.spec], slice::from_mut(&mut spec));
         }
         let spec = spec.with_data_protection_of(&service.spec);
-        last.service(&recorded.name).is_some_and(|it| it.replicas == recorded.replicas)
+        last.service(&recorded.name).is_some_and(|other| other.replicas == recorded.replicas)
             && spec.equals_apart_from_settings(&service.spec)
     };
     view.stack_services(&record.name).len() == record.services.len()

@@ -43,24 +43,28 @@ impl Reconciler for Reaper {
 
     fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
-        records::forget(view, now, &tasks::done_with(view), &mut plan);
-        reap_revisions(view, settled, &mut plan);
+        records::forget(view, now, &tasks::deletable(view), &mut plan);
+        reap_releases(view, settled, &mut plan);
         reap_networks(view, &mut plan);
         let stray = view.attachments().filter(|attachment| view.node(attachment.node).is_none());
-        stray.for_each(|attachment| plan.group([attachment_gone(attachment)]));
+        for attachment in stray {
+            plan.group([attachment_gone(attachment)]);
+        }
         plan
     }
 }
 
-fn reap_revisions(view: &View, settled: u64, plan: &mut Plan) {
+fn reap_releases(view: &View, settled: u64, plan: &mut Plan) {
     let revisions: Vec<_> = match view.services_changed_since(settled) {
         Some(services) => services.into_iter().flat_map(|id| view.service_releases(id)).collect(),
         None => view.releases().collect(),
     };
     for revision in revisions {
-        let (service, version) = (revision.service, revision.spec_version);
-        let current =
-            view.service(service).is_some_and(|it| it.spec_version == version || it.may_stand_in(version));
+        let service = revision.service;
+        let version = revision.spec_version;
+        let current = view
+            .service(service)
+            .is_some_and(|service| service.spec_version == version || service.may_stand_in(version));
         if !current && !view.names_version(service, version) && !view.is_recorded(service, version) {
             let key = ObjectKey::ServiceRelease((service, version));
             plan.group([Change::Remove { key, version: revision.meta.version }]);
@@ -74,9 +78,10 @@ fn reap_networks(view: &View, plan: &mut Plan) {
         let attached = |spec: &ServiceSpec| {
             spec.task.networks.iter().any(|attachment| attachment.target.id() == Some(network.id))
         };
-        let in_use = view.references().any(|it| it.hold <= Hold::Fallback && attached(it.spec))
-            || view.addresses_in_use(network.id, Ipv4Addr::UNSPECIFIED).next().is_some()
-            || view.attachments().any(|attachment| attachment.is_on(network.id));
+        let in_use =
+            view.references().any(|reference| reference.hold <= Hold::Fallback && attached(reference.spec))
+                || view.addresses_in_use(network.id, Ipv4Addr::UNSPECIFIED).next().is_some()
+                || view.attachments().any(|attachment| attachment.is_on(network.id));
         if !in_use {
             plan.group([Change::Remove {
                 key: ObjectKey::Network(network.id),

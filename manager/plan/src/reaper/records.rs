@@ -11,7 +11,7 @@ use crate::reconciler::Plan;
 /// removed task that was never handed to a node: it did nothing and was not replaced.
 pub(super) fn forget(view: &View, now: Timestamp, tasks: &[&Arc<Task>], plan: &mut Plan) {
     let mut room = limits::TASK_RECORDS_KEPT.saturating_sub(view.task_record_count());
-    let mut oldest = oldest_first(view, tasks.len() > room).into_iter();
+    let mut oldest = if tasks.len() > room { oldest_first(view) } else { Vec::new() }.into_iter();
     // If more tasks are deleted at once than records are kept, the first records would be deleted again
     // immediately.
     let unseen = tasks.len().saturating_sub(limits::TASK_RECORDS_KEPT);
@@ -31,9 +31,8 @@ pub(super) fn forget(view: &View, now: Timestamp, tasks: &[&Arc<Task>], plan: &m
     }
 }
 
-/// All records, oldest first; empty unless `asked_for`.
-fn oldest_first(view: &View, asked_for: bool) -> Vec<&Arc<TaskRecord>> {
-    let mut records: Vec<&Arc<TaskRecord>> = view.task_records().filter(|_| asked_for).collect();
+fn oldest_first(view: &View) -> Vec<&Arc<TaskRecord>> {
+    let mut records: Vec<&Arc<TaskRecord>> = view.task_records().collect();
     records.sort_unstable_by_key(|record| (record.meta.created_at, record.id));
     records
 }

@@ -72,7 +72,8 @@ pub(super) fn spread(view: &View, now: Timestamp, service: &Arc<Service>, plan: 
     if !plan.has_passed(last_attempt, last_attempt.since(since).clamp(STEADY, RETRY_LONGEST), now) {
         return false;
     }
-    let rebalance = Vec::from_iter(crowding.moves(view, service, now).into_iter().map(|each| each.task));
+    let rebalance =
+        Vec::from_iter(crowding.moves(view, service, now).into_iter().map(|planned| planned.task));
     if rebalance.is_empty() {
         return false;
     }

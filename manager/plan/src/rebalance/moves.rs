@@ -47,7 +47,9 @@ pub(super) fn moves_to(
         return Vec::new();
     }
     // Do not count tasks that are being shut down: they have already been replaced.
-    group.node_loads.iter_mut().for_each(|node_load| node_load.active = 0);
+    for node_load in &mut group.node_loads {
+        node_load.active = 0;
+    }
     let mut movable: BTreeMap<usize, Vec<&Arc<Task>>> = BTreeMap::new();
     for task in view.wanted_tasks(service.id).filter(|task| !task.status.state.is_ended()) {
         let Some(position) = task.node.and_then(|node| nodes.position(node)) else { continue };
@@ -61,7 +63,7 @@ pub(super) fn moves_to(
     // Do not move tasks away from nodes that accept no new ones, such as paused nodes.
     movable.retain(|&position, _| group.may_fit(&mut nodes, position));
     let open = (0..nodes.all.len()).filter(|&position| {
-        let node = nodes.all.get(position).map(|counted| counted.node.id);
+        let node = nodes.all.get(position).map(|info| info.node.id);
         node.is_some_and(&may_receive)
     });
     let open: BTreeSet<usize> = open.collect();
@@ -90,7 +92,9 @@ impl Balancer<'_> {
             self.shift(from, to);
         }
         if depth < self.group.requirements.spread.len() {
-            parts.into_iter().for_each(|part| self.level(part, depth + 1));
+            for part in parts {
+                self.level(part, depth + 1);
+            }
         }
     }
 
@@ -101,7 +105,7 @@ impl Balancer<'_> {
         };
         let mut parts: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         for &position in positions {
-            let value = self.nodes.all.get(position).and_then(|counted| label.label(counted.node));
+            let value = self.nodes.all.get(position).and_then(|info| label.label(info.node));
             parts.entry(value.unwrap_or_default()).or_default().push(position);
         }
         parts.into_values().collect()
@@ -122,7 +126,7 @@ impl Balancer<'_> {
     }
 
     fn tasks(&self, part: &[usize]) -> u32 {
-        part.iter().filter_map(|&position| self.group.node_loads.get(position)).map(|each| each.active).sum()
+        part.iter().filter_map(|&position| self.group.node_loads.get(position)).map(|load| load.active).sum()
     }
 
     fn can_give(&self, part: &[usize]) -> bool {

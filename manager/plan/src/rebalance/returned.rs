@@ -32,15 +32,17 @@ pub(super) fn plan(view: &View, now: Timestamp, plan: &mut Plan) {
     }
     let idle = view.services().filter(|service| service.rebalance.is_empty() && may_move(service));
     for service in idle {
-        let moves = share(view, service, now, percent, &returned);
+        let moves = moves_within_share(view, service, now, percent, &returned);
         if !moves.is_empty() {
-            let rebalance = moves.into_iter().map(|each| each.task).collect();
+            let rebalance = moves.into_iter().map(|planned| planned.task).collect();
             plan.group([Change::Update(Service { rebalance, ..Service::clone(service) }.into())]);
         }
     }
 }
 
-fn share(
+/// The moves of the service's tasks to the returned nodes, at most `percent` of its tasks. `returned` says since when
+/// each node has been steady.
+fn moves_within_share(
     view: &View,
     service: &Arc<Service>,
     now: Timestamp,

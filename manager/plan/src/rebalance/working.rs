@@ -18,18 +18,19 @@ pub(super) fn step(view: &View, now: Timestamp, service: &Arc<Service>) -> Vec<C
     let successor = old.and_then(|old| successor(view, old));
     match (old, successor) {
         // An update replaces all tasks anyway.
-        _ if !may_move(service) => vec![listed(service, Vec::new())],
-        (Some(old), None) if stands(view, old) => start(view, now, service, old),
-        (Some(old), Some(next)) if stands(view, old) && failed(view, next) => {
+        _ if !may_move(service) => vec![set_moves(service, Vec::new())],
+        (Some(old), None) if is_in_place(view, old) => start(view, now, service, old),
+        (Some(old), Some(next)) if is_in_place(view, old) && will_never_run(view, next) => {
             let why = &StopReason::RebalanceFailed;
-            dismiss(next, TaskState::Remove, now, why).into_iter().chain([done(service)]).collect()
+            dismiss(next, TaskState::Remove, now, why).into_iter().chain([drop_first_move(service)]).collect()
         }
         (Some(old), Some(next))
-            if stands(view, old) || (next.status.state < TaskState::Running && !failed(view, next)) =>
+            if is_in_place(view, old)
+                || (next.status.state < TaskState::Running && !will_never_run(view, next)) =>
         {
             Vec::new()
         }
-        _ => vec![done(service)],
+        _ => vec![drop_first_move(service)],
     }
 }
 
@@ -40,14 +41,14 @@ fn successor<'v>(view: &'v View, old: &Task) -> Option<&'v Arc<Task>> {
 }
 
 /// Whether the task runs and its node may keep it, so that it moves only to balance the service.
-fn stands(view: &View, old: &Task) -> bool {
+fn is_in_place(view: &View, old: &Task) -> bool {
     let keeps = old.node.and_then(|node| view.node(node)).is_some_and(|node| node.keeps_tasks());
     old.is_wanted() && old.status.state == TaskState::Running && keeps
 }
 
 /// Whether the successor will not get to run: it has ended, its node is down, drained or removed, or no node
 /// has room for it.
-fn failed(view: &View, next: &Task) -> bool {
+fn will_never_run(view: &View, next: &Task) -> bool {
     let refused = next.status.state <= TaskState::Pending && next.status.error.is_some();
     let keeps = |id| view.node(id).is_some_and(|node| node.keeps_tasks());
     next.status.state.is_ended() || next.node.is_some_and(|id| !keeps(id)) || refused
@@ -56,18 +57,18 @@ fn failed(view: &View, next: &Task) -> bool {
 /// Creates the successor on the node that is best now. If no move is needed any more, drops the task from the
 /// list.
 fn start(view: &View, now: Timestamp, service: &Arc<Service>, old: &Arc<Task>) -> Vec<Change> {
-    let target = moves(view, service, now).into_iter().find(|each| Some(each.from) == old.node);
-    let Some(target) = target else { return vec![done(service)] };
+    let target = moves(view, service, now).into_iter().find(|planned| Some(planned.from) == old.node);
+    let Some(target) = target else { return vec![drop_first_move(service)] };
     let order = handover::order_of_moves(view, service);
     let next = Replacement::of_version(view, now, service, old, service.spec_version);
     vec![next.in_order(order).on_node(target.to).create()]
 }
 
 /// Removes the first task from the list.
-fn done(service: &Service) -> Change {
-    listed(service, service.rebalance.iter().skip(1).copied().collect())
+fn drop_first_move(service: &Service) -> Change {
+    set_moves(service, service.rebalance.iter().skip(1).copied().collect())
 }
 
-fn listed(service: &Service, rebalance: Vec<TaskId>) -> Change {
+fn set_moves(service: &Service, rebalance: Vec<TaskId>) -> Change {
     Change::Update(Service { rebalance, ..service.clone() }.into())
 }

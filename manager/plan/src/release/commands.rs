@@ -163,10 +163,10 @@ impl<'v> Transition<'v> {
     pub fn restart(view: &'v View, service: &'v Service, now: Timestamp) -> Self {
         let mut change = Self::new(view, service, now);
         // A rollback may have lowered the counter below that of tasks which still run.
-        let counts = view.service_releases(service.id).map(|it| it.spec.task.force_update);
+        let counts = view.service_releases(service.id).map(|release| release.spec.task.force_update);
         let restarts = counts.max().unwrap_or_default().wrapping_add(1);
         change.releases.settings.restarts = restarts;
-        change.operate(ReleaseCause::Restart, &|spec| spec.task.force_update = restarts);
+        change.restart_or_rotate(ReleaseCause::Restart, &|spec| spec.task.force_update = restarts);
         change.next.pre_start.clone_from(&service.pre_start);
         change
     }
@@ -185,7 +185,9 @@ impl<'v> Transition<'v> {
             let is_finished = has_finished(view, service);
             change.releases.wanted.run = if is_finished { OneTimeRun::Finished } else { OneTimeRun::Begun };
             change.next.proven = 0;
-            change.next.update.take_if(|_| !service.has_open_update());
+            if !service.has_open_update() {
+                change.next.update = None;
+            }
             change.next.spec = Arc::new(edited(&service.spec, repoint));
             change.add_version(Arc::clone(&change.next.spec));
             return change;
@@ -193,7 +195,7 @@ impl<'v> Transition<'v> {
         // Only the steps of a rotation can be skipped, never the migrations of a release.
         let awaits_migrations =
             service.awaited_steps().is_some() && change.releases.wanted.cause != ReleaseCause::Rotation;
-        change.operate(ReleaseCause::Rotation, repoint);
+        change.restart_or_rotate(ReleaseCause::Rotation, repoint);
         if steps == PreStartSteps::Skip && !awaits_migrations {
             change.next.pre_start = None;
         }
@@ -217,6 +219,7 @@ impl<'v> Transition<'v> {
         change
     }
 
+    /// Makes an earlier spec the wanted release, and starts the rolling update that leads back to it.
     pub(crate) fn roll_back(&mut self, spec: ServiceSpec, message: Redactable) {
         let old = self.before;
         // A rollback that only undoes a scaling must not skip pending migrations.
@@ -302,7 +305,7 @@ impl<'v> Transition<'v> {
     }
 
     /// Applies a restart or a rotation.
-    fn operate(&mut self, cause: ReleaseCause, edit: &dyn Fn(&mut ServiceSpec)) {
+    fn restart_or_rotate(&mut self, cause: ReleaseCause, edit: &dyn Fn(&mut ServiceSpec)) {
         let Self { view, before: old, .. } = *self;
         let wanted = edited(&old.spec, edit);
         let retries_rotation = cause == ReleaseCause::Rotation && self.releases.wanted.cause == cause;
@@ -319,7 +322,9 @@ impl<'v> Transition<'v> {
             self.edit_data_owners(edit);
             self.next.spec = Arc::new(wanted);
             self.add_version(Arc::clone(&self.next.spec));
-            self.next.update.take_if(|_| !old.has_open_update());
+            if !old.has_open_update() {
+                self.next.update = None;
+            }
             return;
         }
         // A restart of a rotation that is not proven is still that rotation.

@@ -31,20 +31,25 @@ pub(super) fn routes_in_force(
     let wanted = &service.spec.routes;
     // A URL may go to another service of the stack, or come from one.
     let others = neighbours(view, service, before.routes.iter().chain(wanted));
-    let all_old = || others.iter().flat_map(|it| &proven_restrictions(it).routes).chain(&before.routes);
-    let all_new =
-        || others.iter().filter(|it| it.pruned.is_none()).flat_map(|it| &it.spec.routes).chain(wanted);
+    let all_old = || others.iter().flat_map(|other| &proven_restrictions(other).routes).chain(&before.routes);
+    let all_new = || {
+        others
+            .iter()
+            .filter(|other| other.pruned.is_none())
+            .flat_map(|other| &other.spec.routes)
+            .chain(wanted)
+    };
     let is_proven = state == ReleaseState::Proven;
     let is_serving = is_proven || (state == ReleaseState::RollingOut && has_new_task(view, service));
     let mut routes = Vec::new();
     for old in &before.routes {
-        let own = match wanted.iter().find(|new| new.has_same_name(old)) {
+        let route = match wanted.iter().find(|new| new.has_same_name(old)) {
             Some(new) if is_serving => new.clone().restricted_by(old),
             _ => old.clone(),
         };
         routes.push(match old.covering(all_new()) {
-            Some(new) => own.restricted_by(new),
-            None => own,
+            Some(new) => route.restricted_by(new),
+            None => route,
         });
     }
     for new in wanted.iter().filter(|new| !before.routes.iter().any(|old| old.has_same_name(new))) {
@@ -85,7 +90,9 @@ fn neighbours<'v, 'r>(
 pub fn defer_taken_routes(view: &View, service: &mut Service) {
     let others = neighbours(view, service, service.spec.routes.iter());
     let mut before = ServiceSpec::clone(&service.spec);
-    before.routes.retain(|route| route.covering(others.iter().flat_map(|it| it.served_routes())).is_none());
+    before
+        .routes
+        .retain(|route| route.covering(others.iter().flat_map(|other| other.served_routes())).is_none());
     if before.routes.len() == service.spec.routes.len() {
         return;
     }
@@ -119,7 +126,7 @@ impl<'v> PortsInForce<'v> {
                 before.endpoint.ingress_ports().filter(|port| same_port(&service.spec, port).is_none())
             {
                 let has_taken_it = |other: &Service| {
-                    let publishes = other.spec.endpoint.ports.iter().any(|own| own.clashes(port));
+                    let publishes = other.spec.endpoint.ports.iter().any(|published| published.clashes(port));
                     publishes && (other.may_take_over() || other.spec.stack() != service.spec.stack())
                 };
                 // The proxies need these two.
@@ -133,10 +140,9 @@ impl<'v> PortsInForce<'v> {
     }
 
     pub(crate) fn of(&self, service: &Service) -> Vec<PortConfig> {
-        let is_held_back = service
-            .releases
-            .as_ref()
-            .is_some_and(|it| matches!(it.wanted.state, ReleaseState::Waiting | ReleaseState::Failed));
+        let is_held_back = service.releases.as_ref().is_some_and(|releases| {
+            matches!(releases.wanted.state, ReleaseState::Waiting | ReleaseState::Failed)
+        });
         let mut ports = Vec::new();
         for port in &service.spec.endpoint.ports {
             let old = service.spec_before().map(|before| same_port(before, port));
@@ -155,7 +161,7 @@ impl<'v> PortsInForce<'v> {
 }
 
 pub(super) fn same_port<'s>(spec: &'s ServiceSpec, port: &PortConfig) -> Option<&'s PortConfig> {
-    spec.endpoint.ports.iter().find(|own| *own == port || own.clashes(port))
+    spec.endpoint.ports.iter().find(|published| *published == port || published.clashes(port))
 }
 
 /// The service that takes over this one's last route or port, while it is not proven. Until then this one keeps its old
@@ -170,16 +176,19 @@ pub(crate) fn awaited_successor<'v>(view: &'v View, service: &Service) -> Option
         let has_port = before
             .endpoint
             .ingress_ports()
-            .any(|port| other.spec.endpoint.ports.iter().any(|it| it.clashes(port)));
-        let is_in_doubt = other.releases.as_ref().is_some_and(|it| {
-            matches!(it.wanted.state, ReleaseState::Waiting | ReleaseState::RollingOut | ReleaseState::Failed)
+            .any(|port| other.spec.endpoint.ports.iter().any(|published| published.clashes(port)));
+        let is_in_doubt = other.releases.as_ref().is_some_and(|releases| {
+            matches!(
+                releases.wanted.state,
+                ReleaseState::Waiting | ReleaseState::RollingOut | ReleaseState::Failed
+            )
         });
         (has_route || has_port)
             && is_in_doubt
             && other.spec.uses_ingress()
             && !depends_on(view, other, service)
     };
-    view.stack_services(service.spec.stack()?).into_iter().map(|it| &**it).find(is_successor)
+    view.stack_services(service.spec.stack()?).into_iter().map(|other| &**other).find(is_successor)
 }
 
 /// Whether one service waits for the other, directly or through further ones.
@@ -187,8 +196,9 @@ pub fn depends_on(view: &View, dependant: &Service, dependency: &Service) -> boo
     let mut seen = BTreeSet::new();
     let mut open = vec![dependant];
     while let Some(next) = open.pop() {
-        let direct = next.spec.depends_on.iter().filter_map(|it| view.service_named(&it.service));
-        open.extend(direct.filter(|it| seen.insert(it.id)).map(|it| &**it));
+        let direct =
+            next.spec.depends_on.iter().filter_map(|dependency| view.service_named(&dependency.service));
+        open.extend(direct.filter(|service| seen.insert(service.id)).map(|service| &**service));
     }
     seen.contains(&dependency.id)
 }

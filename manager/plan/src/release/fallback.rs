@@ -9,8 +9,8 @@ use super::legacy::{is_waiting, proven_version};
 use super::opened_data::data_owner;
 use super::rotations::is_same_release;
 use crate::handover::has_data;
-use crate::obstacles::missing;
-use crate::update::{Staleness, is_interchangeable, is_possible, version_for_new_slots};
+use crate::obstacles::missing_reference;
+use crate::update::{Staleness, is_interchangeable, may_have_stale_tasks, version_during_canary};
 
 /// The last release that is known to have served, if it can and may still run.
 pub(super) fn proven<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
@@ -22,7 +22,7 @@ pub(super) fn proven<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<Se
         return None;
     }
     view.release(service.id, proven_version(view, service))
-        .filter(|release| missing(view, &release.spec).is_none())
+        .filter(|release| missing_reference(view, &release.spec).is_none())
 }
 
 /// Whether there is a proven release, and it has other tasks than the wanted one.
@@ -30,7 +30,7 @@ pub fn is_unproven(view: &View, service: &Service) -> bool {
     service.proven != service.spec_version
         && view
             .release(service.id, service.proven)
-            .is_some_and(|it| !is_interchangeable(&it.spec, &service.spec))
+            .is_some_and(|proven| !is_interchangeable(&proven.spec, &service.spec))
 }
 
 /// Whether a failure keeps the wanted release from getting more tasks. A failed release is not halted if there is none to
@@ -43,7 +43,7 @@ pub(crate) fn is_halted(service: &Service) -> bool {
 /// Whether it has a rolling update that is not over, or is about to get one.
 pub(super) fn is_updating(view: &View, service: &Service) -> bool {
     service.has_open_update()
-        || (service.update.is_none() && !service.spec.mode.is_job() && is_possible(view, service))
+        || (service.update.is_none() && !service.spec.mode.is_job() && may_have_stale_tasks(view, service))
 }
 
 /// The proven release, while the wanted one waits or is halted.
@@ -63,10 +63,16 @@ pub fn serving_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<
 /// The spec whose networks, aliases and target ports lead to the tasks that run.
 pub fn reached_spec<'v>(view: &'v View, service: &'v Service) -> &'v ServiceSpec {
     let wanted = &service.spec;
-    let older = is_unproven(view, service).then(|| proven(view, service)).flatten().map(|it| &it.spec);
-    let differs =
-        |it: &&Arc<ServiceSpec>| it.task.networks != wanted.task.networks || it.endpoint != wanted.endpoint;
-    older.filter(differs).filter(|_| !has_new_task(view, service)).unwrap_or(wanted)
+    if is_unproven(view, service)
+        && let Some(older) = proven(view, service)
+    {
+        let differs =
+            older.spec.task.networks != wanted.task.networks || older.spec.endpoint != wanted.endpoint;
+        if differs && !has_new_task(view, service) {
+            return &older.spec;
+        }
+    }
+    wanted
 }
 
 /// Whether an update replaces a proven release, and none of its tasks runs yet.
@@ -94,20 +100,20 @@ pub(crate) fn only_serving_release<'v>(view: &'v View, service: &Service) -> Opt
 pub(crate) fn version_for_new_slot(view: &View, service: &Service) -> u64 {
     let proven = only_serving_release(view, service);
     // A version from before a job's run would count as an earlier run.
-    let proven = proven.filter(|it| service.job.is_none_or(|run| it.spec_version >= run.since_spec_version));
-    proven.map_or_else(|| version_for_new_slots(view, service), |release| release.spec_version)
+    let proven =
+        proven.filter(|proven| service.job.is_none_or(|run| proven.spec_version >= run.since_spec_version));
+    proven.map_or_else(|| version_during_canary(view, service), |release| release.spec_version)
 }
 
 /// The spec version for the replacement of a task that has ended or must move. Only an update spreads a new release.
-pub(crate) fn version_after(view: &View, service: &Service, task: &Task) -> u64 {
+pub(crate) fn version_for_replacement(view: &View, service: &Service, task: &Task) -> u64 {
     if service.spec.mode.is_job() {
         return version_for_new_slot(view, service);
     }
     let is_behind = task.spec_version != service.spec_version
         && is_updating(view, service)
         && Staleness::new(view, service).is_stale(task);
-    let own = if is_behind { task.spec_version } else { service.spec_version };
-    let proven = (is_behind || is_halted(service)).then(|| proven(view, service)).flatten();
+    let proven = if is_behind || is_halted(service) { proven(view, service) } else { None };
     let version = match proven {
         // A rollback judges the tasks of its own version.
         Some(proven)
@@ -117,7 +123,9 @@ pub(crate) fn version_after(view: &View, service: &Service, task: &Task) -> u64 
         {
             service.spec_version
         }
-        proven => proven.map_or(own, |release| release.spec_version),
+        Some(proven) => proven.spec_version,
+        None if is_behind => task.spec_version,
+        None => service.spec_version,
     };
     version_in_slot(view, service, task.slot, version)
 }
@@ -136,18 +144,20 @@ pub fn waits_for_health(view: &View, task: &Task) -> bool {
     if has_data(view, task) {
         return waits_for_health_with_data(view, task);
     }
-    let Some(service) = view.service(task.service).filter(|it| it.spec.follows_compose()) else {
+    let Some(service) = view.service(task.service).filter(|service| service.spec.follows_compose()) else {
         return false;
     };
-    let own =
-        view.wanted_in_slot(service.id, task.slot).filter(|it| it.status.state == TaskState::Running).count();
-    let has_other_replica = view.task_counts(service.id).running as usize > own;
+    let running_in_slot = view
+        .wanted_in_slot(service.id, task.slot)
+        .filter(|other| other.status.state == TaskState::Running)
+        .count();
+    let has_other_replica = view.task_counts(service.id).running as usize > running_in_slot;
     !(replaces_proven(view, service, task) || has_release_policy(view, service) || has_other_replica)
 }
 
 /// The same for a task that has data. That fails only in a release that says how to fail.
 pub(crate) fn waits_for_health_with_data(view: &View, task: &Task) -> bool {
-    let Some(service) = view.service(task.service).filter(|it| it.spec.follows_compose()) else {
+    let Some(service) = view.service(task.service).filter(|service| service.spec.follows_compose()) else {
         return false;
     };
     let says_how_to_fail = has_release_policy(view, service) || service.spec.update.is_some();
@@ -156,7 +166,7 @@ pub(crate) fn waits_for_health_with_data(view: &View, task: &Task) -> bool {
 
 fn replaces_proven(view: &View, service: &Service, task: &Task) -> bool {
     let specs = view.task_spec(task).zip(proven(view, service));
-    specs.is_some_and(|(own, proven)| !own.equals_apart_from_settings(&proven.spec))
+    specs.is_some_and(|(spec, proven)| !spec.equals_apart_from_settings(&proven.spec))
 }
 
 fn has_release_policy(view: &View, service: &Service) -> bool {

@@ -41,7 +41,7 @@ pub fn releases_of<'s>(view: &View, service: &'s Service) -> Cow<'s, Releases> {
 pub fn release_state(view: &View, service: &Service) -> ReleaseState {
     match &service.releases {
         Some(stored) => stored.wanted.state,
-        None => wanted(view, service).state,
+        None => infer_wanted_release(view, service).state,
     }
 }
 
@@ -49,7 +49,7 @@ pub(super) fn is_waiting(view: &View, service: &Service) -> bool {
     match &service.releases {
         Some(stored) => stored.wanted.state == ReleaseState::Waiting,
         None if service.proven == service.spec_version => false,
-        None => Judge { view, service, release: &unjudged(view, service) }.is_blocked(),
+        None => Judge { view, service, release: &unjudged_release(view, service) }.is_blocked(),
     }
 }
 
@@ -76,7 +76,10 @@ pub(super) fn proven_version(view: &View, service: &Service) -> u64 {
     // The tasks that an update has not replaced are the evidence.
     let staleness = Staleness::new(view, service);
     let serves = |task: &Task| task.status.state == TaskState::Running && staleness.is_stale(task);
-    let mut older = view.wanted_versions(service.id).map(|it| it.0).filter(|it| *it < service.spec_version);
+    let mut older = view
+        .wanted_versions(service.id)
+        .map(|(version, _)| version)
+        .filter(|version| *version < service.spec_version);
     let running = older.find(|version| {
         view.wanted_tasks(service.id).any(|task| task.spec_version == *version && serves(task))
     });
@@ -86,7 +89,8 @@ pub(super) fn proven_version(view: &View, service: &Service) -> u64 {
 /// Whether the history says that its wanted release has worked.
 fn has_succeeded(view: &View, service: &Service) -> bool {
     let Some(stack) = service.spec.stack() else { return false };
-    let succeeded = view.stack_revisions(stack).filter(|it| it.outcome == RevisionOutcome::Succeeded);
+    let succeeded =
+        view.stack_revisions(stack).filter(|revision| revision.outcome == RevisionOutcome::Succeeded);
     succeeded.filter_map(|revision| revision.service(&service.spec.name)).any(|recorded| {
         // The revision that has watched it may have left the history.
         (recorded.watched || view.task_counts(service.id).running > 0)
@@ -98,8 +102,9 @@ fn has_succeeded(view: &View, service: &Service) -> bool {
 /// Formats before 10 have no proven release for a scheduled job. It is that of the last deployment that has succeeded.
 fn proven_schedule(view: &View, service: &Service) -> Option<u64> {
     let mut history = view.stack_revisions(service.spec.stack()?);
-    let succeeded = history.rfind(|it| it.cause.is_whole() && it.outcome == RevisionOutcome::Succeeded)?;
-    let recorded = succeeded.service(&service.spec.name).filter(|it| it.id == service.id)?;
+    let succeeded = history
+        .rfind(|revision| revision.cause.is_whole() && revision.outcome == RevisionOutcome::Succeeded)?;
+    let recorded = succeeded.service(&service.spec.name).filter(|recorded| recorded.id == service.id)?;
     view.release(service.id, recorded.spec_version)?.spec.schedule.is_some().then_some(recorded.spec_version)
 }
 
@@ -111,14 +116,15 @@ fn infer(view: &View, service: &Service) -> Releases {
     if settings.replicas == replicas {
         settings.replicas = None;
     }
-    let mut releases = Releases { wanted: wanted(view, service), replicas, settings, ..Releases::default() };
+    let mut releases =
+        Releases { wanted: infer_wanted_release(view, service), replicas, settings, ..Releases::default() };
     add_awaited_releases(view, service, &mut releases);
     releases
 }
 
-fn unjudged(view: &View, service: &Service) -> Release {
+fn unjudged_release(view: &View, service: &Service) -> Release {
     let proven =
-        view.release(service.id, service.proven).filter(|it| it.spec_version != service.spec_version);
+        view.release(service.id, service.proven).filter(|proven| proven.spec_version != service.spec_version);
     let cause = match proven {
         _ if service.update.as_ref().is_some_and(|update| update.state.is_rollback()) => {
             ReleaseCause::Rollback
@@ -130,8 +136,8 @@ fn unjudged(view: &View, service: &Service) -> Release {
     Release { number: service.spec_version, cause, state: ReleaseState::RollingOut, ..Release::default() }
 }
 
-fn wanted(view: &View, service: &Service) -> Release {
-    let release = unjudged(view, service);
+fn infer_wanted_release(view: &View, service: &Service) -> Release {
+    let release = unjudged_release(view, service);
     if proven_version(view, service) == service.spec_version && !service.has_open_update() {
         return Release { state: ReleaseState::Proven, ..release };
     }
@@ -154,14 +160,14 @@ fn wanted(view: &View, service: &Service) -> Release {
 /// Adds the releases whose states the revisions in progress will ask for.
 fn add_awaited_releases(view: &View, service: &Service, releases: &mut Releases) {
     let Some(stack) = service.spec.stack() else { return };
-    let open = view.stack_revisions(stack).filter(|it| it.outcome == RevisionOutcome::InProgress);
+    let open = view.stack_revisions(stack).filter(|revision| revision.outcome == RevisionOutcome::InProgress);
     for recorded in open.rev().filter_map(|revision| revision.service(&service.spec.name)) {
         let number = recorded.spec_version;
-        let Some(own) = view.release(service.id, number) else { continue };
+        let Some(stored) = view.release(service.id, number) else { continue };
         if releases.at(number).is_some() {
             continue;
         }
-        let is_same = |other: &ServiceSpec| is_same_release(view, &own.spec, other);
+        let is_same = |other: &ServiceSpec| is_same_release(view, &stored.spec, other);
         let rollback = service.update.as_deref().filter(|update| update.state.is_rollback());
         let mut release = Release { number, state: ReleaseState::Superseded, ..Release::default() };
         if service.previous_spec.as_deref().is_some_and(is_same) && !is_same(&service.spec) {

@@ -35,8 +35,8 @@ pub(crate) use exposure::{PortsInForce, awaited_successor, kept_after_failure};
 pub use exposure::{defer_taken_routes, depends_on, inherited_pauses};
 pub(crate) use fallback::waits_for_health_with_data;
 pub(crate) use fallback::{
-    has_new_task, is_halted, is_untried, only_serving_release, stand_in, version_after, version_for_new_slot,
-    version_in_slot,
+    has_new_task, is_halted, is_untried, only_serving_release, stand_in, version_for_new_slot,
+    version_for_replacement, version_in_slot,
 };
 pub use fallback::{is_unproven, reached_spec, serving_release, waits_for_health};
 pub use judge::monitor_time;

@@ -10,9 +10,9 @@ use skep_store::View;
 
 use super::legacy::stores_releases;
 use super::rotations::with_rotated_secrets;
-use crate::runs::ending;
+use crate::runs::result_of_run;
 use crate::slots::in_same_slot;
-use crate::update::{is_interchangeable, is_possible};
+use crate::update::{is_interchangeable, may_have_stale_tasks};
 
 /// A program that has been running for longer is taken for a worker, which has to leave a lost node.
 const SCRIPT_TIME_MAX: Duration = Duration::from_secs(3600);
@@ -20,20 +20,23 @@ const SCRIPT_TIME_MAX: Duration = Duration::from_secs(3600);
 /// Whether it is no job, but is meant to end, and another service of its stack waits for that.
 pub(crate) fn is_migration(view: &View, spec: &ServiceSpec) -> bool {
     let Some(stack) = spec.stack() else { return false };
-    may_end(spec) && is_migration_among(spec, view.stack_services(stack).into_iter().map(|it| &*it.spec))
+    may_end(spec)
+        && is_migration_among(spec, view.stack_services(stack).into_iter().map(|service| &*service.spec))
 }
 
 /// Whether it is a migration of a stack with these specs.
 pub fn is_migration_among<'s>(spec: &ServiceSpec, stack: impl Iterator<Item = &'s ServiceSpec>) -> bool {
-    let mut dependencies = stack.flat_map(|it| &it.depends_on);
+    let mut dependencies = stack.flat_map(|other| &other.depends_on);
     may_end(spec)
-        && dependencies
-            .any(|it| it.service == spec.name && it.condition == DependencyCondition::CompletedSuccessfully)
+        && dependencies.any(|dependency| {
+            dependency.service == spec.name
+                && dependency.condition == DependencyCondition::CompletedSuccessfully
+        })
 }
 
 /// Whether its program is known to be meant to end. That of a seed is known only when it has.
 pub fn runs_once(view: &View, service: &Service) -> bool {
-    let is_marked = service.releases.as_ref().is_some_and(|it| it.wanted.run != OneTimeRun::None);
+    let is_marked = service.releases.as_ref().is_some_and(|releases| releases.wanted.run != OneTimeRun::None);
     is_marked
         || (service.spec.mode.is_job() && service.spec.schedule.is_none())
         || is_migration(view, &service.spec)
@@ -47,14 +50,14 @@ pub(crate) fn has_finished(view: &View, service: &Service) -> bool {
         return true;
     }
     if matches!(spec.mode, ServiceMode::ReplicatedJob { .. }) && spec.schedule.is_none() {
-        return ending(view, service).is_some_and(|(result, _)| result == RunResult::Succeeded);
+        return result_of_run(view, service).is_some_and(|(result, _)| result == RunResult::Succeeded);
     }
     // A server that has ended is down, whatever its exit code.
     may_end(spec)
         && !spec.uses_ingress()
         && view.task_counts(service.id).complete > 0
         && view.wanted_tasks(service.id).all(|task| task.status.state == TaskState::Complete)
-        && !is_possible(view, service)
+        && !may_have_stale_tasks(view, service)
 }
 
 /// Why this task must wait, if it would repeat a script that is not to be restarted and may still be running on a node that
@@ -83,8 +86,11 @@ pub(crate) fn lost_run(view: &View, next: &Task) -> Option<TaskError> {
 
 /// Whether it is a service of `skep up` of which nothing says that it is a server.
 fn serves_nobody(view: &View, spec: &ServiceSpec) -> bool {
-    let is_needed =
-        || view.services().flat_map(|other| &other.spec.depends_on).any(|it| it.service == spec.name);
+    let is_needed = || {
+        view.services()
+            .flat_map(|other| &other.spec.depends_on)
+            .any(|dependency| dependency.service == spec.name)
+    };
     let is_server = !spec.endpoint.ports.is_empty()
         || !spec.routes.is_empty()
         || spec.volume_policies.iter().any(|policy| !policy.is_for_all_data())

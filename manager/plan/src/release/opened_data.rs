@@ -13,7 +13,7 @@ use super::fallback::{is_halted, waits_for_health};
 use super::rotations::is_same_release;
 use super::transition::Transition;
 use crate::handover::has_data;
-use crate::obstacles::missing;
+use crate::obstacles::missing_reference;
 use crate::volumes::Slot;
 
 /// The release that takes the proven one's place in this slot.
@@ -29,7 +29,7 @@ pub(crate) fn data_owner<'v>(
     }
     let same_data = releases.interrupted.iter().filter(|opened| has_same_data(opened.slot));
     let newest = same_data.map(|opened| opened.spec_version).max()?;
-    view.release(service.id, newest).filter(|release| missing(view, &release.spec).is_none())
+    view.release(service.id, newest).filter(|release| missing_reference(view, &release.spec).is_none())
 }
 
 /// Whether the slot uses a volume of the other one, or would if it were placed on the same node.
@@ -37,7 +37,7 @@ fn may_share_data(view: &View, service: &Service, slot: u32, other: u32) -> bool
     let slot = Slot::of_service(view, service, slot);
     Slot::of_service(view, service, other).records().any(|theirs| {
         let name = theirs.mounted_name();
-        slot.mount(name).is_some() && slot.record(name).is_none_or(|own| own.node == theirs.node)
+        slot.mount(name).is_some() && slot.record(name).is_none_or(|record| record.node == theirs.node)
     })
 }
 
@@ -78,7 +78,8 @@ impl Transition<'_> {
 
     /// Applies a restart or a rotation to the superseded releases that still have data.
     pub(super) fn edit_data_owners(&mut self, edit: &dyn Fn(&mut ServiceSpec)) {
-        let old_versions = BTreeSet::from_iter(self.releases.interrupted.iter().map(|it| it.spec_version));
+        let old_versions =
+            BTreeSet::from_iter(self.releases.interrupted.iter().map(|opened| opened.spec_version));
         let mut new_versions = BTreeMap::new();
         for version in old_versions {
             let Some(release) = self.view.release(self.before.id, version) else { continue };

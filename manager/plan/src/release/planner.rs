@@ -10,7 +10,7 @@ use super::fallback::is_unproven;
 use super::judge::Judge;
 use super::legacy::stores_releases;
 use super::transition::Transition;
-use crate::handover::config_of;
+use crate::handover::update_config_of;
 use crate::history::deployment_outcome;
 use crate::reconciler::{Plan, Reconciler};
 use crate::update::halt;
@@ -48,8 +48,10 @@ impl Reconciler for ReleaseStates {
         for service in view.services() {
             let may_have_moved = || {
                 // What a release waits for may happen in another service.
-                let is_waiting =
-                    service.releases.as_ref().is_some_and(|it| it.wanted.state == ReleaseState::Waiting);
+                let is_waiting = service
+                    .releases
+                    .as_ref()
+                    .is_some_and(|releases| releases.wanted.state == ReleaseState::Waiting);
                 changed.as_ref().is_none_or(|ids| ids.contains(&service.id))
                     || is_waiting
                     || (!service.spec.depends_on.is_empty() && service.proven != service.spec_version)
@@ -77,7 +79,7 @@ fn plan_service(view: &View, service: &Service, now: Timestamp, plan: &mut Plan)
         // With a proven release to return to, the failure has the same effect as that of an update.
         if let Some(task) = verdict.task
             && is_unproven(view, service)
-            && config_of(view, service).failure_action != FailureAction::Continue
+            && update_config_of(view, service).failure_action != FailureAction::Continue
         {
             return plan.group(halt(view, service, task, now));
         }
@@ -88,6 +90,8 @@ fn plan_service(view: &View, service: &Service, now: Timestamp, plan: &mut Plan)
     plan.group(change.changes());
 }
 
+/// Applies the routes, ports and replicas that were deferred if the deployment has succeeded, and keeps those from before
+/// if it has failed.
 fn settle_deferred(change: &mut Transition<'_>) {
     let Some(deferred) = &change.releases.deferred else { return };
     let reset = deferred.scale_reset;
@@ -128,7 +132,7 @@ fn needs_deployed_replicas(change: &Transition<'_>) -> bool {
         return false;
     }
     let has_no_node = |task: &Task| {
-        !task.is_given() && task.status.error.as_ref().is_some_and(|it| !it.kind().is_waiting())
+        !task.is_given() && task.status.error.as_ref().is_some_and(|error| !error.kind().is_waiting())
     };
     service.spec.mode.replicas() < change.releases.replicas
         || change.view.wanted_tasks(service.id).any(|task| has_no_node(task))

@@ -11,7 +11,7 @@ use super::rotations::is_same_release;
 use crate::new_task::dismiss;
 use crate::reconciler::{Plan, Reconciler};
 use crate::replacement::Replacement;
-use crate::runs::has_begun;
+use crate::runs::is_job_under_way;
 use crate::slots::{is_stopped, wanted_tasks_by_slot};
 use crate::update::{Staleness, is_interchangeable};
 
@@ -48,6 +48,8 @@ impl Reconciler for Recovery {
     }
 }
 
+/// Replaces the tasks of other releases that do not run with tasks of the spec version `proven`. A slot whose data a
+/// newer release has opened gets that release instead.
 fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &mut Plan) {
     let staleness = Staleness::new(view, service);
     for (key, tasks) in wanted_tasks_by_slot(view, service.id) {
@@ -60,7 +62,7 @@ fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &m
             };
             let owns_data = || {
                 let specs = view.task_spec(task).zip(owner);
-                specs.is_some_and(|(own, owner)| is_same_release(view, own, &owner.spec))
+                specs.is_some_and(|(spec, owner)| is_same_release(view, spec, &owner.spec))
             };
             let is_of_other_release = task.spec_version != version
                 && (is_halted(service) || staleness.is_stale(task))
@@ -68,7 +70,10 @@ fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &m
             (is_idle && is_of_other_release) || has_ended_before_restart(view, task, version)
         };
         let (obsolete, others): (Vec<_>, Vec<_>) = tasks.into_iter().partition(is_obsolete);
-        let Some(last) = obsolete.last().filter(|_| !plan.is_full()) else { continue };
+        let Some(last) = obsolete.last() else { continue };
+        if plan.is_full() {
+            return;
+        }
         let is_filled = others.iter().any(|task| task.is_given() || task.spec_version == version);
         let next = (!is_filled).then(|| Replacement::of_version(view, now, service, last, version).create());
         let why = if has_ended_before_restart(view, last, version) {
@@ -88,19 +93,19 @@ fn has_ended_before_restart(view: &View, task: &Task, version: u64) -> bool {
     if !task.status.state.is_ended() || task.spec_version >= version {
         return false;
     }
-    let Some((own, release)) = view.task_spec(task).zip(view.release(task.service, version)) else {
+    let Some((spec, release)) = view.task_spec(task).zip(view.release(task.service, version)) else {
         return false;
     };
     match task.status.state {
-        TaskState::Complete => own.task.force_update != release.spec.task.force_update,
-        _ => !is_interchangeable(own, &release.spec),
+        TaskState::Complete => spec.task.force_update != release.spec.task.force_update,
+        _ => !is_interchangeable(spec, &release.spec),
     }
 }
 
 /// After the rollback of a migration or seed, the tasks of the release that was left are neither started nor restarted.
 fn dismiss_further_runs(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
     for task in view.wanted_tasks(service.id) {
-        if task.status.state != TaskState::Complete && !has_begun(view, task) {
+        if task.status.state != TaskState::Complete && !is_job_under_way(view, task) {
             plan.group(dismiss(task, TaskState::Shutdown, now, &StopReason::BackToProvenRelease));
         }
     }

@@ -10,7 +10,7 @@ use super::fallback::is_halted;
 use super::legacy::{proven_version, releases_of};
 use super::restrictions::{keep_restrictions, proven_restrictions};
 use super::rotations::{is_same_release, keep_rotations, keep_route_secrets};
-use crate::obstacles::missing;
+use crate::obstacles::missing_reference;
 
 /// What a rollback undoes only if it is told to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -122,7 +122,7 @@ pub fn rollback_advice(view: &View, service: &Service) -> Option<String> {
         && let Some(target) = crate::default_target(view, stack, options)
         && target
             .service(name)
-            .and_then(|it| crate::recorded_spec(view, it))
+            .and_then(|recorded| crate::recorded_spec(view, recorded))
             .is_none_or(|spec| is_other(&spec))
     {
         return Some(format!("skep stack rollback {stack}"));
@@ -159,7 +159,7 @@ fn keep_service_restrictions(view: &View, service: &Service, spec: &mut ServiceS
 pub(crate) fn before_update(view: &View, service: &Service) -> Option<ServiceSpec> {
     let proven = view.release(service.id, proven_version(view, service));
     let before = match proven {
-        Some(proven) if missing(view, &proven.spec).is_none() => ServiceSpec::clone(&proven.spec),
+        Some(proven) if missing_reference(view, &proven.spec).is_none() => ServiceSpec::clone(&proven.spec),
         _ => keep_rotations(view, service, service.previous_spec.as_deref()?.clone()),
     };
     // With its own count of restarts, the tasks that the update has not reached can stay.

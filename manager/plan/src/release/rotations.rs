@@ -16,7 +16,7 @@ pub fn is_same_release(view: &View, one: &ServiceSpec, other: &ServiceSpec) -> b
 /// The spec without any content of a secret that an operator has replaced.
 pub(crate) fn with_rotated_secrets(view: &View, mut spec: ServiceSpec) -> ServiceSpec {
     for reference in spec.secrets_mut() {
-        let rotated = reference.id.and_then(|id| view.secret(id)).map_or(0, |it| it.last_rotation());
+        let rotated = reference.id.and_then(|id| view.secret(id)).map_or(0, |secret| secret.last_rotation());
         reference.version = reference.version.max(rotated);
     }
     spec
@@ -27,7 +27,7 @@ pub(crate) fn with_rotated_secrets(view: &View, mut spec: ServiceSpec) -> Servic
 pub(crate) fn keep_route_secrets(view: &View, spec: &mut ServiceSpec) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for reference in spec.routes.iter_mut().flat_map(Route::secrets_mut) {
-        let rotated = reference.id.and_then(|id| view.secret(id)).map_or(0, |it| it.last_rotation());
+        let rotated = reference.id.and_then(|id| view.secret(id)).map_or(0, |secret| secret.last_rotation());
         if reference.version < rotated {
             reference.version = rotated;
             names.insert(reference.name.clone());
@@ -38,7 +38,7 @@ pub(crate) fn keep_route_secrets(view: &View, spec: &mut ServiceSpec) -> BTreeSe
 
 pub(crate) fn with_rotated_configs(view: &View, mut spec: ServiceSpec) -> ServiceSpec {
     for reference in &mut spec.task.container.configs {
-        let rotated = reference.id.and_then(|id| view.config(id)).map_or(0, |it| it.last_rotation());
+        let rotated = reference.id.and_then(|id| view.config(id)).map_or(0, |config| config.last_rotation());
         reference.version = reference.version.max(rotated);
     }
     spec
@@ -58,8 +58,8 @@ pub(crate) fn keep_rotations(view: &View, service: &Service, mut earlier: Servic
     // If it has failed for one service of the stack, it has not completed for any.
     let stack = service.spec.stack().map(|stack| view.stack_services(stack)).unwrap_or_default();
     let failed = stack.into_iter().filter(|other| {
-        other.releases.as_ref().is_some_and(|it| {
-            (it.wanted.cause, it.wanted.state) == (ReleaseCause::Rotation, ReleaseState::Failed)
+        other.releases.as_ref().is_some_and(|releases| {
+            (releases.wanted.cause, releases.wanted.state) == (ReleaseCause::Rotation, ReleaseState::Failed)
         })
     });
     let in_use: Vec<_> = failed
@@ -68,9 +68,11 @@ pub(crate) fn keep_rotations(view: &View, service: &Service, mut earlier: Servic
         .collect();
     for reference in earlier.secrets_mut() {
         let Some(secret) = reference.id.and_then(|id| view.secret(id)) else { continue };
-        let versions = in_use.iter().flat_map(|spec| spec.secrets()).filter(|own| own.id == reference.id);
-        let newest = versions.map(|own| own.version).min().unwrap_or(u64::MAX);
-        if let Some(rotation) = secret.versions.iter().rfind(|it| it.rotated && it.number <= newest) {
+        let versions = in_use.iter().flat_map(|spec| spec.secrets()).filter(|used| used.id == reference.id);
+        let newest = versions.map(|used| used.version).min().unwrap_or(u64::MAX);
+        if let Some(rotation) =
+            secret.versions.iter().rfind(|version| version.rotated && version.number <= newest)
+        {
             reference.version = reference.version.max(rotation.number);
         }
     }

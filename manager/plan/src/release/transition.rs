@@ -47,7 +47,9 @@ impl<'v> Transition<'v> {
         if spec != *service.spec {
             service.spec = Arc::new(spec);
         }
-        releases.deferred.take_if(|it| it.before.is_none() && it.scale_reset == ScaleReset::None);
+        releases
+            .deferred
+            .take_if(|deferred| deferred.before.is_none() && deferred.scale_reset == ScaleReset::None);
         if let Some(Deferred { before: Some(before), routes, .. }) = &mut releases.deferred {
             *routes = routes_in_force(self.view, &service, before, releases.wanted.state);
         }
@@ -187,6 +189,7 @@ impl<'v> Transition<'v> {
         if is_kept { old.spec_version } else { self.next.proven }
     }
 
+    /// Whether a first release that is not proven yet has a task which runs at its first attempt, or has lasted.
     fn has_served_so_far(&self) -> bool {
         let Self { view, now, before: old, .. } = *self;
         let serves = |task: &Arc<Task>| {
@@ -203,7 +206,7 @@ impl<'v> Transition<'v> {
     /// Docker's `PreviousSpec` once this spec is the wanted one: the last other release that has worked.
     pub(super) fn previous_spec_for(&self, spec: &ServiceSpec) -> Option<Arc<ServiceSpec>> {
         let Self { view, before: old, .. } = *self;
-        let is_other = |it: &Arc<ServiceSpec>| !is_same_release(view, it, spec);
+        let is_other = |other: &Arc<ServiceSpec>| !is_same_release(view, other, spec);
         let is_doubtful = is_halted(old) || old.awaited_steps().is_some() || old.is_on_trial();
         if !is_other(&old.spec) {
             // Without an earlier release, it is the spec before this change, as scripts for Docker expect.
@@ -227,7 +230,7 @@ impl<'v> Transition<'v> {
     /// Drops the earlier releases that no revision names. The last of them ends before the spec version `end`.
     fn forget_unrecorded(&mut self, end: u64) {
         let id = self.next.id;
-        let versions = self.view.service_releases(id).map(|it| it.spec_version);
+        let versions = self.view.service_releases(id).map(|release| release.spec_version);
         let recorded = versions.filter(|version| *version < end && self.view.is_recorded(id, *version));
         let named: Vec<u64> =
             recorded.filter_map(|version| Some(self.releases.at(version)?.number)).collect();

@@ -43,14 +43,18 @@ impl Clock<'_> {
             let why = "the swarm had no leader, a clock jumped, or the run before went on for too long";
             self.runs.add(without_run(RunResult::Missed, self.runs.next_at, missed, why, self.now));
         }
-        taken.into_iter().for_each(|tick| self.use_up(tick));
+        if let Some(tick) = taken {
+            self.use_up(tick);
+        }
         self.look_ahead();
     }
 
     fn look_ahead(&mut self) {
-        (self.runs.next_at, self.runs.planned_at) = (self.free_after(self.now).unwrap_or(NO_TICK), self.now);
+        self.runs.next_at = self.free_after(self.now).unwrap_or(NO_TICK);
+        self.runs.planned_at = self.now;
     }
 
+    /// The first tick after this time that has not been used.
     fn free_after(&self, time: Timestamp) -> Option<Timestamp> {
         let mut tick = self.ticks.after(time)?;
         while let Some(period) = self.period_of(tick) {
@@ -63,6 +67,8 @@ impl Clock<'_> {
         self.runs.used.iter().find(|period| (period.first..=period.last).contains(&tick))
     }
 
+    /// Remembers that the tick was used, so that it does not run again if the clock goes back. Adjacent ticks form one
+    /// period.
     fn use_up(&mut self, tick: Timestamp) {
         let used = &mut self.runs.used;
         let place = used.partition_point(|period| period.last < tick);
@@ -73,11 +79,12 @@ impl Clock<'_> {
         }
         if used.len() > PERIODS_MAX {
             let oldest = used.remove(0);
-            used.first_mut().into_iter().for_each(|next| next.first = oldest.first);
+            used[0].first = oldest.first;
         }
     }
 }
 
+/// The record of ticks that got no run.
 pub(super) fn without_run(
     result: RunResult,
     due_at: Timestamp,

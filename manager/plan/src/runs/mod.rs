@@ -9,4 +9,4 @@ mod result;
 
 pub use planner::{Schedules, started};
 pub use result::{cancelled_tasks, current_run, unfinished_tasks};
-pub(crate) use result::{ending, has_begun, runs_only_once};
+pub(crate) use result::{is_job_under_way, result_of_run, runs_only_once};

@@ -10,10 +10,10 @@ use skep_model::{
 use skep_store::View;
 
 use super::clock::{CLOCK_SLACK, Clock, without_run};
-use super::result::ending;
+use super::result::result_of_run;
 use crate::reconciler::{Plan, Reconciler};
 use crate::release::{Transition, stand_in};
-use crate::slots::may_run;
+use crate::slots::may_be_running;
 
 /// The longest wait. Timers do not follow a clock that is set.
 const WAIT_MAX: Duration = Duration::from_secs(30);
@@ -71,6 +71,7 @@ pub fn started(
     Transition::run_job(view, service, runs, now).changes()
 }
 
+/// Records the end of the job's current run, and starts the next one if its tick has come.
 fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
     let Some(before) = service.runs.as_deref() else { return };
     let mut runs = before.clone();
@@ -78,12 +79,15 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
         let limit = service.schedule().and_then(|schedule| schedule.timeout);
         // A run that began in the future is timed from when the clock was found to be wrong.
         let began = run.started_at.min(now);
-        runs.records
+        for record in runs
+            .records
             .iter_mut()
-            .filter(|it| it.run == run.run && it.started_at > now.plus(CLOCK_SLACK))
-            .for_each(|it| it.started_at = now);
+            .filter(|record| record.run == run.run && record.started_at > now.plus(CLOCK_SLACK))
+        {
+            record.started_at = now;
+        }
         let deadline = limit.map(|limit| (limit, began.plus(limit)));
-        match (ending(view, service), deadline) {
+        match (result_of_run(view, service), deadline) {
             // With 0 completions wanted, the run would otherwise count as succeeded.
             _ if service.spec.schedule.is_some() && service.spec.mode.is_suspended_job() => {
                 runs.end_run(
@@ -107,13 +111,16 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
                     now,
                 );
             }
-            (None, deadline) => deadline.into_iter().for_each(|(_, end)| plan.wake(end)),
+            (None, Some((_, end))) => plan.wake(end),
+            (None, None) => {}
         }
     }
-    let is_stopping = || view.service_tasks(service.id).any(|task| may_run(view, task));
+    let is_stopping = || view.service_tasks(service.id).any(|task| may_be_running(view, task));
     let tick = service.schedule().and_then(|schedule| next_run(schedule, &mut runs, now, is_stopping));
     let is_suspended = service.spec.is_suspended();
-    if let Some(tick) = tick.filter(|_| is_suspended) {
+    if let Some(tick) = tick
+        && is_suspended
+    {
         let why = if service.spec.mode.is_suspended_job() {
             "the job is scaled to 0"
         } else {
@@ -124,12 +131,10 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
     if service.spec.schedule.is_some() && runs.next_at > now {
         plan.wake(runs.next_at);
     }
-    match tick.filter(|_| !is_suspended) {
-        Some(tick) => plan.group(started(view, service, runs, tick, now)),
-        None if runs == *before => {}
-        None => {
-            plan.group([Change::Update(Service { runs: Some(Box::new(runs)), ..service.clone() }.into())])
-        }
+    match tick {
+        Some(tick) if !is_suspended => plan.group(started(view, service, runs, tick, now)),
+        _ if runs == *before => {}
+        _ => plan.group([Change::Update(Service { runs: Some(Box::new(runs)), ..service.clone() }.into())]),
     }
 }
 

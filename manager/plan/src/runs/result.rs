@@ -11,19 +11,22 @@ use skep_store::View;
 use crate::new_task::dismiss;
 use crate::release::is_migration;
 use crate::restart::gave_up;
-use crate::slots::{emptied_because, may_run, node_lost};
+use crate::slots::{is_node_lost, may_be_running, reason_to_leave};
 
 /// The current run of a job that a deployment has started, and that therefore has no record.
 pub fn current_run(view: &View, service: &Service) -> Option<RunRecord> {
     let job = service.job?;
-    let (run, since_spec_version) = (job.iteration + 1, job.since_spec_version);
+    let run = job.iteration + 1;
+    let since_spec_version = job.since_spec_version;
     if service.runs.as_ref().and_then(|runs| runs.last_run()).is_some_and(|last| last.run == run) {
         return None;
     }
-    let (result, message) = ending(view, service).unwrap_or_default();
-    let ends =
-        view.wanted_tasks(service.id).map(|task| task.status.at).filter(|_| result != RunResult::Running);
-    let ended_at = ends.max().unwrap_or(Timestamp::NEVER);
+    let (result, message) = result_of_run(view, service).unwrap_or_default();
+    let ended_at = if result == RunResult::Running {
+        Timestamp::NEVER
+    } else {
+        view.wanted_tasks(service.id).map(|task| task.status.at).max().unwrap_or(Timestamp::NEVER)
+    };
     Some(RunRecord {
         run,
         since_spec_version,
@@ -36,8 +39,9 @@ pub fn current_run(view: &View, service: &Service) -> Option<RunRecord> {
 }
 
 /// The result of the current run and why it failed; none while it goes on.
-pub(crate) fn ending(view: &View, service: &Service) -> Option<(RunResult, Redactable)> {
-    let (id, since) = (service.id, service.job?.since_spec_version);
+pub(crate) fn result_of_run(view: &View, service: &Service) -> Option<(RunResult, Redactable)> {
+    let id = service.id;
+    let since = service.job?.since_spec_version;
     if view.wanted_versions(id).any(|(version, _)| version < since) {
         return None;
     }
@@ -46,16 +50,17 @@ pub(crate) fn ending(view: &View, service: &Service) -> Option<(RunResult, Redac
     if u64::from(counts.complete) >= wanted {
         return Some((RunResult::Succeeded, Redactable::default()));
     }
-    let is_lost =
-        |task: &Task| runs_only_once(service, task) && !task.status.state.is_ended() && node_lost(view, task);
+    let is_lost = |task: &Task| {
+        runs_only_once(service, task) && !task.status.state.is_ended() && is_node_lost(view, task)
+    };
     let has_lost_node =
-        view.service_on_nodes(id).any(|(node, _)| !view.node(node).is_some_and(|it| it.keeps_tasks()));
+        view.service_on_nodes(id).any(|(node, _)| !view.node(node).is_some_and(|node| node.keeps_tasks()));
     if has_lost_node
         && let Some(node) = view.wanted_tasks(id).find(|task| is_lost(task)).and_then(|task| task.node)
     {
         return Some((
             RunResult::Failed,
-            format!("its result is unknown, because {}", emptied_because(view, node)).into(),
+            format!("its result is unknown, because {}", reason_to_leave(view, node)).into(),
         ));
     }
     let failed = || {
@@ -63,7 +68,10 @@ pub(crate) fn ending(view: &View, service: &Service) -> Option<(RunResult, Redac
             .filter(|task| task.status.state != TaskState::Complete && gave_up(view, task))
     };
     let is_over = u64::from(counts.complete) + failed().count() as u64 >= wanted;
-    failed().next().filter(|_| is_over).map(|task| (RunResult::Failed, task.status.error_text()))
+    if !is_over {
+        return None;
+    }
+    failed().next().map(|task| (RunResult::Failed, task.status.error_text()))
 }
 
 /// Whether the task may have begun, and must not be run again on another node.
@@ -74,8 +82,8 @@ pub(crate) fn runs_only_once(service: &Service, task: &Task) -> bool {
 }
 
 /// Whether it is the task of a job, or of a migration, and may be at work. It is left to finish: half a run is worse than a whole one.
-pub(crate) fn has_begun(view: &View, task: &Task) -> bool {
-    may_run(view, task)
+pub(crate) fn is_job_under_way(view: &View, task: &Task) -> bool {
+    may_be_running(view, task)
         && (task.desired == TaskState::Complete
             || (task.desired == TaskState::Running
                 && view.task_spec(task).is_some_and(|spec| is_migration(view, spec))))
@@ -85,9 +93,12 @@ pub(crate) fn has_begun(view: &View, task: &Task) -> bool {
 pub fn unfinished_tasks<'v>(view: &'v View, service: &Service) -> Vec<&'v Arc<Task>> {
     let of_migration = if service.has_open_update() { service.spec_version } else { 0 };
     let since = service.job.map_or(of_migration, |run| run.since_spec_version);
-    let has_earlier = view.wanted_versions(service.id).any(|(version, _)| version < since);
-    let tasks = has_earlier.then(|| view.wanted_tasks(service.id)).into_iter().flatten();
-    tasks.filter(|task| task.spec_version < since && has_begun(view, task)).collect()
+    if !view.wanted_versions(service.id).any(|(version, _)| version < since) {
+        return Vec::new();
+    }
+    view.wanted_tasks(service.id)
+        .filter(|task| task.spec_version < since && is_job_under_way(view, task))
+        .collect()
 }
 
 /// The changes that stop these tasks.

@@ -68,13 +68,17 @@ impl<'v> BoundSlot<'v> {
     }
 
     fn taken_over(&self) -> impl Iterator<Item = &String> {
-        let is_new = |it: &&Volume| self.slot.record(it.mounted_name()).is_none_or(|own| **own != **it);
-        self.data.iter().filter(is_new).map(|it| &it.name)
+        let is_new = |record: &&Volume| {
+            self.slot.record(record.mounted_name()).is_none_or(|stored| **stored != **record)
+        };
+        self.data.iter().filter(is_new).map(|record| &record.name)
     }
 
     fn unbound(&self) -> impl Iterator<Item = &String> {
         let names = self.slot.mounts.iter().map(|mount| &mount.name);
-        names.filter(|name| self.slot.number != 0 && !self.data.iter().any(|it| it.mounted_name() == *name))
+        names.filter(|name| {
+            self.slot.number != 0 && !self.data.iter().any(|record| record.mounted_name() == *name)
+        })
     }
 }
 
@@ -95,24 +99,24 @@ impl<'v> Binder<'v> {
     }
 
     fn partners(&self, slot: &Slot<'v>) -> Vec<&'v std::sync::Arc<skep_model::Service>> {
-        let mounters = slot
-            .current
-            .has_named_volumes()
-            .then(|| self.mounters.get_or_init(|| VolumeUsers::of(self.view)));
-        mounters.map(|all| all.partners(self.view, slot.current, slot.number)).unwrap_or_default()
+        if !slot.current.has_named_volumes() {
+            return Vec::new();
+        }
+        let mounters = self.mounters.get_or_init(|| VolumeUsers::of(self.view));
+        mounters.partners(self.view, slot.current, slot.number)
     }
 
     /// Whether the task's place depends on a record or a task that only the next run can see.
-    pub(super) fn is_early(&self, task: &Task, bound: &BoundSlot<'v>) -> bool {
-        if self.unreported.is_early(task) {
+    pub(super) fn must_wait_for_next_run(&self, task: &Task, bound: &BoundSlot<'v>) -> bool {
+        if self.unreported.must_wait_for_next_run(task) {
             return true;
         }
         let is_new =
-            |name: &String| self.new.get(name).is_some_and(|own| *own != (task.service, task.spec_version));
+            |name: &String| self.new.get(name).is_some_and(|user| *user != (task.service, task.spec_version));
         let of_partners = || {
             let partners = self.partners(&bound.slot).into_iter();
             partners
-                .flat_map(|it| it.spec.binding_volumes(it.id, bound.slot.number))
+                .flat_map(|partner| partner.spec.binding_volumes(partner.id, bound.slot.number))
                 .any(|name| is_new(&name))
         };
         !self.new.is_empty() && (bound.unrecorded().any(is_new) || (bound.data.is_empty() && of_partners()))
@@ -126,19 +130,23 @@ impl<'v> Binder<'v> {
         }
     }
 
-    /// The position for a slot that is bound to nothing; none if any node will do.
+    /// The position of the node for a slot that is bound to no data; none if any node will do. A node that already has one of
+    /// its volumes comes first, then that of a service which shares one, then the slot's own preference.
     pub(super) fn first_position(
         &self,
-        (group, nodes): (&mut Group, &mut NodeSet<'_>),
+        group: &mut Group,
+        nodes: &mut NodeSet<'_>,
         task: &Task,
         slot: &Slot<'v>,
     ) -> Result<Option<usize>, TaskError> {
-        let (view, partners) = (self.view, self.partners(slot));
+        let view = self.view;
+        let partners = self.partners(slot);
         let home = group.next_copy(nodes, &slot.mounts).or_else(|| {
             let mut theirs =
-                partners.iter().flat_map(|it| Slot::of_service(view, it, slot.number).bindings());
-            let near = theirs
-                .find(|it| view.node(it.node).is_some_and(|node| group.requirements.fits.node(node)))?;
+                partners.iter().flat_map(|partner| Slot::of_service(view, partner, slot.number).bindings());
+            let near = theirs.find(|record| {
+                view.node(record.node).is_some_and(|node| group.requirements.fits.node(node))
+            })?;
             Some((near.node, near.name))
         });
         if let Some(home) = home {
@@ -149,11 +157,11 @@ impl<'v> Binder<'v> {
         let preferred = if has_preference { group.preferred(nodes, task, slot, writing)? } else { None };
         let suits_all = |position: &usize| {
             let fits = |node| {
-                partners
-                    .iter()
-                    .all(|it| crate::node_matcher::NodeMatcher::new(&it.spec.task.placement).node(node))
+                partners.iter().all(|partner| {
+                    crate::node_matcher::NodeMatcher::new(&partner.spec.task.placement).node(node)
+                })
             };
-            nodes.all.get(*position).is_some_and(|counted| fits(counted.node))
+            nodes.all.get(*position).is_some_and(|info| fits(info.node))
         };
         Ok(preferred.filter(suits_all).or_else(|| group.choose_with(nodes, task, &partners, self.now)))
     }

@@ -7,9 +7,16 @@ use skep_model::NodeProperty;
 
 use super::node_set::NodeInfo;
 
-/// The rank of a node; smaller is better. Compares recent failures (if there are many), tasks of the service,
-/// all tasks, and the node's position in the list.
-pub(super) type Rank = (u32, u32, u32, usize);
+/// The rank of a node; smaller is better. The fields are compared in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Rank {
+    /// Recent failures of the service's tasks there, if there are many.
+    pub(super) failures: u32,
+    pub(super) service_tasks: u32,
+    pub(super) all_tasks: u32,
+    /// The node's position in the list.
+    pub(super) position: usize,
+}
 
 /// A node to be placed in the tree.
 #[derive(Clone, Copy, Debug)]
@@ -39,7 +46,7 @@ impl Branch {
     /// Builds the tree for these labels, outermost first. Nodes without a label form the branch with the
     /// empty value.
     pub(super) fn new(nodes: &[NodeInfo<'_>], leaves: Vec<Leaf>, spread: &[NodeProperty]) -> Self {
-        let tasks = leaves.iter().map(|leaf| leaf.rank.1).sum();
+        let tasks = leaves.iter().map(|leaf| leaf.rank.service_tasks).sum();
         let Some((label, inner)) = spread.split_first() else {
             let open = leaves.iter().filter(|leaf| leaf.open).map(|leaf| Reverse(leaf.rank));
             return Self { tasks, inner: Inner::Nodes(open.collect()) };
@@ -47,10 +54,11 @@ impl Branch {
         let mut values: BTreeMap<&str, Vec<Leaf>> = BTreeMap::new();
         for leaf in leaves {
             let value =
-                nodes.get(leaf.rank.3).and_then(|counted| label.label(counted.node)).unwrap_or_default();
+                nodes.get(leaf.rank.position).and_then(|info| label.label(info.node)).unwrap_or_default();
             values.entry(value).or_default().push(leaf);
         }
-        let branches: Vec<Self> = values.into_values().map(|each| Self::new(nodes, each, inner)).collect();
+        let branches: Vec<Self> =
+            values.into_values().map(|leaves| Self::new(nodes, leaves, inner)).collect();
         let order = branches.iter().enumerate().map(|(index, branch)| Reverse((branch.tasks, index)));
         let order = order.collect();
         Self { tasks, inner: Inner::Branches(branches, order) }
@@ -71,7 +79,7 @@ impl Branch {
     pub(super) fn order(self) -> Vec<usize> {
         match self.inner {
             Inner::Nodes(nodes) => {
-                nodes.into_sorted_vec().into_iter().rev().map(|Reverse(rank)| rank.3).collect()
+                nodes.into_sorted_vec().into_iter().rev().map(|Reverse(rank)| rank.position).collect()
             }
             Inner::Branches(mut branches, _) => {
                 branches.sort_by_key(|branch| branch.tasks);
@@ -87,9 +95,12 @@ fn take_node(
 ) -> Option<usize> {
     while let Some(Reverse(rank)) = nodes.pop() {
         if has_room(rank) {
-            let (failures, active, tasks, position) = rank;
-            nodes.push(Reverse((failures, active + 1, tasks + 1, position)));
-            return Some(position);
+            nodes.push(Reverse(Rank {
+                service_tasks: rank.service_tasks + 1,
+                all_tasks: rank.all_tasks + 1,
+                ..rank
+            }));
+            return Some(rank.position);
         }
     }
     None

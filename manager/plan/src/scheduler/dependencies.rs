@@ -13,13 +13,18 @@ use crate::history::migrating_predecessor;
 use crate::release::{
     awaited_successor, is_halted, is_same_release, is_unproven, records_proof, release_state,
 };
-use crate::update::{Staleness, is_interchangeable, is_possible};
+use crate::update::{Staleness, is_interchangeable, may_have_stale_tasks};
 
 /// The reason why tasks of this spec must not start yet; none if they may.
 ///
 /// Once a task like these has run, its successors wait only for a while ([`crate::comeback`]). Otherwise one
 /// failure could spread to all dependent services.
-pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &ServiceSpec) -> Option<TaskError> {
+pub(crate) fn unmet_dependency(
+    view: &View,
+    service: ServiceId,
+    version: u64,
+    spec: &ServiceSpec,
+) -> Option<TaskError> {
     // Pruning removes a service in the middle of a round, and with it the record of its steps.
     let Some(owner) = view.owner(service) else { return Some(TaskError::ServiceRemoved) };
     let stands_in = owner.id == service && owner.may_stand_in(version);
@@ -28,19 +33,19 @@ pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &Servic
         let goal = "finish its pre_start step".into();
         return Some(TaskError::WaitingForDependency { service, new_release: false, goal });
     }
-    if !stands_in && let Some(own) = view.service(service) {
+    if !stands_in && let Some(dependant) = view.service(service) {
         // A release that a newer one has replaced while it waited never gets its turn.
-        let was_held = version != own.spec_version
+        let was_held = version != dependant.spec_version
             && !(spec.pre_start.is_empty() && spec.depends_on.is_empty())
             && !was_let_in(view, service, spec);
-        if let Some(steps) = own.awaited_steps().filter(|steps| was_held || version >= steps.version) {
-            return awaited(view, own, steps);
+        if let Some(steps) = dependant.awaited_steps().filter(|steps| was_held || version >= steps.version) {
+            return awaited_step(view, dependant, steps);
         }
-        if was_held && spec.task.container != own.spec.task.container {
+        if was_held && spec.task.container != dependant.spec.task.container {
             return Some(TaskError::WaitingForNewerRelease);
         }
-        if version == own.spec_version
-            && let Some(successor) = awaited_successor(view, own)
+        if version == dependant.spec_version
+            && let Some(successor) = awaited_successor(view, dependant)
         {
             let service = successor.spec.name.clone();
             return Some(TaskError::WaitingForDependency {
@@ -69,12 +74,13 @@ pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &Servic
         return None;
     }
     let updated_at = if stands_in { None } else { updated_at(view, service, spec) };
-    spec.depends_on.iter().find_map(|dependency| missing(view, service, dependency, updated_at))
+    spec.depends_on.iter().find_map(|dependency| unready_dependency(view, service, dependency, updated_at))
 }
 
 /// Whether a service that this one depends on has a release that is not proven yet, has failed, or was rolled back.
 pub(crate) fn awaits_other_release(view: &View, service: &Service) -> bool {
-    let mut dependencies = service.spec.depends_on.iter().filter_map(|it| view.service_named(&it.service));
+    let mut dependencies =
+        service.spec.depends_on.iter().filter_map(|dependency| view.service_named(&dependency.service));
     dependencies.any(|other| {
         let is_new = other.proven == 0 || is_unproven(view, other);
         let is_in_doubt = matches!(
@@ -87,68 +93,76 @@ pub(crate) fn awaits_other_release(view: &View, service: &Service) -> bool {
 }
 
 /// Whether the dependency has left the release that the service was deployed with.
-fn was_rolled_back(view: &View, own: ServiceId, dependency: &Service, updated_at: Option<u64>) -> bool {
+fn was_rolled_back(view: &View, dependant: ServiceId, dependency: &Service, updated_at: Option<u64>) -> bool {
     let Some(updated_at) = updated_at else { return false };
     // A service that goes back too is not held against it.
-    if view.owner(own).is_some_and(|own| is_rollback(own)) {
+    if view.owner(dependant).is_some_and(|dependant| is_rollback(dependant)) {
         return false;
     }
-    let is_back = dependency.update.as_ref().is_some_and(|it| it.state.is_rollback());
+    let is_back = dependency.update.as_ref().is_some_and(|update| update.state.is_rollback());
     (is_back && written_at(view, dependency) > updated_at)
-        || went_back_alone(view, own, dependency)
-        || is_left_behind(view, own, dependency).unwrap_or(false)
+        || went_back_alone(view, dependant, dependency)
+        || is_left_behind(view, dependant, dependency).unwrap_or(false)
 }
 
 /// Whether the service still has the image of a deployment that it has never run, and from which the dependency was rolled
 /// back. Updating other settings of either does not change that.
-fn is_left_behind(view: &View, own: ServiceId, dependency: &Service) -> Option<bool> {
-    let own = view.owner(own)?;
-    let stack = own.spec.stack()?;
-    let deployment = view.stack_revisions(stack).rfind(|it| it.cause.is_whole())?;
+fn is_left_behind(view: &View, dependant: ServiceId, dependency: &Service) -> Option<bool> {
+    let dependant = view.owner(dependant)?;
+    let stack = dependant.spec.stack()?;
+    let deployment = view.stack_revisions(stack).rfind(|revision| revision.cause.is_whole())?;
     let went_back = |service: &Service| {
-        let mut since = view.stack_revisions(stack).filter(|it| it.revision > deployment.revision);
-        since.any(|revision| revision.service(&service.spec.name).is_some_and(|it| it.rolled_back))
+        let mut since =
+            view.stack_revisions(stack).filter(|revision| revision.revision > deployment.revision);
+        since
+            .any(|revision| revision.service(&service.spec.name).is_some_and(|recorded| recorded.rolled_back))
     };
     let deployed =
         |service: &Service| view.release(service.id, deployment.service(&service.spec.name)?.spec_version);
     Some(
         went_back(dependency)
-            && !went_back(own)
-            && own.releases.as_ref()?.at(deployed(own)?.spec_version)?.state != ReleaseState::Proven
-            && own.spec.has_same_image(&deployed(own)?.spec)
+            && !went_back(dependant)
+            && dependant.releases.as_ref()?.at(deployed(dependant)?.spec_version)?.state
+                != ReleaseState::Proven
+            && dependant.spec.has_same_image(&deployed(dependant)?.spec)
             && !is_same_release(view, &dependency.spec, &deployed(dependency)?.spec),
     )
 }
 
 fn is_rollback(service: &Service) -> bool {
-    service.releases.as_ref().is_some_and(|it| it.wanted.cause == skep_model::ReleaseCause::Rollback)
+    service
+        .releases
+        .as_ref()
+        .is_some_and(|releases| releases.wanted.cause == skep_model::ReleaseCause::Rollback)
 }
 
 /// Whether a task with this container has had a node.
 fn was_let_in(view: &View, service: ServiceId, spec: &ServiceSpec) -> bool {
-    let same = view.service_releases(service).filter(|it| it.spec.task.container == spec.task.container);
-    let same: Vec<u64> = same.map(|it| it.spec_version).collect();
+    let same =
+        view.service_releases(service).filter(|release| release.spec.task.container == spec.task.container);
+    let same: Vec<u64> = same.map(|release| release.spec_version).collect();
     view.service_tasks(service).any(|task| task.is_given() && same.contains(&task.spec_version))
 }
 
 /// The store's version at which the service, or the one whose step it is, was last deployed. None if the spec has served
 /// before: then any release of its dependencies will do, as it must after a stop.
 fn updated_at(view: &View, service: ServiceId, spec: &ServiceSpec) -> Option<u64> {
-    let own = view.owner(service).filter(|it| match view.release(it.id, it.proven) {
+    let dependant = view.owner(service).filter(|owner| match view.release(owner.id, owner.proven) {
         Some(proven) => !is_interchangeable(&proven.spec, spec) && !is_same_release(view, &proven.spec, spec),
-        None => records_proof(view) || it.spec.mode.is_job() || is_possible(view, it),
+        None => records_proof(view) || owner.spec.mode.is_job() || may_have_stale_tasks(view, owner),
     })?;
-    let stack = own.spec.stack().and_then(|name| view.stack_named(name)).map(|it| it.meta.version);
-    Some(written_at(view, own).max(stack.unwrap_or_default()))
+    let stack =
+        dependant.spec.stack().and_then(|name| view.stack_named(name)).map(|stack| stack.meta.version);
+    Some(written_at(view, dependant).max(stack.unwrap_or_default()))
 }
 
 /// The store's version at which the service got its spec. One of this round is not written yet.
 pub(crate) fn written_at(view: &View, service: &Service) -> u64 {
     let revision = view.release(service.id, service.spec_version);
-    revision.map(|it| it.meta.version).filter(|version| *version != 0).unwrap_or(u64::MAX)
+    revision.map(|release| release.meta.version).filter(|version| *version != 0).unwrap_or(u64::MAX)
 }
 
-fn awaited(view: &View, service: &Service, steps: &PreStart) -> Option<TaskError> {
+fn awaited_step(view: &View, service: &Service, steps: &PreStart) -> Option<TaskError> {
     let mut running = view.wanted_tasks(service.id.steps()).filter(|task| task.is_given());
     match running.find(|task| steps.is_running() && task.spec_version != steps.version_of(steps.done)) {
         None => steps.obstacle(),
@@ -162,9 +176,9 @@ fn awaited(view: &View, service: &Service, steps: &PreStart) -> Option<TaskError
 }
 
 /// Why a dependency is not ready; none if it is. An update waits for its current release.
-fn missing(
+fn unready_dependency(
     view: &View,
-    own: ServiceId,
+    dependant: ServiceId,
     dependency: &Dependency,
     updated_at: Option<u64>,
 ) -> Option<TaskError> {
@@ -172,24 +186,26 @@ fn missing(
     let Some(service) = view.service_named(name) else {
         return dependency.required.then(|| TaskError::DependencyMissing { service: name.clone() });
     };
-    if was_rolled_back(view, own, service, updated_at) {
+    if was_rolled_back(view, dependant, service, updated_at) {
         return Some(TaskError::DependencyRolledBack { service: name.clone() });
     }
     if service.is_finished() {
         return None;
     }
-    let (counts, staleness) = (view.task_counts(service.id), Staleness::new(view, service));
+    let counts = view.task_counts(service.id);
+    let staleness = Staleness::new(view, service);
     let is_current = |task: &&Arc<Task>| !service.is_on_trial() && !staleness.is_stale(task);
     let mut current = view.service_tasks(service.id).filter(|task| updated_at.is_none() || is_current(task));
     let is_at_stake = updated_at.is_some()
         && is_unproven(view, service)
-        && view.owner(own).is_some_and(|it| it.proven != 0);
+        && view.owner(dependant).is_some_and(|owner| owner.proven != 0);
     let (ready, what) = match dependency.condition {
         // No proven release is given up before the dependency's is proven. But a rollback is in a hurry, and the update
         // of a service waits for those that share its network.
         DependencyCondition::Started | DependencyCondition::Healthy if is_at_stake => {
-            let follows_at_once =
-                view.owner(own).is_some_and(|it| is_rollback(it) || it.spec.task.network_of == *name);
+            let follows_at_once = view
+                .owner(dependant)
+                .is_some_and(|owner| is_rollback(owner) || owner.spec.task.network_of == *name);
             let runs = current.any(|task| task.is_wanted() && task.status.state == TaskState::Running);
             (follows_at_once && runs && !is_halted(service), "run")
         }
@@ -200,7 +216,7 @@ fn missing(
         }
         // A migration holds back its own release, not the one that has served.
         DependencyCondition::CompletedSuccessfully
-            if updated_at.is_none() && view.owner(own).is_some_and(|it| it.proven != 0) =>
+            if updated_at.is_none() && view.owner(dependant).is_some_and(|owner| owner.proven != 0) =>
         {
             return None;
         }
@@ -225,18 +241,22 @@ fn missing(
 
 /// Whether the dependency has returned to a release from before the last deployment, and the service has not. The history still
 /// shows that when the rollback itself is forgotten.
-fn went_back_alone(view: &View, own: ServiceId, dependency: &Service) -> bool {
+fn went_back_alone(view: &View, dependant: ServiceId, dependency: &Service) -> bool {
     let deployed = |service: &Service| {
-        let record = view.stack_revisions(service.spec.stack()?).rfind(|it| it.cause.is_whole())?;
+        let record =
+            view.stack_revisions(service.spec.stack()?).rfind(|revision| revision.cause.is_whole())?;
         view.release(service.id, record.service(&service.spec.name)?.spec_version)
     };
-    let is_as = |service: &Service, spec: &ServiceSpec| is_same_release(view, &service.spec, spec);
-    let left = deployed(dependency)
-        .filter(|it| it.spec_version != dependency.spec_version && !is_as(dependency, &it.spec));
+    let runs_release = |service: &Service, spec: &ServiceSpec| is_same_release(view, &service.spec, spec);
+    let left = deployed(dependency).filter(|release| {
+        release.spec_version != dependency.spec_version && !runs_release(dependency, &release.spec)
+    });
     left.is_some_and(|left| {
-        view.service_releases(dependency.id)
-            .any(|it| it.spec_version < left.spec_version && is_as(dependency, &it.spec))
-            && view.owner(own).is_some_and(|own| deployed(own).is_some_and(|it| is_as(own, &it.spec)))
+        view.service_releases(dependency.id).any(|release| {
+            release.spec_version < left.spec_version && runs_release(dependency, &release.spec)
+        }) && view.owner(dependant).is_some_and(|dependant| {
+            deployed(dependant).is_some_and(|release| runs_release(dependant, &release.spec))
+        })
     })
 }
 

@@ -52,20 +52,21 @@ pub fn explain(view: &View, service: ServiceId, now: Timestamp) -> Vec<Verdict> 
     let ranks: BTreeMap<usize, usize> = fitting.zip(1..).collect();
     let volumes = service.spec.binding_volumes(service.id, 1);
     let all = nodes.all.iter_mut().zip(&group.node_loads).zip(judged).enumerate();
-    all.map(|(position, ((counted, node_load), refusal))| {
-        let free = counted.free(view);
-        let (nano_cpus, memory_bytes) = (free.nano_cpus, free.memory_bytes);
-        let has = |volume: &&String| counted.node.description.volumes.contains(volume);
+    all.map(|(position, ((info, node_load), refusal))| {
+        let free = info.free(view);
+        let nano_cpus = free.nano_cpus;
+        let memory_bytes = free.memory_bytes;
+        let has = |volume: &&String| info.node.description.volumes.contains(volume);
         let usage = NodeUsage {
             service_tasks: node_load.active,
-            tasks: counted.tasks,
+            tasks: info.tasks,
             recent_failures: node_load.failures,
             nano_cpus,
             memory_bytes,
             volumes: volumes.iter().filter(has).cloned().collect(),
         };
         let rank = refusal.map_or_else(|| Ok(ranks.get(&position).copied().unwrap_or_default()), Err);
-        Verdict { node: counted.node.id, hostname: counted.node.description.hostname.clone(), rank, usage }
+        Verdict { node: info.node.id, hostname: info.node.description.hostname.clone(), rank, usage }
     })
     .collect()
 }

@@ -12,7 +12,7 @@ use crate::slots::takes_tasks;
 #[derive(Debug)]
 pub(super) struct Candidate<'c, 'v> {
     pub(super) view: &'c View,
-    pub(super) counted: &'c mut NodeInfo<'v>,
+    pub(super) info: &'c mut NodeInfo<'v>,
     pub(super) requirements: &'c Requirements,
     /// Number of the service's tasks that use the node.
     pub(super) active: u32,
@@ -48,7 +48,7 @@ impl Candidate<'_, '_> {
 }
 
 fn ready(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
-    let node = candidate.counted.node;
+    let node = candidate.info.node;
     let state = node.status.state;
     (!takes_tasks(node)).then(|| match node.spec.availability {
         Availability::Active if node.status.shutting_down => Refusal::NotReady(NodeState::Down),
@@ -60,27 +60,28 @@ fn ready(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
 }
 
 fn reachable(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
-    (candidate.requirements.is_reached && candidate.counted.node.status.unreachable)
+    (candidate.requirements.is_reached && candidate.info.node.status.unreachable)
         .then_some(Refusal::Unreachable)
 }
 
 fn resources(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
     let reserved = &candidate.requirements.reserved;
     if reserved.nano_cpus > 0 || reserved.memory_bytes > 0 {
-        let free = candidate.counted.free(candidate.view);
+        let free = candidate.info.free(candidate.view);
         if reserved.nano_cpus > free.nano_cpus {
             return Some(Refusal::Resources(MissingResource::Cpus {
                 asked: reserved.nano_cpus,
                 free: free.nano_cpus,
             }));
         }
-        let (asked, free) = (reserved.memory_bytes, free.memory_bytes);
+        let asked = reserved.memory_bytes;
+        let free = free.memory_bytes;
         if asked > free {
             return Some(Refusal::Resources(MissingResource::Memory { asked, free }));
         }
     }
     reserved.generic.iter().find_map(|asked| {
-        let free = candidate.counted.stock(candidate.view).free(&asked.kind);
+        let free = candidate.info.stock(candidate.view).free(&asked.kind);
         let lack = || MissingResource::Generic { kind: asked.kind.clone(), asked: asked.count, free };
         (asked.count > free).then(|| Refusal::Resources(lack()))
     })
@@ -88,19 +89,21 @@ fn resources(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
 
 fn driver(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
     let is_too_old =
-        candidate.requirements.has_project_files && candidate.counted.node.description.data.is_none();
+        candidate.requirements.has_project_files && candidate.info.node.description.data.is_none();
     let support = || is_too_old.then(|| "support for project files (upgrade it)".to_owned());
     candidate.requirements.missing_driver.clone().or_else(support).map(Refusal::Driver)
 }
 
 fn constraints(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
-    let (node, fits) = (candidate.counted.node, &candidate.requirements.fits);
+    let node = candidate.info.node;
+    let fits = &candidate.requirements.fits;
     let unmet = || fits.first_unmet(node).map(ToString::to_string).unwrap_or_default();
     (!fits.constraints(node)).then(|| Refusal::Constraint(unmet()))
 }
 
 fn platform(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
-    let (node, fits) = (candidate.counted.node, &candidate.requirements.fits);
+    let node = candidate.info.node;
+    let fits = &candidate.requirements.fits;
     (!fits.platform(node)).then(|| Refusal::Platform {
         has: format!("{}/{}", node.description.os, node.description.architecture),
         asked: fits.platform_words(),
@@ -110,10 +113,12 @@ fn platform(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
 fn host_port(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
     // Compute free resources only if the spec has host-mode ports.
     let asked = &candidate.requirements.ports;
-    let first = asked.first()?;
-    let taken = &candidate.counted.free(candidate.view).ports;
+    if asked.is_empty() {
+        return None;
+    }
+    let taken = &candidate.info.free(candidate.view).ports;
     let clash = |port: &PortConfig| taken.iter().find(|(other, _)| other.clashes(port)).map(|held| held.1);
-    let found = std::iter::once(first).chain(&asked[1..]).find_map(|port| Some((*port, clash(port)?)));
+    let found = asked.iter().find_map(|port| Some((*port, clash(port)?)));
     found.map(|(port, by)| Refusal::HostPort { port, by: name(candidate.view, by) })
 }
 

@@ -81,7 +81,9 @@ impl Group {
     pub(crate) fn check(&mut self, nodes: &mut NodeSet<'_>, node: NodeId) -> Result<usize, TaskError> {
         let Some(position) = nodes.position(node) else { return Err(Refusals::default().into()) };
         // The previous task may still be there while it shuts down, so do not count it.
-        self.node_loads.get_mut(position).into_iter().for_each(|node_load| node_load.active = 0);
+        if let Some(node_load) = self.node_loads.get_mut(position) {
+            node_load.active = 0;
+        }
         match self.refusal(nodes, position) {
             None => Ok(position),
             Some(refusal) => {
@@ -95,10 +97,11 @@ impl Group {
     /// Returns the position of the best node for one more task.
     pub(crate) fn choose(&mut self, nodes: &mut NodeSet<'_>) -> Result<usize, TaskError> {
         let mut tree = self.tree.take().unwrap_or_else(|| self.tree(nodes));
-        let (view, requirements) = (nodes.view, &self.requirements);
-        let mut has_room = |(_, active, _, position): Rank| {
-            let counted = nodes.all.get_mut(position);
-            counted.is_some_and(|counted| Candidate { view, counted, requirements, active }.has_room())
+        let view = nodes.view;
+        let requirements = &self.requirements;
+        let mut has_room = |Rank { service_tasks: active, position, .. }| {
+            let info = nodes.all.get_mut(position);
+            info.is_some_and(|info| Candidate { view, info, requirements, active }.has_room())
         };
         let found = tree.take(&mut has_room);
         self.tree = Some(tree);
@@ -116,12 +119,18 @@ impl Group {
 
     /// Builds the tree of nodes from their current state.
     pub(super) fn tree(&self, nodes: &mut NodeSet<'_>) -> Branch {
-        let (view, requirements) = (nodes.view, &self.requirements);
+        let view = nodes.view;
+        let requirements = &self.requirements;
         let all = nodes.all.iter_mut().zip(&self.node_loads).enumerate();
-        let leaves = all.map(|(position, (counted, node_load))| {
+        let leaves = all.map(|(position, (info, node_load))| {
             let active = node_load.active;
-            let rank = (node_load.back_off(), active, counted.tasks, position);
-            Leaf { rank, open: Candidate { view, counted, requirements, active }.may_fit() }
+            let rank = Rank {
+                failures: node_load.back_off(),
+                service_tasks: active,
+                all_tasks: info.tasks,
+                position,
+            };
+            Leaf { rank, open: Candidate { view, info, requirements, active }.may_fit() }
         });
         let leaves = leaves.collect();
         Branch::new(&nodes.all, leaves, &requirements.spread)
@@ -130,15 +139,17 @@ impl Group {
     /// The first reason against a node; none if it is suitable.
     pub(crate) fn refusal(&self, nodes: &mut NodeSet<'_>, position: usize) -> Option<Refusal> {
         let active = self.node_loads.get(position)?.active;
-        let (view, counted) = (nodes.view, nodes.all.get_mut(position)?);
-        Candidate { view, counted, requirements: &self.requirements, active }.refusal()
+        let view = nodes.view;
+        let info = nodes.all.get_mut(position)?;
+        Candidate { view, info, requirements: &self.requirements, active }.refusal()
     }
 
     /// Whether a node is suitable for the tasks, apart from what other tasks use there.
     pub(crate) fn may_fit(&self, nodes: &mut NodeSet<'_>, position: usize) -> bool {
-        let (view, requirements) = (nodes.view, &self.requirements);
-        let counted = nodes.all.get_mut(position);
-        counted.is_some_and(|counted| Candidate { view, counted, requirements, active: 0 }.may_fit())
+        let view = nodes.view;
+        let requirements = &self.requirements;
+        let info = nodes.all.get_mut(position);
+        info.is_some_and(|info| Candidate { view, info, requirements, active: 0 }.may_fit())
     }
 
     fn refusals(&self, nodes: &mut NodeSet<'_>) -> Refusals {
@@ -153,9 +164,10 @@ impl Group {
 
     /// Places one more task on a node, which must have room for it.
     pub(crate) fn take(&mut self, nodes: &mut NodeSet<'_>, position: usize) -> Option<Chosen> {
-        let (view, counted) = (nodes.view, nodes.all.get_mut(position)?);
+        let view = nodes.view;
+        let info = nodes.all.get_mut(position)?;
         self.node_loads.get_mut(position)?.active += 1;
-        Some((counted.node.id, counted.take(view, self.service, &self.requirements)))
+        Some((info.node.id, info.take(view, self.service, &self.requirements)))
     }
 }
 
@@ -172,16 +184,17 @@ impl NodeLoad {
 }
 
 pub(crate) fn hostname<'v>(nodes: &NodeSet<'v>, position: usize) -> &'v str {
-    nodes.all.get(position).map_or("", |counted| counted.node.description.hostname.as_str())
+    nodes.all.get(position).map_or("", |info| info.node.description.hostname.as_str())
 }
 
 fn node_loads(nodes: &NodeSet<'_>, service: ServiceId, spec_version: u64, now: Timestamp) -> Vec<NodeLoad> {
     let view: &View = nodes.view;
     // Both lists are sorted by node.
     let mut used = view.service_on_nodes(service).peekable();
-    let node_loads = nodes.all.iter().map(|counted| {
-        while used.next_if(|each| each.0 < counted.id).is_some() {}
-        NodeLoad { active: used.next_if(|each| each.0 == counted.id).map_or(0, |each| each.1), failures: 0 }
+    let node_loads = nodes.all.iter().map(|info| {
+        while used.next_if(|(node, _)| *node < info.id).is_some() {}
+        let active = used.next_if(|(node, _)| *node == info.id).map_or(0, |(_, count)| count);
+        NodeLoad { active, failures: 0 }
     });
     let mut node_loads: Vec<NodeLoad> = node_loads.collect();
     let window = u64::try_from(limits::NODE_FAILURES_WINDOW.as_nanos()).unwrap_or(u64::MAX);

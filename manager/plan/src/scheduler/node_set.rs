@@ -51,7 +51,7 @@ impl<'v> NodeSet<'v> {
 
     /// The node's position in the list.
     pub(crate) fn position(&self, node: NodeId) -> Option<usize> {
-        self.all.binary_search_by_key(&node, |counted| counted.id).ok()
+        self.all.binary_search_by_key(&node, |info| info.id).ok()
     }
 }
 
@@ -92,11 +92,13 @@ impl NodeInfo<'_> {
 impl NodeCapacity {
     fn of(view: &View, node: &Node) -> Self {
         let description = &node.description;
-        let (nano_cpus, memory_bytes) = (description.nano_cpus, description.memory_bytes);
+        let nano_cpus = description.nano_cpus;
+        let memory_bytes = description.memory_bytes;
         let mut free = Self { nano_cpus, memory_bytes, ports: Vec::new() };
         for (service, version, count) in view.specs_on_node(node.id) {
             let Some(release) = view.release(service, version) else { continue };
-            let (reserved, count) = (&release.spec.task.resources.reservations, u64::from(count));
+            let reserved = &release.spec.task.resources.reservations;
+            let count = u64::from(count);
             free.nano_cpus = free.nano_cpus.saturating_sub(reserved.nano_cpus.saturating_mul(count));
             free.memory_bytes = free.memory_bytes.saturating_sub(reserved.memory_bytes.saturating_mul(count));
             free.ports.extend(fixed_ports(&release.spec).map(|port| (*port, service)));

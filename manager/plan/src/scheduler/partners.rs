@@ -14,7 +14,9 @@ use crate::volumes::fit_together;
 #[derive(Debug, Default)]
 pub(super) struct VolumeUsers<'v>(BTreeMap<&'v str, Vec<&'v Arc<Service>>>);
 
-fn names(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
+/// The volumes that the spec could share with another service: local ones whose names depend on neither the service nor
+/// the node.
+fn shareable_volumes(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
     let plain = spec.named_volumes().filter(|(_, volume)| volume.options.is_empty());
     plain
         .map(|(_, volume)| volume.name.as_str())
@@ -25,17 +27,25 @@ impl<'v> VolumeUsers<'v> {
     pub(super) fn of(view: &'v View) -> Self {
         let mut all = Self::default();
         for service in view.services().filter(|service| !service.spec.mode.is_global()) {
-            names(&service.spec).for_each(|name| all.0.entry(name).or_default().push(service));
+            for name in shareable_volumes(&service.spec) {
+                all.0.entry(name).or_default().push(service);
+            }
         }
         all
     }
 
     /// The other services that share a volume with this slot, directly or through others, and can run beside it.
     pub(super) fn partners(&self, view: &View, spec: &'v ServiceSpec, slot: u32) -> Vec<&'v Arc<Service>> {
-        let (mut open, mut specs, mut found) = (Vec::from_iter(names(spec)), vec![spec], Vec::new());
-        let (mut volumes, mut services) = (BTreeSet::new(), BTreeSet::from([&spec.name]));
+        let mut open = Vec::from_iter(shareable_volumes(spec));
+        let mut specs = vec![spec];
+        let mut found = Vec::new();
+        let mut volumes = BTreeSet::new();
+        let mut services = BTreeSet::from([&spec.name]);
         while let Some(name) = open.pop() {
-            for &other in self.0.get(name).filter(|_| volumes.insert(name)).into_iter().flatten() {
+            if !volumes.insert(name) {
+                continue;
+            }
+            for &other in self.0.get(name).into_iter().flatten() {
                 if u64::from(slot) > other.spec.mode.replicas().unwrap_or(1).max(1)
                     || !services.insert(&other.spec.name)
                 {
@@ -48,7 +58,7 @@ impl<'v> VolumeUsers<'v> {
                         continue;
                     }
                 }
-                open.extend(names(&other.spec));
+                open.extend(shareable_volumes(&other.spec));
                 found.push(other);
             }
         }
@@ -65,11 +75,15 @@ impl Group {
         partners: &[&Arc<Service>],
         now: Timestamp,
     ) -> Option<usize> {
-        let spec = nodes.view.task_spec(task).filter(|_| !partners.is_empty())?;
+        if partners.is_empty() {
+            return None;
+        }
+        let spec = nodes.view.task_spec(task)?;
         let mut together = super::shared_network::with_sharers(nodes.view, spec).into_owned();
         for other in partners.iter().map(|service| &service.spec.task) {
             together.task.placement.constraints.extend_from_slice(&other.placement.constraints);
-            let (sum, more) = (&mut together.task.resources.reservations, &other.resources.reservations);
+            let sum = &mut together.task.resources.reservations;
+            let more = &other.resources.reservations;
             sum.nano_cpus = sum.nano_cpus.saturating_add(more.nano_cpus);
             sum.memory_bytes = sum.memory_bytes.saturating_add(more.memory_bytes);
         }

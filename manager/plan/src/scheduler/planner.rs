@@ -43,9 +43,13 @@ impl Reconciler for Scheduler {
         }
         // Tasks with only one possible node come before those that have a choice, and small services before
         // large ones.
-        groups.sort_by_key(|each| (!each.spec.mode.is_global(), view.task_counts(each.service).unplaced));
+        groups.sort_by_key(|waiting| {
+            (!waiting.spec.mode.is_global(), view.task_counts(waiting.service).unplaced)
+        });
         let mut round = Round::new(view, now);
-        groups.into_iter().for_each(|each| round.plan(each));
+        for waiting in groups {
+            round.plan(waiting);
+        }
         round.into_plan()
     }
 }

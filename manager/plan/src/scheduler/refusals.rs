@@ -27,7 +27,8 @@ impl Refusals {
         let refused = self.filters.entry(refusal.filter()).or_insert_with(new);
         refused.nodes += 1;
         if nearness > refused.nearness {
-            (refused.nearness, refused.example) = (nearness, refusal.example(hostname));
+            refused.nearness = nearness;
+            refused.example = refusal.example(hostname);
         }
     }
 
@@ -45,7 +46,7 @@ impl From<Refusals> for TaskError {
         let (filters, examples): (Vec<String>, Vec<&str>) = refusals
             .by_count()
             .into_iter()
-            .map(|(filter, it)| (filter.text(it.nodes), it.example.as_str()))
+            .map(|(filter, refused)| (filter.text(refused.nodes), refused.example.as_str()))
             .unzip();
         Self::NoSuitableNode { filters: filters.join("; "), examples: examples.join("; ") }
     }

@@ -3,7 +3,7 @@
 use skep_model::{LOG_DRIVERS, MountKind, NodeProperty, PortConfig, Reservations, ServiceId, ServiceSpec};
 
 use crate::node_matcher::NodeMatcher;
-use crate::slots::is_reached;
+use crate::slots::accepts_connections;
 
 /// Maximum number of nested spread preferences that are used. Deeper ones would make no visible difference.
 const SPREAD_LEVELS_MAX: usize = 16;
@@ -45,7 +45,7 @@ impl Requirements {
             replicas_max: placement.max_replicas_per_node,
             spread: labels.take(SPREAD_LEVELS_MAX).collect(),
             volumes: spec.binding_volumes(service, u32::MAX),
-            is_reached: is_reached(spec),
+            is_reached: accepts_connections(spec),
             has_project_files: !spec.task.container.project_files.is_empty(),
         }
     }

@@ -64,7 +64,9 @@ impl<'v> Round<'v> {
         let together = with_sharers(view, waiting.spec);
         let shares_network = matches!(together, Cow::Owned(_)) || !waiting.spec.task.network_of.is_empty();
         let mut group = Group::new(&self.nodes, waiting.service, waiting.version, &together, self.now);
-        if let Some(error) = dependencies::unmet(view, waiting.service, waiting.version, waiting.spec) {
+        if let Some(error) =
+            dependencies::unmet_dependency(view, waiting.service, waiting.version, waiting.spec)
+        {
             group.block(error);
         }
         let networks = networks_of(view, waiting.spec);
@@ -73,17 +75,20 @@ impl<'v> Round<'v> {
         let may_have_data = waiting.spec.has_named_volumes()
             || view
                 .owner(waiting.service)
-                .is_some_and(|it| it.spec.follows_data() || it.spec.home().is_some());
+                .is_some_and(|owner| owner.spec.follows_data() || owner.spec.home().is_some());
         if (may_have_data || shares_network) && group.blocked().is_none() {
             // Tasks whose volume already exists on a node come first, so that no other task takes their
             // place. Each has its own reason for waiting.
             let (homed, new): (Vec<&Arc<Task>>, Vec<&Arc<Task>>) =
                 marks.flat_map(of_mark).partition(|task| {
-                    BoundSlot::of(view, task).is_some_and(|it| it.home(view, task, self.now) != Ok(None))
+                    BoundSlot::of(view, task)
+                        .is_some_and(|bound| bound.home(view, task, self.now) != Ok(None))
                 });
             return self.place_all(&mut group, &networks, None, homed.into_iter().chain(new));
         }
-        marks.for_each(|mark| self.place_all(&mut group, &networks, Some(mark), of_mark(mark)));
+        for mark in marks {
+            self.place_all(&mut group, &networks, Some(mark), of_mark(mark));
+        }
     }
 
     /// Places tasks until no more can be placed. Tasks with the same `mark` wait for the same reason. As soon
@@ -100,7 +105,7 @@ impl<'v> Round<'v> {
                 return;
             }
             let bound = BoundSlot::of(self.nodes.view, task);
-            if bound.as_ref().is_some_and(|bound| self.binder.is_early(task, bound)) {
+            if bound.as_ref().is_some_and(|bound| self.binder.must_wait_for_next_run(task, bound)) {
                 continue;
             }
             let holding_path = bound.as_ref().and_then(|bound| bound.holding_path(self.nodes.view));
@@ -119,6 +124,7 @@ impl<'v> Round<'v> {
         }
     }
 
+    /// Gives one task its node and addresses, and binds its slot to the data there. The error says why the task has to wait.
     fn place(
         &mut self,
         group: &mut Group,
@@ -153,34 +159,39 @@ impl<'v> Round<'v> {
         };
         let chosen = self.nodes.all.get(position).ok_or_else(Refusals::default)?.node;
         // A task that is only to get ready is held back by the restart supervisor.
-        let writer = || (task.desired > TaskState::Ready).then(|| stopping_writer(view, task, chosen.id))?;
+        let writer =
+            || if task.desired > TaskState::Ready { stopping_writer(view, task, chosen.id) } else { None };
         if let Some(reason) = bound.and_then(|bound| self.binder.obstacle(bound, chosen).or_else(writer)) {
             return Err(reason);
         }
         // Older managers allocated addresses before there was a node. Such a task keeps its addresses.
-        let places = match task.networks.is_empty() {
-            true if self.stays_local(group, networks, position) => Box::default(),
-            true => self.places(group, networks, task)?,
-            false => task.networks.clone(),
+        let places = if !task.networks.is_empty() {
+            task.networks.clone()
+        } else if self.stays_local(group, networks, position) {
+            Box::default()
+        } else {
+            self.allocate_addresses(group, networks, task)?
         };
         let (node, generic) = group.take(&mut self.nodes, position).ok_or_else(Refusals::default)?;
         let network_of = owner.map(|owner| Box::new(owner.id));
         let placed = Task { network_of, ..assigned(task, node, generic, places, self.now) };
         let mut changes = vec![Change::Update(placed.into())];
-        changes.extend(bound.into_iter().flat_map(|bound| self.binder.bind(task, bound, chosen)));
+        if let Some(bound) = bound {
+            changes.extend(self.binder.bind(task, bound, chosen));
+        }
         Ok(changes)
     }
 
     /// Whether the task goes without an address on the ingress network, whose last addresses are kept for
     /// published ports. Its node then gives it one of its own. Nodes of the first release cannot do that.
     fn stays_local(&self, group: &Group, networks: &[NetworkId], position: usize) -> bool {
-        let is_able = |counted: &NodeInfo<'_>| !counted.node.description.engine_version.starts_with("0.1.");
+        let is_able = |info: &NodeInfo<'_>| !info.node.description.engine_version.starts_with("0.1.");
         !group.requirements.is_reached
             && networks.iter().all(|network| self.addresses.is_scarce(*network))
             && self.nodes.all.get(position).is_some_and(is_able)
     }
 
-    /// For a task that is bound to no node.
+    /// Chooses the node for a task that is bound to none, and returns its position.
     fn position(
         &mut self,
         group: &mut Group,
@@ -189,7 +200,7 @@ impl<'v> Round<'v> {
     ) -> Result<usize, TaskError> {
         let fixed = match (group.home_of_sharers(&mut self.nodes, task, self.now), bound) {
             (Some(home), _) => Some(group.send_home(&mut self.nodes, home)?),
-            (None, Some(bound)) => self.binder.first_position((group, &mut self.nodes), task, &bound.slot)?,
+            (None, Some(bound)) => self.binder.first_position(group, &mut self.nodes, task, &bound.slot)?,
             (None, None) => None,
         };
         let prepared = prepared_node(self.nodes.view, task);
@@ -206,7 +217,7 @@ impl<'v> Round<'v> {
 
     /// Allocates an address on each network. This happens together with the choice of the node, so that a
     /// task without a suitable node uses no address.
-    fn places(
+    fn allocate_addresses(
         &mut self,
         group: &mut Group,
         networks: &[NetworkId],
@@ -214,8 +225,9 @@ impl<'v> Round<'v> {
     ) -> Result<Box<[TaskNetwork]>, TaskError> {
         let mut places = static_places(self.nodes.view, task)?;
         places.iter().try_for_each(|place| self.addresses.claim(task, *place))?;
-        let dynamic =
-            Vec::from_iter(networks.iter().copied().filter(|id| places.iter().all(|it| it.network != *id)));
+        let dynamic = Vec::from_iter(
+            networks.iter().copied().filter(|id| places.iter().all(|place| place.network != *id)),
+        );
         match self.addresses.take_all(&dynamic) {
             Ok(taken) => {
                 places.extend(
@@ -241,7 +253,9 @@ impl<'v> Round<'v> {
     pub(super) fn into_plan(self) -> Plan {
         let mut plan = self.plan;
         let groups = self.placed.into_iter().chain(self.refused.into_iter().map(|change| vec![change]));
-        groups.take(ROUND_OBJECTS_MAX).for_each(|changes| plan.group(changes));
+        for changes in groups.take(ROUND_OBJECTS_MAX) {
+            plan.group(changes);
+        }
         // Store the address cursors, so that the next search continues there.
         plan.begin_with(self.addresses.into_changes());
         plan

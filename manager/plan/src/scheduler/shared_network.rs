@@ -65,7 +65,9 @@ impl Group {
         let view = nodes.view;
         let name = view.task_spec(owner).map_or("", |spec| &spec.name);
         let position = owner.node.and_then(|node| nodes.position(node)).ok_or_else(Refusals::default)?;
-        let (owner_node, owner, host) = (owner.node, name.to_owned(), hostname(nodes, position).to_owned());
+        let owner_node = owner.node;
+        let owner = name.to_owned();
+        let host = hostname(nodes, position).to_owned();
         if let Some((home, _)) = home.filter(|home| Some(home.0) != owner_node) {
             let volume_host =
                 view.node(home).map(|node| node.description.hostname.clone()).unwrap_or_default();
@@ -96,7 +98,7 @@ impl Group {
             bound
                 .home(view, sharer, now)
                 .ok()?
-                .or_else(|| (task.slot == 1).then(|| self.next_copy(nodes, &bound.slot.mounts))?)
+                .or_else(|| if task.slot == 1 { self.next_copy(nodes, &bound.slot.mounts) } else { None })
         })
     }
 }

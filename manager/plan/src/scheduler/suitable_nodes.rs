@@ -30,10 +30,10 @@ impl<'v> SuitableNodes<'v> {
     ) -> Self {
         let mut nodes = NodeSet::new(view);
         let group = Group::new(&nodes, service, version, spec, now);
-        let waits = dependencies::unmet(view, service, version, spec).is_some();
+        let waits = dependencies::unmet_dependency(view, service, version, spec).is_some();
         let fits: Vec<bool> =
             (0..nodes.all.len()).map(|position| group.may_fit(&mut nodes, position)).collect();
-        let large = nodes.all.iter().map(|counted| is_large_enough(counted, &group));
+        let large = nodes.all.iter().map(|info| is_large_enough(info, &group));
         let open = large.zip(fits).map(|(large, fits)| large && fits && !waits).collect();
         Self { nodes, group, now, open }
     }
@@ -54,7 +54,8 @@ impl<'v> SuitableNodes<'v> {
     /// Whether there is a suitable node for this task. The task need not exist yet.
     pub(crate) fn has_one_for(&self, task: &Task) -> bool {
         let view = self.nodes.view;
-        let Ok(home) = BoundSlot::of(view, task).map_or(Ok(None), |it| it.home(view, task, self.now)) else {
+        let Ok(home) = BoundSlot::of(view, task).map_or(Ok(None), |bound| bound.home(view, task, self.now))
+        else {
             return false;
         };
         let only = task.node.or(home.map(|home| home.0));
@@ -67,9 +68,10 @@ impl<'v> SuitableNodes<'v> {
 }
 
 /// Whether the node could provide what a task reserves if nothing else ran there.
-fn is_large_enough(counted: &NodeInfo<'_>, group: &Group) -> bool {
-    let (reserved, has) = (&group.requirements.reserved, &counted.node.description);
-    let stock = FreeGenericResources::whole(counted.node);
+fn is_large_enough(info: &NodeInfo<'_>, group: &Group) -> bool {
+    let reserved = &group.requirements.reserved;
+    let has = &info.node.description;
+    let stock = FreeGenericResources::whole(info.node);
     reserved.nano_cpus <= has.nano_cpus
         && reserved.memory_bytes <= has.memory_bytes
         && reserved.generic.iter().all(|asked| asked.count <= stock.free(&asked.kind))

@@ -26,7 +26,7 @@ impl<'v> UnreportedWrites<'v> {
     }
 
     /// Whether another task of the slot has got its node in this run. Only the next run can see which.
-    pub(super) fn is_early(&self, task: &Task) -> bool {
+    pub(super) fn must_wait_for_next_run(&self, task: &Task) -> bool {
         self.placed.contains(&(task.service, task.slot))
     }
 
@@ -45,7 +45,7 @@ impl<'v> UnreportedWrites<'v> {
         });
         let alive = view
             .slot_tasks(task.service, task.slot)
-            .filter(|it| it.is_given() && !it.status.state.is_ended());
+            .filter(|other| other.is_given() && !other.status.state.is_ended());
         // Until it runs, nobody knows whether its image has a `VOLUME`.
         let writers = alive.filter(|other| may_write || other.status.state < TaskState::Running);
         match writers.min_by_key(|other| (other.meta.created_at, other.id)) {

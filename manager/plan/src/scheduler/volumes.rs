@@ -14,7 +14,7 @@ use super::node_set::{NodeInfo, NodeSet};
 use super::refusal::Refusal;
 use super::refusals::Refusals;
 use crate::project_home::{has_started, last_node};
-use crate::volumes::{Slot, binds};
+use crate::volumes::{Slot, still_holds_data};
 
 /// A node, and the name of a volume on it.
 pub(super) type Home = (NodeId, String);
@@ -33,7 +33,7 @@ pub(super) fn from_history(view: &View, task: &Task, now: Timestamp) -> Option<H
     let earlier = view.slot_tasks(task.service, task.slot);
     let begun = earlier.filter(|other| other.id != task.id && other.status.state > TaskState::Accepted);
     let last = begun.max_by_key(|other| (other.meta.created_at, other.id))?;
-    let node = view.node(last.node?).filter(|node| binds(view, node))?;
+    let node = view.node(last.node?).filter(|node| still_holds_data(view, node))?;
     let is_recent = last.status.at.wait_end(limits::VOLUME_REPORT_WAIT, now).is_some();
     let mut names = view.task_spec(task)?.binding_volumes(task.service, task.slot).into_iter();
     Some((node.id, names.find(|name| is_recent || node.has_volume(name))?))
@@ -49,10 +49,14 @@ impl Group {
         let Some(position) = nodes.position(home) else { return Err(Refusals::default().into()) };
         self.with_copy.claimed.insert(position);
         let Some(refusal) = self.refusal(nodes, position) else { return Ok(position) };
-        let is_movable =
-            nodes.view.node(home).and_then(|it| it.volume(&volume)).is_some_and(|it| it.directory.is_empty());
+        let is_movable = nodes
+            .view
+            .node(home)
+            .and_then(|node| node.volume(&volume))
+            .is_some_and(|volume| volume.directory.is_empty());
         let movable = is_movable && matches!(refusal, Refusal::Constraint(_));
-        let (host, refusal) = (hostname(nodes, position).into(), refusal.to_string());
+        let host = hostname(nodes, position).into();
+        let refusal = refusal.to_string();
         Err(TaskError::VolumeNodeUnsuitable { volume, host, refusal, movable })
     }
 
@@ -67,27 +71,31 @@ impl Group {
 
     /// The positions of the free nodes that have the largest number of the volumes, the best one last.
     fn copies(&self, nodes: &mut NodeSet<'_>, mounts: &[DataMount]) -> Vec<usize> {
-        let (view, is_allowed) =
-            (nodes.view, |counted: &NodeInfo<'_>| self.requirements.fits.node(counted.node));
+        let view = nodes.view;
+        let is_allowed = |info: &NodeInfo<'_>| self.requirements.fits.node(info.node);
         // A copy that the constraints rule out only holds the task back if there is no other.
         let has_other = nodes
             .all
             .iter()
-            .any(|it| is_allowed(it) && mounts.iter().any(|own| it.node.has_volume(&own.name)));
+            .any(|info| is_allowed(info) && mounts.iter().any(|mount| info.node.has_volume(&mount.name)));
         let all = nodes.all.iter().zip(&self.node_loads).enumerate().rev();
-        let all =
-            all.filter(|(_, (counted, _))| binds(view, counted.node) && (!has_other || is_allowed(counted)));
-        let held = all.filter_map(|(position, (counted, load))| {
-            let there = mounts.iter().filter(|mount| Slot::is_unclaimed(view, mount, counted.node));
+        let all = all
+            .filter(|(_, (info, _))| still_holds_data(view, info.node) && (!has_other || is_allowed(info)));
+        let held = all.filter_map(|(position, (info, load))| {
+            let there = mounts.iter().filter(|mount| Slot::is_unclaimed(view, mount, info.node));
             // Other slots do not take a node from one whose volume has a name of its own.
             let is_own = there.clone().any(|mount| !self.requirements.volumes.contains(&mount.name));
             let is_free = is_own || (load.active == 0 && !self.with_copy.claimed.contains(&position));
-            Some((position, there.count())).filter(|each| is_free && each.1 > 0)
+            let count = there.count();
+            (is_free && count > 0).then_some((position, count))
         });
         let held: Vec<(usize, usize)> = held.collect();
-        let most = held.iter().map(|each| each.1).max();
-        let mut best: Vec<usize> =
-            held.into_iter().filter(|each| Some(each.1) == most).map(|each| each.0).collect();
+        let most = held.iter().map(|(_, count)| *count).max();
+        let mut best: Vec<usize> = held
+            .into_iter()
+            .filter(|(_, count)| Some(*count) == most)
+            .map(|(position, _)| position)
+            .collect();
         best.sort_by_cached_key(|&position| self.refusal(nodes, position).is_none());
         best
     }
@@ -105,32 +113,37 @@ impl Group {
         slot: &Slot<'_>,
         writing: Option<NodeId>,
     ) -> Result<Option<usize>, TaskError> {
-        let (view, spec) = (nodes.view, slot.current);
+        let view = nodes.view;
+        let spec = slot.current;
         let mut earlier: Vec<_> =
-            view.slot_tasks(task.service, task.slot).filter(|it| it.is_given()).collect();
-        earlier.sort_by_key(|it| std::cmp::Reverse(it.meta.created_at));
-        let (rejected, rest) =
-            earlier.split_at(earlier.iter().take_while(|it| it.status.state == TaskState::Rejected).count());
+            view.slot_tasks(task.service, task.slot).filter(|task| task.is_given()).collect();
+        earlier.sort_by_key(|task| std::cmp::Reverse(task.meta.created_at));
+        let (rejected, rest) = earlier
+            .split_at(earlier.iter().take_while(|task| task.status.state == TaskState::Rejected).count());
         let has_files = |last: &&&Arc<Task>| {
             let data = last.node.and_then(|id| view.node(id)?.description.data.as_ref());
             let mut owners =
-                data.into_iter().flat_map(|data| &data.volumes).filter_map(|it| it.owner.as_ref());
+                data.into_iter().flat_map(|data| &data.volumes).filter_map(|volume| volume.owner.as_ref());
             spec.labels.contains_key(PROJECT_PATHS_LABEL)
                 || view.task_spec(last).is_some_and(|before| !before.keeps_data())
                 || owners.any(|owner| owner.service == spec.name && owner.slot == slot.number)
         };
         let with_files = rest.first().filter(has_files).and_then(|last| last.node);
         // Its `pre_start` steps need the same paths as its tasks.
-        let owner = view.owner(task.service).filter(|_| spec.stays_home() && spec.uses_its_host());
-        let with_paths = earlier.iter().find(|it| slot.may_write_host_paths() && has_started(it));
-        let of_host = owner.and_then(|owner| last_node(view, owner.id)).or(with_paths.and_then(|it| it.node));
+        let owner = if spec.stays_home() && spec.uses_its_host() { view.owner(task.service) } else { None };
+        let with_paths = earlier.iter().find(|task| slot.may_write_host_paths() && has_started(task));
+        let of_host =
+            owner.and_then(|owner| last_node(view, owner.id)).or(with_paths.and_then(|task| task.node));
         // A node that rejects a task most likely lacks a path that these two have.
-        let project =
-            spec.project_node().filter(|_| (slot.number == 1 && rest.is_empty()) || !rejected.is_empty());
-        let home = spec.home().filter(|_| spec.stays_home() || !rejected.is_empty());
+        let was_rejected = !rejected.is_empty();
+        let is_first_task = slot.number == 1 && rest.is_empty();
+        let project = if is_first_task || was_rejected { spec.project_node() } else { None };
+        let home = if spec.stays_home() || was_rejected { spec.home() } else { None };
         for node in [writing, with_files, of_host, project, home].into_iter().flatten() {
-            let position = nodes.position(node).filter(|_| !rejected.iter().any(|it| it.node == Some(node)));
-            let Some(position) = position.filter(|it| self.may_fit(nodes, *it)) else { continue };
+            let Some(position) = nodes.position(node) else { continue };
+            if rejected.iter().any(|task| task.node == Some(node)) || !self.may_fit(nodes, position) {
+                continue;
+            }
             if self.refusal(nodes, position).is_none() {
                 return Ok(Some(position));
             }

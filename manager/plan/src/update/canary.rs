@@ -37,10 +37,10 @@ pub(super) fn is_called_for(view: &View, service: &Service, slots: &[Slot<'_>]) 
     let running =
         slots.iter().flat_map(|slot| &slot.stale).filter(|task| task.status.state == TaskState::Running);
     let mut specs = running.filter_map(|task| view.task_spec(task));
-    let oldest = running_since(slots.iter().flat_map(|slot| &slot.stale));
+    let oldest = oldest_running_version(slots.iter().flat_map(|slot| &slot.stale));
     let proven = view.release(service.id, service.proven);
-    let is_known = proven.is_some_and(|it| !has_other_container(view, &it.spec, service))
-        || running_since(slots.iter().flat_map(|slot| &slot.fresh)) < oldest;
+    let is_known = proven.is_some_and(|proven| !has_other_container(view, &proven.spec, service))
+        || oldest_running_version(slots.iter().flat_map(|slot| &slot.fresh)) < oldest;
     service.spec.canary.is_some()
         && !is_known
         && specs.any(|old| old.is_proxied() && has_other_container(view, old, service))
@@ -53,17 +53,19 @@ fn has_other_container(view: &View, spec: &ServiceSpec, service: &Service) -> bo
 }
 
 /// The lowest spec version of those of these tasks that run.
-fn running_since<'t>(tasks: impl Iterator<Item = &'t &'t Arc<Task>>) -> u64 {
+fn oldest_running_version<'t>(tasks: impl Iterator<Item = &'t &'t Arc<Task>>) -> u64 {
     let running = tasks.filter(|task| task.status.state == TaskState::Running);
     running.map(|task| task.spec_version).min().unwrap_or(u64::MAX)
 }
 
 /// The spec version of a slot's first task. Until a canary is promoted, that is the old one: so every slot has a task of
 /// it, and the canary is never all that a slot can go back to.
-pub(crate) fn version_for_new_slots(view: &View, service: &Service) -> u64 {
+pub(crate) fn version_during_canary(view: &View, service: &Service) -> u64 {
     let may_be_tried = service.spec.canary.is_some() && (service.update.is_none() || service.is_on_trial());
-    let oldest =
-        may_be_tried.then(|| view.wanted_versions(service.id).map(|(version, _)| version).min()).flatten();
+    if !may_be_tried {
+        return service.spec_version;
+    }
+    let oldest = view.wanted_versions(service.id).map(|(version, _)| version).min();
     let differs = |version: &u64| {
         view.release(service.id, *version)
             .is_some_and(|old| old.spec.is_proxied() && has_other_container(view, &old.spec, service))
@@ -73,7 +75,10 @@ pub(crate) fn version_for_new_slots(view: &View, service: &Service) -> u64 {
 
 /// How many more slots may get a new task.
 pub(super) fn room(service: &Service, slots: &[Slot<'_>]) -> usize {
-    let Some(canary) = service.spec.canary.filter(|_| service.is_on_trial()) else { return usize::MAX };
+    let Some(canary) = service.spec.canary else { return usize::MAX };
+    if !service.is_on_trial() {
+        return usize::MAX;
+    }
     let wanted = (slots.len() as u64 * u64::from(canary.share_ppm)).div_ceil(1_000_000) as usize;
     wanted.saturating_sub(slots.iter().filter(|slot| !slot.fresh.is_empty()).count())
 }
@@ -126,7 +131,8 @@ fn excess_failures(old: &Traffic, new: &Traffic, is_final: bool) -> Option<&'sta
 /// A one-sided z-test of two proportions, each given as the bad ones and all.
 fn is_worse(sides: [(u64, u64); 2], least: f64, deviations: f64) -> bool {
     let [(old_bad, old), (new_bad, new)] = sides.map(|(bad, all)| (bad.min(all) as f64, all as f64));
-    let (excess, pooled) = (new_bad / new - old_bad / old, (old_bad + new_bad) / (old + new));
+    let excess = new_bad / new - old_bad / old;
+    let pooled = (old_bad + new_bad) / (old + new);
     let deviation = (pooled * (1.0 - pooled) * (1.0 / old + 1.0 / new)).sqrt();
     sides[1].0 >= BAD_MIN && excess >= least && excess >= deviations * deviation
 }

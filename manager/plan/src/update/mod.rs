@@ -21,10 +21,10 @@ mod staleness;
 mod step;
 
 pub use canary::judge_canary;
-pub(crate) use canary::version_for_new_slots;
+pub(crate) use canary::version_during_canary;
 pub(crate) use failure_action::halt;
 pub(crate) use overlap::is_left_unhealthy;
 pub use planner::Updater;
 pub use staleness::Staleness;
-pub(crate) use staleness::{is_interchangeable, is_possible};
+pub(crate) use staleness::{is_interchangeable, may_have_stale_tasks};
 pub(crate) use step::most_at_once;

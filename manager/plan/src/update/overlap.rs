@@ -8,7 +8,7 @@ use skep_store::View;
 use super::staleness::Staleness;
 use crate::handover::proof_time;
 use crate::release::{is_unproven, is_untried};
-use crate::scheduler::{has_run, unmet};
+use crate::scheduler::{has_run, unmet_dependency};
 
 /// When an old task is no longer needed.
 #[derive(Clone, Copy, Debug)]
@@ -16,7 +16,7 @@ pub(super) struct Overlap {
     /// How long a new task must run beside it.
     pub(super) proof: Duration,
     /// Whether old tasks are restarted as if there were no update, because the new spec waits, has no running task or is on trial.
-    pub(super) heals: bool,
+    pub(super) restarts_old_tasks: bool,
     /// Whether clients are sent to tasks that have not passed their health check, because none ever has.
     pub(super) serves_unhealthy: bool,
     /// Whether the new tasks are canaries, which take no old task's place.
@@ -56,9 +56,10 @@ impl Overlap {
             serves_unhealthy,
             leading_since,
             is_trial,
-            heals: is_trial
+            restarts_old_tasks: is_trial
                 || is_untried(view, service)
-                || (unmet(view, service.id, service.spec_version, &service.spec).is_some() && has_served()),
+                || (unmet_dependency(view, service.id, service.spec_version, &service.spec).is_some()
+                    && has_served()),
         }
     }
 

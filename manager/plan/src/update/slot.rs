@@ -9,11 +9,11 @@ use skep_store::View;
 
 use super::overlap::{Overlap, is_left_unhealthy};
 use super::staleness::Staleness;
-use crate::new_task::{dismiss, goal};
+use crate::new_task::{dismiss, running_state};
 use crate::reconciler::Plan;
 use crate::release::has_taken_over;
 use crate::replacement::Replacement;
-use crate::slots::{SlotKey, is_reached, takes_tasks, wanted_tasks_by_slot};
+use crate::slots::{SlotKey, accepts_connections, takes_tasks, wanted_tasks_by_slot};
 
 /// The wanted tasks of one slot.
 #[derive(Debug, Default)]
@@ -75,7 +75,7 @@ pub(super) fn slots<'a>(view: &'a View, service: &Service, staleness: &Staleness
 
 impl Readiness {
     fn of(view: &View, service: &Service, slot_key: SlotKey, stale: &[&Arc<Task>]) -> Self {
-        let mut hosts = stale.iter().filter(|task| runs(task)).filter_map(|task| view.node(task.node?));
+        let mut hosts = stale.iter().filter(|task| is_running(task)).filter_map(|task| view.node(task.node?));
         let was_added = |task: &&Arc<Task>| {
             let is_coming = task.status.state < TaskState::Running && task.status.state != TaskState::Pending;
             is_coming
@@ -84,7 +84,9 @@ impl Readiness {
         };
         match slot_key.node.and_then(|id| view.node(id)) {
             _ if stale.iter().any(was_added) => Self::Starting,
-            Some(node) if takes_tasks(node) && node.status.unreachable && is_reached(&service.spec) => {
+            Some(node)
+                if takes_tasks(node) && node.status.unreachable && accepts_connections(&service.spec) =>
+            {
                 Self::Paused
             }
             Some(node) if takes_tasks(node) => Self::Open,
@@ -110,9 +112,9 @@ impl<'a> Slot<'a> {
     }
 
     /// Whether its new task waits for a node while the old one runs.
-    pub(super) fn waits(&self) -> bool {
+    pub(super) fn waits_for_node(&self) -> bool {
         let waiting = !self.fresh.is_empty() && !self.fresh.iter().any(|task| task.is_given());
-        waiting && self.stale.iter().any(|task| runs(task))
+        waiting && self.stale.iter().any(|task| is_running(task))
     }
 
     /// The newest task with the new spec.
@@ -127,7 +129,7 @@ impl<'a> Slot<'a> {
         }
         let stands_in = |task: &&Arc<Task>| {
             let history = task.restarts.as_deref();
-            let unfailed = history.is_some_and(|it| it.attempts == 0 && it.replaces.is_some());
+            let unfailed = history.is_some_and(|history| history.attempts == 0 && history.replaces.is_some());
             unfailed && !task.status.state.is_ended()
         };
         if self.stale.iter().any(stands_in) { Urgency::First } else { Urgency::Now }
@@ -142,21 +144,25 @@ impl<'a> Slot<'a> {
             // It is no worse than the old one.
             return self.fresh.iter().any(|task| is_left_unhealthy(task));
         }
-        let is_needed = !self.stale.iter().any(|task| runs(task));
-        let mut running = self.fresh.iter().filter(|task| runs(task));
+        let is_needed = !self.stale.iter().any(|task| is_running(task));
+        let mut running = self.fresh.iter().filter(|task| is_running(task));
         running.any(|task| is_needed || has_taken_over(task, overlap.proof, overlap.leading_since, now, plan))
     }
 
     /// Dismisses old tasks that have ended, or that a new task has replaced.
     pub(super) fn retire(&self, now: Timestamp, overlap: Overlap, plan: &mut Plan) {
         let served = self.is_served(now, overlap, plan);
-        let gone =
-            self.stale.iter().filter(|task| served || (task.status.state.is_ended() && !overlap.heals));
+        let gone = self
+            .stale
+            .iter()
+            .filter(|task| served || (task.status.state.is_ended() && !overlap.restarts_old_tasks));
         let why = || match self.newest() {
             Some(next) => StopReason::Replaced { version: next.spec_version },
             None => StopReason::EndedBeforeUpdate,
         };
-        gone.for_each(|task| plan.group(dismiss(task, TaskState::Shutdown, now, &why())));
+        for task in gone {
+            plan.group(dismiss(task, TaskState::Shutdown, now, &why()));
+        }
     }
 
     /// Leaves the slot with one task when its update is called off: the new task if it serves, otherwise the
@@ -165,55 +171,65 @@ impl<'a> Slot<'a> {
         self.retire(now, overlap, plan);
         let begun = !self.is_served(now, overlap, plan);
         if begun && self.stale.iter().any(|task| !task.status.state.is_ended()) {
-            self.fresh.iter().for_each(|task| plan.group(dismiss(task, TaskState::Shutdown, now, why)));
+            for task in self.fresh.iter() {
+                plan.group(dismiss(task, TaskState::Shutdown, now, why));
+            }
         }
     }
 
     /// Creates a task of the new spec. An old task that runs stays until that can take over.
-    pub(super) fn replace(&self, by: &Replacer<'_>, plan: &mut Plan) {
+    pub(super) fn replace(&self, replacer: &Replacer<'_>, plan: &mut Plan) {
         // If two run, the newer one is of an update that was interrupted before it had proven itself.
         let running = self
             .stale
             .iter()
-            .filter(|task| by.overlap.has_clients(task))
+            .filter(|task| replacer.overlap.has_clients(task))
             .min_by_key(|task| task.spec_version);
-        let oldest =
-            self.stale.iter().min_by_key(|task| (task.spec_version != by.service.proven, task.spec_version));
+        let oldest = self
+            .stale
+            .iter()
+            .min_by_key(|task| (task.spec_version != replacer.service.proven, task.spec_version));
         let Some(old) = running.or(oldest) else { return };
-        let order = if running.is_some() { by.order } else { UpdateOrder::StopFirst };
-        let next = Replacement::of_version(by.view, by.now, by.service, old, by.service.spec_version)
-            .in_order(order);
-        let stays = (running.is_some() || by.overlap.heals).then_some(old.id);
+        let order = if running.is_some() { replacer.order } else { UpdateOrder::StopFirst };
+        let next = Replacement::of_version(
+            replacer.view,
+            replacer.now,
+            replacer.service,
+            old,
+            replacer.service.spec_version,
+        )
+        .in_order(order);
+        let stays = (running.is_some() || replacer.overlap.restarts_old_tasks).then_some(old.id);
         let others = self.stale.iter().chain(&self.fresh).filter(|task| Some(task.id) != stays);
-        let why = StopReason::Updated { version: by.service.spec_version };
-        let retired = others.filter_map(|task| dismiss(task, TaskState::Shutdown, by.now, &why));
+        let why = StopReason::Updated { version: replacer.service.spec_version };
+        let retired = others.filter_map(|task| dismiss(task, TaskState::Shutdown, replacer.now, &why));
         plan.group(retired.chain([next.create()]));
     }
 
     /// Adapts a slot that has an old and a new task to the update order, which may have changed since the new one was created.
-    pub(super) fn follow(&self, by: &Replacer<'_>, plan: &mut Plan) {
-        let Some(newest) = self.newest().filter(|_| !self.fresh.iter().any(|task| runs(task))) else {
-            return;
-        };
-        if self.stale.iter().all(|task| task.status.state.is_ended()) {
+    pub(super) fn follow_order(&self, replacer: &Replacer<'_>, plan: &mut Plan) {
+        let Some(newest) = self.newest() else { return };
+        if self.fresh.iter().any(|task| is_running(task))
+            || self.stale.iter().all(|task| task.status.state.is_ended())
+        {
             return;
         }
         let waits_for_old = newest.desired == TaskState::Ready;
-        match by.order {
+        match replacer.order {
             UpdateOrder::StartFirst if waits_for_old => {
-                let started = Task { desired: goal(by.service), ..Task::clone(newest) };
+                let started = Task { desired: running_state(replacer.service), ..Task::clone(newest) };
                 plan.group([Change::Update(started.into())]);
             }
             // The new task was created to start beside the old one. Replace it with one that starts after the
             // old one has ended.
             UpdateOrder::StopFirst if !waits_for_old && !newest.is_given() => {
-                self.replace(by, plan);
+                self.replace(replacer, plan);
             }
             _ => {}
         }
     }
 }
 
-fn runs(task: &Task) -> bool {
+fn is_running(task: &Task) -> bool {
     task.status.state == TaskState::Running
 }

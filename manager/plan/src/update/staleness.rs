@@ -59,18 +59,20 @@ impl<'a> Staleness<'a> {
 }
 
 /// Whether any wanted task of the service might be stale. This looks at specs and nodes, not at each task.
-pub(crate) fn is_possible(view: &View, service: &Service) -> bool {
-    let mut moved = false;
+pub(crate) fn may_have_stale_tasks(view: &View, service: &Service) -> bool {
+    let mut has_other_placement = false;
     for (version, _) in view.wanted_versions(service.id) {
         match difference(view, service, version) {
             Difference::Ports if has_unready(view, service, version) => return true,
             Difference::Rotation
-                if view.wanted_tasks(service.id).any(|it| it.spec_version == version && !it.is_given()) =>
+                if view
+                    .wanted_tasks(service.id)
+                    .any(|task| task.spec_version == version && !task.is_given()) =>
             {
                 return true;
             }
             Difference::Nothing | Difference::Ports | Difference::Rotation => {}
-            Difference::Placement => moved = true,
+            Difference::Placement => has_other_placement = true,
             Difference::Task => return true,
         }
     }
@@ -78,7 +80,7 @@ pub(crate) fn is_possible(view: &View, service: &Service) -> bool {
         let staleness = Staleness::new(view, service);
         view.service_on_nodes(service.id).any(|(node, _)| !staleness.suits(node))
     };
-    moved && (view.task_counts(service.id).unplaced > 0 || misplaced())
+    has_other_placement && (view.task_counts(service.id).unplaced > 0 || misplaced())
 }
 
 fn has_unready(view: &View, service: &Service, version: u64) -> bool {
@@ -132,15 +134,15 @@ fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
         && old.is_leased() == new.is_leased()
         && old.static_addresses().eq(new.static_addresses())
         && old.endpoint.host_ports().eq(new.endpoint.host_ports());
-    match (same, *placement == new.task.placement) {
-        (false, _) => Difference::Task,
-        (true, false) => Difference::Placement,
-        (true, true)
-            if old.routed_ports().eq(new.routed_ports())
-                && old.target_ports(Protocol::Tcp).eq(new.target_ports(Protocol::Tcp)) =>
-        {
-            Difference::Nothing
-        }
-        (true, true) => Difference::Ports,
+    let has_same_ports = old.routed_ports().eq(new.routed_ports())
+        && old.target_ports(Protocol::Tcp).eq(new.target_ports(Protocol::Tcp));
+    if !same {
+        Difference::Task
+    } else if *placement != new.task.placement {
+        Difference::Placement
+    } else if !has_same_ports {
+        Difference::Ports
+    } else {
+        Difference::Nothing
     }
 }

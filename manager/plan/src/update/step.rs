@@ -11,9 +11,9 @@ use skep_store::View;
 
 use super::overlap::Overlap;
 use super::slot::{Readiness, Replacer, Slot, Urgency, slots};
-use super::staleness::{Staleness, is_possible};
+use super::staleness::{Staleness, may_have_stale_tasks};
 use super::{canary, failure_action};
-use crate::handover::config_of;
+use crate::handover::update_config_of;
 use crate::reconciler::Plan;
 use crate::release::{SlotResult, all_slots_have_lasted, count_failures, watch_time};
 use crate::shared_network::awaited_owners;
@@ -27,7 +27,7 @@ pub(super) fn plan_service(
     service: &Service,
     plan: &mut Plan,
 ) {
-    if service.update.is_none() && !is_possible(view, service) {
+    if service.update.is_none() && !may_have_stale_tasks(view, service) {
         return;
     }
     let staleness = Staleness::new(view, service);
@@ -49,13 +49,15 @@ pub(super) fn plan_service(
         let update = Some(Box::new(status.with_canary(CanaryState::Trying, "the canary is starting".into())));
         return plan.group([Change::Update(Service { update, ..service.clone() }.into())]);
     }
-    let config = config_of(view, service);
+    let config = update_config_of(view, service);
     let results = results(view, service, (&staleness, &slots), watch_time(&config));
     let overlap = Overlap::of(view, service, &config, leading_since);
     if let Some(failed) = count_failures(service, &mut status, &config, &results) {
-        plan.group(failure_action::act(view, service, status, &config, failed, now));
+        plan.group(failure_action::pause_or_roll_back(view, service, status, &config, failed, now));
         let why = &StopReason::UpdateStopped;
-        slots.iter().for_each(|slot| slot.call_off(now, overlap, why, plan));
+        for slot in slots.iter() {
+            slot.call_off(now, overlap, why, plan);
+        }
         return;
     }
     // A stop proves nothing, so the update goes on at the start.
@@ -66,7 +68,13 @@ pub(super) fn plan_service(
     if service.update.as_deref() != Some(&status) {
         plan.group([Change::Update(Service { update: Some(Box::new(status)), ..service.clone() }.into())]);
     }
-    go_on(view, now, service, &Rollout { config, overlap, slots: &slots, results: &results }, plan);
+    replace_next_slots(
+        view,
+        now,
+        service,
+        &Rollout { config, overlap, slots: &slots, results: &results },
+        plan,
+    );
 }
 
 /// Updates the tasks that an update left out because their node was paused, once the node accepts tasks
@@ -78,16 +86,22 @@ pub(super) fn catch_up(
     service: &Service,
     plan: &mut Plan,
 ) {
-    if service.spec.mode != ServiceMode::Global || !is_possible(view, service) {
+    if service.spec.mode != ServiceMode::Global || !may_have_stale_tasks(view, service) {
         return;
     }
     let staleness = Staleness::new(view, service);
     let slots = slots(view, service, &staleness);
     if slots.iter().any(Slot::is_to_change) {
-        let config = config_of(view, service);
+        let config = update_config_of(view, service);
         let results = results(view, service, (&staleness, &slots), watch_time(&config));
         let overlap = Overlap::of(view, service, &config, leading_since);
-        go_on(view, now, service, &Rollout { config, overlap, slots: &slots, results: &results }, plan);
+        replace_next_slots(
+            view,
+            now,
+            service,
+            &Rollout { config, overlap, slots: &slots, results: &results },
+            plan,
+        );
     }
 }
 
@@ -110,7 +124,7 @@ fn results<'a>(
             .as_deref()
             .and_then(|history| history.replaces)
             .is_some_and(|old| awaited.contains(&old));
-        Some(SlotResult { settled_at: result.settled_at.filter(|_| !waits), ..result })
+        Some(if waits { SlotResult { settled_at: None, ..result } } else { result })
     };
     let replaced: Vec<_> = newest.clone().filter_map(|task| result(task, None)).collect();
     // Without a task to replace, as after a stop, the release has to prove itself in the slots that were added.
@@ -130,14 +144,26 @@ struct Rollout<'r, 'v> {
 }
 
 /// Replaces as many tasks as the settings allow now.
-fn go_on(view: &View, now: Timestamp, service: &Service, rollout: &Rollout<'_, '_>, plan: &mut Plan) {
+fn replace_next_slots(
+    view: &View,
+    now: Timestamp,
+    service: &Service,
+    rollout: &Rollout<'_, '_>,
+    plan: &mut Plan,
+) {
     let Rollout { ref config, overlap, slots, results } = *rollout;
-    let mut workers =
-        free_workers(&UpdateConfig { delay: config.delay.max(overlap.proof), ..*config }, results, now, plan);
+    let mut may_start = free_parallelism(
+        &UpdateConfig { delay: config.delay.max(overlap.proof), ..*config },
+        results,
+        now,
+        plan,
+    );
     if overlap.serves_unhealthy {
-        workers = workers.min(free_workers_without_health(view, config, slots, now, plan));
+        may_start = may_start.min(free_parallelism_without_health(view, config, slots, now, plan));
     }
-    slots.iter().for_each(|slot| slot.retire(now, overlap, plan));
+    for slot in slots.iter() {
+        slot.retire(now, overlap, plan);
+    }
     // A canary that waits for requests still needs its tasks.
     if service
         .update
@@ -148,27 +174,27 @@ fn go_on(view: &View, now: Timestamp, service: &Service, rollout: &Rollout<'_, '
     }
     let mut due: Vec<(Urgency, &Slot<'_>)> =
         slots.iter().filter(|slot| slot.is_due()).map(|slot| (slot.urgency(overlap), slot)).collect();
-    let beside = slots.iter().any(|slot| !slot.stale.is_empty() && !slot.fresh.is_empty());
-    if due.is_empty() && !beside {
+    let has_handovers = slots.iter().any(|slot| !slot.stale.is_empty() && !slot.fresh.is_empty());
+    if due.is_empty() && !has_handovers {
         return;
     }
-    let by = Replacer { view, now, service, order: config.order, overlap };
+    let replacer = Replacer { view, now, service, order: config.order, overlap };
     let mut may_wait = most_at_once(config);
     for slot in slots.iter().filter(|slot| !slot.stale.is_empty() && !slot.fresh.is_empty()) {
-        let waits = slot.waits();
+        let waits = slot.waits_for_node();
         if waits && (may_wait == 0 || slot.readiness == Readiness::Paused) {
             slot.call_off(now, overlap, &StopReason::UpdatePostponed, plan);
             continue;
         }
         may_wait -= usize::from(waits);
-        slot.follow(&by, plan);
+        slot.follow_order(&replacer, plan);
     }
     due.sort_by_key(|(urgency, _)| *urgency);
-    let at_once = due.iter().filter(|(urgency, _)| *urgency == Urgency::Now && !overlap.heals).count();
-    for (_, slot) in
-        due.into_iter().take(at_once.saturating_add(workers.min(may_wait)).min(canary::room(service, slots)))
-    {
-        slot.replace(&by, plan);
+    let at_once =
+        due.iter().filter(|(urgency, _)| *urgency == Urgency::Now && !overlap.restarts_old_tasks).count();
+    let count = at_once.saturating_add(may_start.min(may_wait)).min(canary::room(service, slots));
+    for (_, slot) in due.into_iter().take(count) {
+        slot.replace(&replacer, plan);
     }
 }
 
@@ -182,8 +208,15 @@ pub(crate) fn most_at_once(config: &UpdateConfig) -> usize {
 
 /// How many more slots can be started now. A slot counts as busy until its task runs or has failed, and
 /// during the delay after that.
-fn free_workers(config: &UpdateConfig, results: &[SlotResult<'_>], now: Timestamp, plan: &mut Plan) -> usize {
-    let (mut waiting, mut resting, mut gained) = (0_usize, 0_usize, 0);
+fn free_parallelism(
+    config: &UpdateConfig,
+    results: &[SlotResult<'_>],
+    now: Timestamp,
+    plan: &mut Plan,
+) -> usize {
+    let mut waiting = 0_usize;
+    let mut resting = 0;
+    let mut gained = 0;
     for result in results {
         match result.settled_at {
             None => waiting += usize::from(result.holds_up),
@@ -207,7 +240,7 @@ fn free_workers(config: &UpdateConfig, results: &[SlotResult<'_>], now: Timestam
 
 /// The same while no task is healthy. A check that may never pass is not waited for: a slot is busy until the program of its
 /// new task has run for a moment.
-fn free_workers_without_health(
+fn free_parallelism_without_health(
     view: &View,
     config: &UpdateConfig,
     slots: &[Slot<'_>],
@@ -225,11 +258,13 @@ fn free_workers_without_health(
 }
 
 fn complete(status: &mut UpdateStatus, now: Timestamp) {
-    let (state, message) = match status.state.is_rollback() {
-        true => (UpdateState::RollbackCompleted, "rollback completed"),
-        false => (UpdateState::Completed, "update completed"),
+    let (state, message) = if status.state.is_rollback() {
+        (UpdateState::RollbackCompleted, "rollback completed")
+    } else {
+        (UpdateState::Completed, "update completed")
     };
-    (status.state, status.held) = (state, false);
+    status.state = state;
+    status.held = false;
     status.message = match status.canary {
         CanaryState::Promoted => status.message.after(&format!("{message}; ")),
         _ => message.into(),

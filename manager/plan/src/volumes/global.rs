@@ -56,8 +56,8 @@ pub(super) fn unrecorded_places(view: &View, service: &Service, now: Timestamp) 
     }
     let mut records = Vec::new();
     for node in view.wanted_tasks(service.id).filter_map(|task| view.node(task.node?)) {
-        let own = written_volumes(node).filter(|volume| places.contains(&volume.name));
-        records.extend(own.filter_map(|volume| unrecorded(view, &service.spec.name, node, volume, now)));
+        let written = written_volumes(node).filter(|volume| places.contains(&volume.name));
+        records.extend(written.filter_map(|volume| unrecorded(view, &service.spec.name, node, volume, now)));
     }
     records
 }

@@ -11,7 +11,8 @@ use super::groups::{is_recoverable, newer_copy};
 /// Why no node has it, and what the operator can do.
 pub(crate) fn home_of(view: &View, bindings: &[Volume]) -> Result<Option<NodeId>, TaskError> {
     for record in bindings {
-        let (Volume { name, hostname: host, .. }, mounted) = (record, record.mounted_name());
+        let Volume { name, hostname: host, .. } = record;
+        let mounted = record.mounted_name();
         if mounted != name {
             return Err(TaskError::VolumeSetAside {
                 volume: mounted.into(),
@@ -19,7 +20,7 @@ pub(crate) fn home_of(view: &View, bindings: &[Volume]) -> Result<Option<NodeId>
                 name: name.clone(),
             });
         }
-        let Some(node) = view.node(record.node).filter(|node| binds(view, node)) else {
+        let Some(node) = view.node(record.node).filter(|node| still_holds_data(view, node)) else {
             return Err(TaskError::VolumeBeingRecovered { volume: name.clone() });
         };
         if is_missing(node, record) {
@@ -30,7 +31,8 @@ pub(crate) fn home_of(view: &View, bindings: &[Volume]) -> Result<Option<NodeId>
         }
     }
     let is_there = |record: &Volume| view.node(record.node).is_some_and(|node| node.may_be_there());
-    let Some(first) = bindings.iter().min_by_key(|it| (!is_there(it), it.directory.is_empty())) else {
+    let Some(first) = bindings.iter().min_by_key(|record| (!is_there(record), record.directory.is_empty()))
+    else {
         return Ok(None);
     };
     let Some(other) = bindings.iter().find(|other| other.node != first.node) else {
@@ -54,8 +56,10 @@ pub(super) fn is_missing(node: &Node, record: &Volume) -> bool {
 
 /// Why no slot may take the node's volume of this name: its data has gone on elsewhere.
 pub(super) fn outdated(view: &View, node: &Node, name: &str) -> Option<TaskError> {
-    let (id, host) = (node.volume(name)?.id, &node.description.hostname);
-    let newer = view.volumes_named(name, None).find(|it| it.data.supersedes(id) && is_kept(view, it))?;
+    let id = node.volume(name)?.id;
+    let host = &node.description.hostname;
+    let newer =
+        view.volumes_named(name, None).find(|record| record.data.supersedes(id) && is_kept(view, record))?;
     Some(TaskError::VolumeOutdated {
         volume: name.into(),
         host: host.clone(),
@@ -65,15 +69,15 @@ pub(super) fn outdated(view: &View, node: &Node, name: &str) -> Option<TaskError
 
 /// Whether the record's data is on a node that counts, or can be recovered.
 pub(super) fn is_kept(view: &View, record: &Volume) -> bool {
-    view.node(record.node).is_some_and(|node| binds(view, node))
+    view.node(record.node).is_some_and(|node| still_holds_data(view, node))
         || view.group_of(record.node, &record.name).is_some_and(|group| {
             group.active().is_some()
-                || group.volume(&record.name).is_some_and(|own| is_recoverable(view, group, own))
+                || group.volume(&record.name).is_some_and(|volume| is_recoverable(view, group, volume))
         })
 }
 
 /// Whether volumes on the node hold tasks there. A node that was drained for maintenance and then shut down still does.
-pub(crate) fn binds(view: &View, node: &Node) -> bool {
+pub(crate) fn still_holds_data(view: &View, node: &Node) -> bool {
     let is_out = node.spec.availability == Availability::Drain && node.status.state == NodeState::Down;
     !is_out || (!node.status.given_up && view.cluster().is_some_and(|cluster| cluster.records_volumes()))
 }

@@ -26,7 +26,7 @@ mod slot;
 mod writers;
 
 pub(crate) use global::has_written_anonymous;
-pub(crate) use home::{binds, home_of};
+pub(crate) use home::{home_of, still_holds_data};
 pub(crate) use host_paths::HoldingPath;
 pub use host_paths::is_host_path;
 pub use project_files::copied_files;

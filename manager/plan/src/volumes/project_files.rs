@@ -9,13 +9,14 @@ pub fn copied_files<'v>(view: &'v View, task: &Task) -> Vec<&'v ProjectFile> {
     let Some(container) = view.task_spec(task).map(|spec| &spec.task.container) else { return Vec::new() };
     let is_outdated = |file: &ProjectFile| {
         let mut latest =
-            deployed_before(view, task).into_iter().flat_map(|it| &it.task.container.project_files);
-        latest.any(|it| it.target == file.target && it.digest != file.digest)
+            deployed_before(view, task).into_iter().flat_map(|spec| &spec.task.container.project_files);
+        latest.any(|deployed| deployed.target == file.target && deployed.digest != file.digest)
     };
-    let is_copied = |file: &&ProjectFile| match container.mounts.iter().find(|it| it.target == file.target) {
-        Some(mount) => file.is_copy_of(mount) && (file.node != task.node || is_outdated(file)),
-        None => file.node.is_none(),
-    };
+    let is_copied =
+        |file: &&ProjectFile| match container.mounts.iter().find(|mount| mount.target == file.target) {
+            Some(mount) => file.is_copy_of(mount) && (file.node != task.node || is_outdated(file)),
+            None => file.node.is_none(),
+        };
     container.project_files.iter().filter(is_copied).collect()
 }
 
@@ -23,8 +24,9 @@ pub fn copied_files<'v>(view: &'v View, task: &Task) -> Vec<&'v ProjectFile> {
 fn deployed_before<'v>(view: &'v View, task: &Task) -> Option<&'v ServiceSpec> {
     let spec = &view.owner(task.service)?.spec;
     let mut revisions = view.stack_revisions(spec.stack()?);
-    let record =
-        revisions.rfind(|it| it.cause == RevisionCause::Deployment && it.at <= task.meta.created_at)?;
+    let record = revisions.rfind(|revision| {
+        revision.cause == RevisionCause::Deployment && revision.at <= task.meta.created_at
+    })?;
     let recorded = record.service(&spec.name)?;
     Some(&view.release(recorded.id, recorded.spec_version)?.spec)
 }

@@ -11,10 +11,10 @@ use skep_model::{
 use skep_store::View;
 
 use super::global;
-use super::home::{binds, is_kept};
+use super::home::{is_kept, still_holds_data};
 use super::host_paths::{follow_tasks, is_host_path};
 use super::locator::{LastSeen, VolumeLocator, is_aside};
-use super::slot::{Slot, may_run_beside, new_record, ties, user_of};
+use super::slot::{Slot, may_run_beside, new_record, pins_slot, user_of};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
 use crate::release::{stores_releases, version_in_slot};
 
@@ -46,9 +46,8 @@ impl Reconciler for VolumeRecords {
             match revised(view, record, now, &mut plan)
                 .map(|next| with_path_in_file(view, with_image(view, next)))
             {
-                Some(next) if next.id == record.id => {
-                    plan.group((next != **record).then(|| Change::Update(next.into())))
-                }
+                Some(next) if next == **record => {}
+                Some(next) if next.id == record.id => plan.group([Change::Update(next.into())]),
                 Some(next) if !is_name_taken(view, &next) => {
                     plan.group([removal, Change::Create(next.into())]);
                 }
@@ -61,13 +60,15 @@ impl Reconciler for VolumeRecords {
             Some(ids) => ids.into_iter().filter_map(|id| view.service(id)).collect(),
             None => view.services().collect(),
         };
-        for service in services
-            .iter()
-            .filter(|it| it.spec.has_named_volumes() || (it.spec.follows_data() && it.spec.uses_its_host()))
-        {
-            view.wanted_tasks(service.id)
-                .for_each(|task| plan.group(unrecorded(view, task, now).unwrap_or_default()));
-            follow_tasks(view, service, now).into_iter().for_each(|change| plan.group([change]));
+        for service in services.iter().filter(|service| {
+            service.spec.has_named_volumes() || (service.spec.follows_data() && service.spec.uses_its_host())
+        }) {
+            for task in view.wanted_tasks(service.id) {
+                plan.group(unrecorded(view, task, now).unwrap_or_default());
+            }
+            for change in follow_tasks(view, service, now) {
+                plan.group([change]);
+            }
         }
         let nodes: Vec<&Arc<Node>> = match view.nodes_changed_since(since) {
             Some(ids) => ids.into_iter().filter_map(|id| view.node(id)).collect(),
@@ -83,9 +84,11 @@ impl Reconciler for VolumeRecords {
                 plan.group([Change::Create(with_path_in_file(view, with_image(view, record)).into())]);
             }
         }
-        for node in nodes.into_iter().filter(|node| binds(view, node)) {
+        for node in nodes.into_iter().filter(|node| still_holds_data(view, node)) {
             let volumes = node.description.data.iter().flat_map(|data| &data.volumes);
-            volumes.for_each(|volume| plan.group(anonymous(view, node, volume, now).unwrap_or_default()));
+            for volume in volumes {
+                plan.group(anonymous(view, node, volume, now).unwrap_or_default());
+            }
         }
         plan
     }
@@ -93,8 +96,11 @@ impl Reconciler for VolumeRecords {
 
 /// The record with the image of the release that has its data, once the service has a proven one.
 fn with_image(view: &View, record: Volume) -> Volume {
-    let service = view.service_named(&record.service).filter(|it| it.proven != 0 && stores_releases(view));
-    let owner = service.and_then(|it| view.release(it.id, version_in_slot(view, it, record.slot, it.proven)));
+    let service =
+        view.service_named(&record.service).filter(|service| service.proven != 0 && stores_releases(view));
+    let owner = service.and_then(|service| {
+        view.release(service.id, version_in_slot(view, service, record.slot, service.proven))
+    });
     match owner {
         Some(release) => Volume { image: release.spec.task.container.image.clone(), ..record },
         None => record,
@@ -119,14 +125,17 @@ fn with_path_in_file(view: &View, record: Volume) -> Volume {
 /// Whether the slot of a renamed volume has other data under the new name, in any service. That stays the slot's.
 fn is_name_taken(view: &View, renamed: &Volume) -> bool {
     let mut namesakes = view.volumes_mounted(&renamed.name, Some(renamed.slot));
-    namesakes.any(|it| it.service == renamed.service || (it.data != renamed.data && is_kept(view, it)))
+    namesakes
+        .any(|other| other.service == renamed.service || (other.data != renamed.data && is_kept(view, other)))
 }
 
 /// The records that are missing for a task on its node.
 fn unrecorded(view: &View, task: &Task, now: Timestamp) -> Option<Vec<Change>> {
-    let node = view.node(task.node?).filter(|node| task.slot != 0 && task.is_given() && binds(view, node))?;
+    let node = view
+        .node(task.node?)
+        .filter(|node| task.slot != 0 && task.is_given() && still_holds_data(view, node))?;
     let slot = Slot::of_task(view, task)?;
-    let new = slot.mounts.iter().filter(|mount| slot.record(&mount.name).is_none() && ties(mount, node));
+    let new = slot.mounts.iter().filter(|mount| slot.record(&mount.name).is_none() && pins_slot(mount, node));
     // Once a task has ended, its volume may have been moved or removed.
     let is_unknown =
         |name: &str| node.has_volume(name) && view.volumes_mounted(name, Some(task.slot)).next().is_none();
@@ -138,11 +147,12 @@ fn unrecorded(view: &View, task: &Task, now: Timestamp) -> Option<Vec<Change>> {
 
 /// The record for an anonymous volume that has been written, unless its slot has gone on without it, or its service is global.
 fn anonymous(view: &View, node: &Node, volume: &NodeVolume, now: Timestamp) -> Option<Vec<Change>> {
-    let SlotPath { service, slot, target } = volume.owner.as_ref().filter(|_| !volume.dispensable)?;
-    if *slot == 0 {
+    let SlotPath { service, slot, target } = volume.owner.as_ref()?;
+    if volume.dispensable || *slot == 0 {
         return None;
     }
-    let tasks = view.service_named(service).into_iter().flat_map(|it| view.slot_tasks(it.id, *slot));
+    let tasks =
+        view.service_named(service).into_iter().flat_map(|service| view.slot_tasks(service.id, *slot));
     let last = tasks.filter(|task| task.is_given()).max_by_key(|task| task.meta.created_at);
     // One without an id stands for data that was lost or removed.
     let known = view.anonymous_volumes(service, *slot).find(|known| known.target == *target);
@@ -153,9 +163,14 @@ fn anonymous(view: &View, node: &Node, volume: &NodeVolume, now: Timestamp) -> O
     }
     let new =
         new_record(service, *slot, &volume.name, node, last.map_or(TaskId::new(0), |task| task.id), now);
-    let new =
-        Volume { target: target.clone(), data: volume.id, left: known.and_then(|it| it.left.clone()), ..new };
-    let removal = known.map(|it| Change::Remove { key: ObjectKey::Volume(it.id), version: it.meta.version });
+    let new = Volume {
+        target: target.clone(),
+        data: volume.id,
+        left: known.and_then(|known| known.left.clone()),
+        ..new
+    };
+    let removal =
+        known.map(|known| Change::Remove { key: ObjectKey::Volume(known.id), version: known.meta.version });
     Some(removal.into_iter().chain([Change::Create(new.into())]).collect())
 }
 
@@ -217,9 +232,10 @@ fn revised(view: &View, record: &Volume, now: Timestamp, plan: &mut Plan) -> Opt
 /// service if that comes back first.
 fn is_needless(view: &View, record: &Volume) -> bool {
     let is_later = |other: &Arc<Volume>| {
-        let order = |it: &Volume| (it.since, Reverse(it.meta.created_at), it.id);
-        let is_in_use =
-            view.service_named(&other.service).is_some_and(|it| may_run_beside(view, &it.spec, other));
+        let order = |record: &Volume| (record.since, Reverse(record.meta.created_at), record.id);
+        let is_in_use = view
+            .service_named(&other.service)
+            .is_some_and(|service| may_run_beside(view, &service.spec, other));
         // A database must find its image again, although a sidecar has used its volume too.
         let says_as_much = record.image.is_empty() || record.image == other.image;
         // Another stack has its own name for the directory.
@@ -237,8 +253,8 @@ fn is_needless(view: &View, record: &Volume) -> bool {
 fn unreported(view: &View, record: Volume, now: Timestamp, plan: &mut Plan) -> Option<Volume> {
     let deleted = || view.task_record(record.task).map(|task| &task.status);
     let status = view.task(record.task).map(|task| &task.status).or_else(deleted);
-    let may_have_run = |it: &TaskStatus| {
-        it.container.is_some() || !matches!(it.state, TaskState::Rejected | TaskState::Shutdown)
+    let may_have_run = |status: &TaskStatus| {
+        status.container.is_some() || !matches!(status.state, TaskState::Rejected | TaskState::Shutdown)
     };
     if status.is_some_and(|status| !may_have_run(status)) {
         let task = users(view, &record).find(|task| may_have_run(&task.status))?.id;
@@ -246,12 +262,12 @@ fn unreported(view: &View, record: Volume, now: Timestamp, plan: &mut Plan) -> O
     }
     let statuses = || users(view, &record).map(|task| &task.status).chain(status);
     // An anonymous volume's record only says that its data was lost, until the next one is written.
-    if statuses().any(|it| !it.state.is_ended())
+    if statuses().any(|status| !status.state.is_ended())
         || (!record.target.is_empty() && user_of(view, &record).is_some())
     {
         return Some(record);
     }
-    let times = statuses().map(|it| it.at).chain([record.since]);
+    let times = statuses().map(|status| status.at).chain([record.since]);
     let end = times.filter_map(|at| at.wait_end(limits::VOLUME_REPORT_WAIT, now)).max()?;
     // Otherwise the record is in nobody's way, and goes with the next change.
     if view.waiting_groups().next().is_some() {

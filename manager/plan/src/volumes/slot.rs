@@ -31,7 +31,8 @@ pub(crate) struct Slot<'v> {
 impl<'v> Slot<'v> {
     /// None if it can have no data, and has no home. A `pre_start` step works in the first slot.
     pub(crate) fn of_task(view: &'v View, task: &Task) -> Option<Self> {
-        let (spec, owner) = (view.task_spec(task)?, view.owner(task.service));
+        let spec = view.task_spec(task)?;
+        let owner = view.owner(task.service);
         let (service, current) = owner.map_or((task.service, spec), |owner| (owner.id, &owner.spec));
         let number = if service == task.service { task.slot } else { u32::from(!current.mode.is_global()) };
         (spec.has_named_volumes() || current.keeps_data() || current.home().is_some())
@@ -50,20 +51,16 @@ impl<'v> Slot<'v> {
         current: &'v ServiceSpec,
     ) -> Self {
         let mut mounts = spec.data_mounts(service, number, current);
-        let anonymous = current
-            .follows_data()
-            .then(|| view.anonymous_volumes(&current.name, number))
-            .into_iter()
-            .flatten();
-        let visible = anonymous.filter(|it| !spec.hides_anonymous_volume(&it.target));
-        mounts.extend(
-            visible.map(|it| DataMount {
-                name: it.mounted_name().to_owned(),
-                binding: BindingRule::OnceWritten,
-            }),
-        );
         let mut host_paths = Vec::new();
         if current.follows_data() {
+            for record in view.anonymous_volumes(&current.name, number) {
+                if !spec.hides_anonymous_volume(&record.target) {
+                    mounts.push(DataMount {
+                        name: record.mounted_name().to_owned(),
+                        binding: BindingRule::OnceWritten,
+                    });
+                }
+            }
             let paths = spec.writable_paths(service, number, current, MountRole::HostPath);
             host_paths.extend(paths.iter().map(|path| directory_volume(path)));
         }
@@ -100,56 +97,63 @@ impl<'v> Slot<'v> {
 
     /// The data that the slot must have: its own, or else what another service has, or had, under the same name.
     pub(crate) fn bindings(&self) -> Vec<Volume> {
-        let binding = |DataMount { name, .. }: &DataMount| {
-            let own = self.record(name).filter(|own| is_kept(self.view, own));
-            own.map(|own| Volume::clone(own)).or_else(|| {
-                let shared = self.shared(name, |record| is_kept(self.view, record))?;
-                Some(self.as_own(name, Volume { target: String::new(), ..Volume::clone(shared) }))
-            })
-        };
-        self.mounts.iter().filter(|_| self.number != 0).filter_map(binding).collect()
+        if self.number == 0 {
+            return Vec::new();
+        }
+        let mut bindings = Vec::new();
+        for DataMount { name, .. } in &self.mounts {
+            if let Some(record) = self.record(name)
+                && is_kept(self.view, record)
+            {
+                bindings.push(Volume::clone(record));
+            } else if let Some(shared) = self.shared_record(name, |record| is_kept(self.view, record)) {
+                bindings.push(self.as_own(name, Volume { target: String::new(), ..Volume::clone(shared) }));
+            }
+        }
+        bindings
     }
 
-    /// A slot shares with the same slot of other services. If they number their slots in another way, the leading ones share.
-    fn shared(&self, name: &str, counts: impl Fn(&Volume) -> bool) -> Option<&'v Arc<Volume>> {
+    /// The record of another slot or service whose volume of this name the slot is to use. It shares with the same slot of
+    /// other services. If those number their slots in another way, the lowest slots share.
+    fn shared_record(&self, name: &str, counts: impl Fn(&Volume) -> bool) -> Option<&'v Arc<Volume>> {
         let view = self.view;
-        let slot = Some(self.number)
-            .filter(|own| view.volumes_mounted(name, Some(*own)).next().is_some() || !self.leads(name));
-        let is_offered = |it: &Volume| match user_of(view, it) {
-            _ if it.slot == self.number => it.service != self.current.name,
-            Some(other) => other.id != self.service && Slot::of_service(view, other, it.slot).leads(name),
-            None => it.name == name,
+        let has_same_slot = view.volumes_mounted(name, Some(self.number)).next().is_some();
+        let slot = if has_same_slot || !self.is_lowest_slot(name) { Some(self.number) } else { None };
+        let is_offered = |record: &Volume| match user_of(view, record) {
+            _ if record.slot == self.number => record.service != self.current.name,
+            Some(other) => {
+                other.id != self.service && Slot::of_service(view, other, record.slot).is_lowest_slot(name)
+            }
+            None => record.name == name,
         };
         let others = view
             .volumes_mounted(name, slot)
-            .filter(|it| counts(it) && is_offered(it) && !self.is_apart_from(it));
-        others.max_by_key(|it| (may_run_beside(view, self.current, it), Reverse(it.slot), it.since))
+            .filter(|record| counts(record) && is_offered(record) && !self.is_apart_from(record));
+        others.max_by_key(|record| {
+            (may_run_beside(view, self.current, record), Reverse(record.slot), record.since)
+        })
     }
 
     /// Whether no lower slot of the service mounts this name.
-    fn leads(&self, name: &str) -> bool {
-        let (is_job, first) = (self.current.mode.is_job(), self.view.wanted_slots(self.service, 1).next());
-        first.filter(|_| !is_job).unwrap_or(1) >= self.number
-            || !self
-                .current
-                .data_mounts(self.service, u32::MAX, self.current)
-                .iter()
-                .any(|it| it.name == name)
-                && self
-                    .current
-                    .data_mounts(self.service, self.number, self.current)
-                    .iter()
-                    .any(|it| it.name == name)
+    fn is_lowest_slot(&self, name: &str) -> bool {
+        let first_wanted = self.view.wanted_slots(self.service, 1).next();
+        let lowest = if self.current.mode.is_job() { 1 } else { first_wanted.unwrap_or(1) };
+        let mounts_it = |slot| {
+            self.current.data_mounts(self.service, slot, self.current).iter().any(|mount| mount.name == name)
+        };
+        // A name that another slot number would not give comes from a template, and belongs to this slot alone.
+        lowest >= self.number || (!mounts_it(u32::MAX) && mounts_it(self.number))
     }
 
     /// Why the slot must not begin to use the node's volume of this name.
     pub(crate) fn obstacle(&self, node: &Node, name: &str) -> Option<TaskError> {
-        let (host, mut there) = (&node.description.hostname, claims(self.view, node, name));
-        let other = there.find(|it| it.slot == self.number && self.is_apart_from(it));
-        let error = other.map(|it| TaskError::VolumeOfOtherService {
+        let host = &node.description.hostname;
+        let mut there = claims(self.view, node, name);
+        let other = there.find(|record| record.slot == self.number && self.is_apart_from(record));
+        let error = other.map(|record| TaskError::VolumeOfOtherService {
             volume: name.into(),
             host: host.clone(),
-            service: it.service.clone(),
+            service: record.service.clone(),
         });
         error.or_else(|| outdated(self.view, node, name))
     }
@@ -161,14 +165,15 @@ impl<'v> Slot<'v> {
             return !fit_together(view, &[&other.spec, self.current]);
         }
         // The other service is gone, or its nodes are. A slot that has had data of its own is not that service under a new name.
-        let had_other_data =
-            self.record(record.mounted_name()).is_some_and(|own| own.data.history != record.data.history);
+        let had_other_data = self
+            .record(record.mounted_name())
+            .is_some_and(|stored| stored.data.history != record.data.history);
         had_other_data && !may_run_beside(view, self.current, record)
     }
 
     fn as_own(&self, name: &str, record: Volume) -> Volume {
-        let (service, meta) =
-            (self.current.name.clone(), self.record(name).map(|own| own.meta).unwrap_or_default());
+        let service = self.current.name.clone();
+        let meta = self.record(name).map(|stored| stored.meta).unwrap_or_default();
         Volume { id: Volume::id_of(&service, self.number, name), meta, service, slot: self.number, ..record }
     }
 
@@ -185,8 +190,12 @@ impl<'v> Slot<'v> {
         let mut changes = Vec::new();
         let is_recorded =
             self.number != 0 && self.view.cluster().is_some_and(|cluster| cluster.records_volumes());
-        for mount in self.mounts.iter().filter(|_| is_recorded) {
-            let (name, is_there) = (&mount.name, node.has_volume(&mount.name));
+        if !is_recorded {
+            return changes;
+        }
+        for mount in &self.mounts {
+            let name = &mount.name;
+            let is_there = node.has_volume(&mount.name);
             if let Some(bound) = bindings.iter().find(|bound| bound.name == *name).cloned() {
                 // Until the node reports the volume, the record's task is the only evidence of data.
                 changes.extend(self.stored(if is_there {
@@ -196,20 +205,21 @@ impl<'v> Slot<'v> {
                 }));
                 continue;
             }
-            let lost = self.record(name).or_else(|| self.shared(name, |_| true));
+            let lost = self.record(name).or_else(|| self.shared_record(name, |_| true));
             // Should their node come back, those that shared the lost data must not return to it alone.
             let sharers = self.view.volumes_mounted(name, Some(self.number));
-            let sharers = sharers.filter(|it| lost.is_some_and(|lost| lost.node == it.node));
-            changes.extend(
-                sharers.map(|it| Change::Remove { key: ObjectKey::Volume(it.id), version: it.meta.version }),
-            );
-            if ties(mount, node) || (lost.is_some() && mount.binding == BindingRule::OnceWritten) {
+            let sharers = sharers.filter(|record| lost.is_some_and(|lost| lost.node == record.node));
+            changes.extend(sharers.map(|record| Change::Remove {
+                key: ObjectKey::Volume(record.id),
+                version: record.meta.version,
+            }));
+            if pins_slot(mount, node) || (lost.is_some() && mount.binding == BindingRule::OnceWritten) {
                 let left = lost.map(|lost| LeftCopy {
                     hostname: lost.hostname.clone(),
                     at: now,
                     found_another: is_there,
                 });
-                let target = self.record(name).map(|own| own.target.clone()).unwrap_or_default();
+                let target = self.record(name).map(|stored| stored.target.clone()).unwrap_or_default();
                 let new = Volume {
                     left,
                     target,
@@ -223,7 +233,9 @@ impl<'v> Slot<'v> {
 
     /// Whether the node has data for this mount that no slot is bound to, for example from another swarm.
     pub(crate) fn is_unclaimed(view: &View, mount: &DataMount, node: &Node) -> bool {
-        node.has_volume(&mount.name) && ties(mount, node) && claims(view, node, &mount.name).next().is_none()
+        node.has_volume(&mount.name)
+            && pins_slot(mount, node)
+            && claims(view, node, &mount.name).next().is_none()
     }
 }
 
@@ -233,12 +245,12 @@ fn claims<'v>(view: &'v View, node: &'v Node, name: &'v str) -> impl Iterator<It
     let all =
         (host != 0 && node.has_volume(name)).then(|| view.volumes_named(name, None)).into_iter().flatten();
     let is_earlier =
-        move |id| id != node.id && view.node(id).is_some_and(|it| it.description.host_id == host);
-    view.volumes_named(name, Some(node.id)).chain(all.filter(move |it| is_earlier(it.node)))
+        move |id| id != node.id && view.node(id).is_some_and(|other| other.description.host_id == host);
+    view.volumes_named(name, Some(node.id)).chain(all.filter(move |record| is_earlier(record.node)))
 }
 
 /// Whether a task on this node binds its slot to the volume there.
-pub(super) fn ties(mount: &DataMount, node: &Node) -> bool {
+pub(super) fn pins_slot(mount: &DataMount, node: &Node) -> bool {
     let is_data = node.volume(&mount.name).map(|volume| !volume.dispensable);
     match mount.binding {
         BindingRule::Always => true,
@@ -248,7 +260,8 @@ pub(super) fn ties(mount: &DataMount, node: &Node) -> bool {
     }
 }
 
-/// It gets the id of its data from the planner of records.
+/// The record that binds a slot to a volume on this node. The planner of records adds the id of its data once the node
+/// has reported it.
 pub(super) fn new_record(
     service: &str,
     slot: u32,
@@ -319,8 +332,8 @@ pub fn user_of<'v>(view: &'v View, record: &Volume) -> Option<&'v Arc<Service>> 
 
 /// What the task's node is told about its data.
 pub fn task_data(view: &View, task: &Task) -> TaskData {
-    let slot =
-        Slot::of_task(view, task).filter(|_| view.cluster().is_some_and(|cluster| cluster.has_identities()));
+    let has_identities = view.cluster().is_some_and(|cluster| cluster.has_identities());
+    let slot = if has_identities { Slot::of_task(view, task) } else { None };
     let copies = super::copied_files(view, task).into_iter().map(|file| file.target.clone()).collect();
     let Some((slot, spec)) = slot.zip(view.task_spec(task)) else {
         return TaskData { copies, ..TaskData::default() };

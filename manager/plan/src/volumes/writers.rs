@@ -4,7 +4,7 @@ use skep_model::{BindingRule, NodeId, SlotVolume, Task, TaskError};
 use skep_store::View;
 
 use super::Slot;
-use crate::slots::node_lost;
+use crate::slots::is_node_lost;
 
 /// Why the task must not start on this node yet; none if it may.
 ///
@@ -12,11 +12,14 @@ use crate::slots::node_lost;
 /// a volume with driver options, so it waits for the earlier tasks of its slot there too, unless their node is lost
 /// and they have no lease there any more.
 pub(crate) fn stopping_writer(view: &View, task: &Task, node: NodeId) -> Option<TaskError> {
-    let own = Some(written(view, task)).filter(|own| !own.is_empty())?;
+    let needed = written(view, task);
+    if needed.is_empty() {
+        return None;
+    }
     let in_slot = (task.slot != 0).then(|| view.slot_tasks(task.service, task.slot)).into_iter().flatten();
     let others = view
         .node_tasks(node)
-        .chain(in_slot.filter(|other| !node_lost(view, other) || is_leased(view, other)));
+        .chain(in_slot.filter(|other| !is_node_lost(view, other) || is_leased(view, other)));
     let is_unwanted = |other: &Task| {
         !other.is_wanted() || (view.service(other.service).is_none() && !view.is_one_off(other.service))
     };
@@ -25,9 +28,10 @@ pub(crate) fn stopping_writer(view: &View, task: &Task, node: NodeId) -> Option<
     stopping.find_map(|other| {
         let theirs = view.task_spec(other)?;
         let written = written(view, other);
-        let mut shared =
-            own.iter().filter(|volume| !volume.binds || other.node == Some(node) || is_leased(view, other));
-        let volume = &shared.find(|volume| written.iter().any(|it| it.name == volume.name))?.name;
+        let mut shared = needed
+            .iter()
+            .filter(|volume| !volume.binds || other.node == Some(node) || is_leased(view, other));
+        let volume = &shared.find(|volume| written.iter().any(|other| other.name == volume.name))?.name;
         Some(TaskError::WaitingForWriter {
             task: other.id,
             service: theirs.name.clone(),
@@ -39,7 +43,7 @@ pub(crate) fn stopping_writer(view: &View, task: &Task, node: NodeId) -> Option<
 /// Whether two tasks of one node write to the same volume.
 pub(crate) fn write_together(view: &View, one: &Task, other: &Task) -> bool {
     let theirs = written(view, other);
-    written(view, one).iter().any(|own| theirs.iter().any(|it| it.name == own.name))
+    written(view, one).iter().any(|volume| theirs.iter().any(|other| other.name == volume.name))
 }
 
 /// The named volumes that a task may write, and the other places that its slot has written.
@@ -48,9 +52,13 @@ fn written(view: &View, task: &Task) -> Vec<SlotVolume> {
     let others = slot
         .mounts
         .iter()
-        .filter(|it| it.binding == BindingRule::OnceWritten && slot.record(&it.name).is_some());
+        .filter(|mount| mount.binding == BindingRule::OnceWritten && slot.record(&mount.name).is_some());
     let others = others.map(|mount| SlotVolume { name: mount.name.clone(), binds: true, writes: true });
-    spec.slot_volumes(task.service, task.slot).into_iter().filter(|it| it.writes).chain(others).collect()
+    spec.slot_volumes(task.service, task.slot)
+        .into_iter()
+        .filter(|volume| volume.writes)
+        .chain(others)
+        .collect()
 }
 
 /// Whether the task has a lease that may not have expired yet.

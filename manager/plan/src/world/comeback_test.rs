@@ -285,7 +285,7 @@ fn a_node_that_returns_keeps_a_server_whose_successor_is_not_ready() {
     world.falls_silent(1);
     let kept = |world: &World, running: &[skep_model::TaskId]| {
         let view = world.view();
-        let changes = crate::taken_back(&view, view.node(NodeId::new(1)).unwrap(), running, world.now);
+        let changes = crate::readopt_tasks(&view, view.node(NodeId::new(1)).unwrap(), running, world.now);
         changes.iter().any(|change| {
             matches!(change, Change::Update(Object::Task(task)) if task.service == ServiceId::new(DB) && task.is_wanted())
         })

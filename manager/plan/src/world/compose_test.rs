@@ -10,7 +10,7 @@ use skep_model::{
 
 use super::fixture::{World, is_to_run, network, spec};
 use super::volumes_test::db;
-use crate::{dismiss_dead_replicas, taken_back, taken_port, waits_for_health};
+use crate::{dismiss_dead_replicas, readopt_tasks, taken_port, waits_for_health};
 
 #[test]
 fn only_a_release_that_can_be_undone_fails_for_its_first_health_check() {
@@ -276,7 +276,7 @@ fn a_script_on_a_lost_node_runs_again_only_on_request() {
         (0, 1)
     );
     let view = world.view();
-    assert!(!taken_back(&view, view.node(NodeId::new(1)).unwrap(), &[], world.now).is_empty());
+    assert!(!readopt_tasks(&view, view.node(NodeId::new(1)).unwrap(), &[], world.now).is_empty());
     world.write(crate::Transition::restart(&view, &world.service(), world.now).changes());
     world.settle();
     assert_eq!(moved(&world), 1);

@@ -11,7 +11,7 @@ use skep_model::{
 use super::fixture::{World, is_to_run};
 use super::volumes_test::db;
 use crate::groups::{Request, duties, protection, requested};
-use crate::taken_back;
+use crate::readopt_tasks;
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -246,7 +246,7 @@ fn an_automatic_failover_waits_for_the_lease_and_the_old_node_does_not_get_its_t
     world.change_node(3, |node| node.status.lease_expired = true);
     let (VolumeStep::Promote, to) = world.step().unwrap() else { panic!("{:?}", world.group()) };
     assert_eq!(duties(&world.view(), NodeId::new(3 - to), |_, _| Default::default()).inbound, []);
-    assert_eq!(taken_back(&world.view(), world.view().node(NodeId::new(3)).unwrap(), &[], world.now), []);
+    assert_eq!(readopt_tasks(&world.view(), world.view().node(NodeId::new(3)).unwrap(), &[], world.now), []);
     world.order_ends("");
     assert_eq!(world.homes(), [to]);
     world.set_state(3, NodeState::Ready);

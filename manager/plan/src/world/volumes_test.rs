@@ -8,7 +8,7 @@ use skep_model::{
 };
 
 use super::fixture::{World, is_to_run, spec};
-use crate::taken_back;
+use crate::readopt_tasks;
 
 pub(super) fn db(volume: &str, replicas: u64) -> ServiceSpec {
     let mut spec = spec(replicas);
@@ -231,7 +231,7 @@ fn a_node_that_returns_keeps_the_tasks_that_nobody_has_replaced() {
     world.change_node(3, |node| node.status.state = NodeState::Down);
     let view = world.view();
     let mut back = skep_model::Node::clone(view.node(id).unwrap());
-    let mut changes = taken_back(&view, &back, &[], world.now);
+    let mut changes = readopt_tasks(&view, &back, &[], world.now);
     back.status.state = NodeState::Ready;
     changes.push(Change::Update(back.into()));
     world.write(changes);

@@ -9,7 +9,7 @@ use skep_model::{ReleaseState, Service, Task, TaskState, Timestamp, UpdateConfig
 use skep_store::View;
 
 use super::slot_result::running_at;
-use crate::handover::config_of;
+use crate::handover::update_config_of;
 use crate::reconciler::Plan;
 
 /// A program that exits at once is also running for a moment.
@@ -28,7 +28,7 @@ pub fn monitor_time(view: &View, task: &Task) -> Option<Duration> {
         return None;
     }
     Some(if service.has_open_update() {
-        watch_time(&config_of(view, service))
+        watch_time(&update_config_of(view, service))
     } else {
         first_monitor_time(view, service)
     })
@@ -42,7 +42,7 @@ pub(crate) fn watch_time(config: &UpdateConfig) -> Duration {
 
 /// For how long tasks are monitored that replace none. Nothing is at stake but the time of whoever waits.
 pub(crate) fn first_monitor_time(view: &View, service: &Service) -> Duration {
-    config_of(view, service).monitor.clamp(FIRST_MONITOR_MIN, limits::FIRST_MONITOR_MAX)
+    update_config_of(view, service).monitor.clamp(FIRST_MONITOR_MIN, limits::FIRST_MONITOR_MAX)
 }
 
 /// Whether the task runs, or ran, for this long.
@@ -59,7 +59,7 @@ pub(crate) fn has_lasted(
     if task.status.state != TaskState::Running {
         return false;
     }
-    reported(view, task, monitor).unwrap_or_else(|| plan.has_passed(task.status.at, monitor, now))
+    reported_as_lasting(view, task, monitor).unwrap_or_else(|| plan.has_passed(task.status.at, monitor, now))
 }
 
 /// Whether a successor has run beside its predecessor for this long, so that the predecessor may stop.
@@ -70,10 +70,13 @@ pub(crate) fn has_taken_over(
     now: Timestamp,
     plan: &mut Plan,
 ) -> bool {
-    let is_unconfirmed =
-        next.status.container.as_ref().is_some_and(|it| it.monitored_ms == Some(0) && !it.may_take_over);
+    let is_unconfirmed = next
+        .status
+        .container
+        .as_ref()
+        .is_some_and(|container| container.monitored_ms == Some(0) && !container.may_take_over);
     // A program that exits at once is reported as running first.
-    let has_exited = next.status.container.as_ref().is_some_and(|it| it.exit_code.is_some());
+    let has_exited = next.status.container.as_ref().is_some_and(|container| container.exit_code.is_some());
     if next.status.state != TaskState::Running || has_exited || (is_unconfirmed && !time.is_zero()) {
         return false;
     }
@@ -83,19 +86,20 @@ pub(crate) fn has_taken_over(
 
 /// Whether a task that has ended did so before it had run for this long.
 pub(super) fn ended_early(view: &View, task: &Task, monitor: Duration) -> bool {
-    match reported(view, task, monitor) {
+    match reported_as_lasting(view, task, monitor) {
         Some(has_lasted) => !has_lasted,
         None => running_at(&task.timeline).is_none_or(|at| task.status.at.since(at) <= monitor),
     }
 }
 
-/// The node's answer. None if it was not asked, or for another time than is wanted now.
-fn reported(view: &View, task: &Task, monitor: Duration) -> Option<bool> {
+/// Whether the task has lasted, according to its node. None if the node was not asked, or for another time than is wanted
+/// now.
+fn reported_as_lasting(view: &View, task: &Task, monitor: Duration) -> Option<bool> {
     let monitored_ms = task.status.container.as_ref()?.monitored_ms?;
     if monitored_ms > 0 {
         return (u128::from(monitored_ms) >= monitor.as_millis()).then_some(true);
     }
-    let own = view.task_spec(task)?;
+    let spec = view.task_spec(task)?;
     let wanted = &view.service(task.service)?.spec;
-    (own.update == wanted.update && own.rollback == wanted.rollback).then_some(false)
+    (spec.update == wanted.update && spec.rollback == wanted.rollback).then_some(false)
 }

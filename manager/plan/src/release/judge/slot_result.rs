@@ -60,8 +60,9 @@ impl<'a> SlotResult<'a> {
         };
         loop {
             let ended_at = task.status.state.is_ended().then_some(task.status.at);
-            result.settled_at =
-                running_at(&task.timeline).filter(|_| !must_end).or(ended_at).or(result.settled_at);
+            let started_at = if must_end { None } else { running_at(&task.timeline) };
+            // The loop goes back in time, so the first task with the new spec has the last word.
+            result.settled_at = started_at.or(ended_at).or(result.settled_at);
             let is_own = task.spec_version >= first_version || (must_end && task.is_wanted());
             if is_own && ends_too_early(view, service, task, monitor) {
                 result.failure = Some(task);
@@ -87,8 +88,9 @@ impl<'a> SlotResult<'a> {
                 None => {
                     let record = view.task_record(replaced);
                     // Without a record, assume that it ran.
-                    result.holds_up =
-                        record.is_none_or(|it| ran_until(&it.status, &it.timeline, task.meta.created_at));
+                    result.holds_up = record.is_none_or(|record| {
+                        ran_until(&record.status, &record.timeline, task.meta.created_at)
+                    });
                     return Some(result);
                 }
             }

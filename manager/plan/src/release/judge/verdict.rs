@@ -17,8 +17,8 @@ use crate::reconciler::Plan;
 use crate::release::fallback::{is_unproven, is_updating};
 use crate::release::is_migration;
 use crate::restart::gave_up;
-use crate::runs::ending;
-use crate::scheduler::{awaits_other_release, unmet};
+use crate::runs::result_of_run;
+use crate::scheduler::{awaits_other_release, unmet_dependency};
 use crate::update::Staleness;
 
 pub(crate) struct Verdict<'v> {
@@ -48,6 +48,7 @@ pub(crate) struct Judge<'v> {
 }
 
 impl<'v> Judge<'v> {
+    /// What has happened to the release: the verdict of its tasks, or else why there is none yet.
     pub(crate) fn observe(self, now: Timestamp, plan: &mut Plan) -> Verdict<'v> {
         if let Some(verdict) = self.verdict(now, plan) {
             verdict
@@ -88,12 +89,14 @@ impl<'v> Judge<'v> {
             return Some(if is_rollback { ReleaseEvent::Passed } else { ReleaseEvent::NothingToRun }.into());
         }
         let has_passed = if service.spec.mode.is_job() {
-            match ending(view, service) {
+            match result_of_run(view, service) {
                 Some((RunResult::Succeeded, _)) => true,
                 Some((_, error)) => return Some(Verdict::failed(error)),
                 None => {
                     let last = service.runs.as_ref().and_then(|runs| runs.last_run());
-                    if let Some(stopped) = last.filter(|_| service.is_between_runs()) {
+                    if let Some(stopped) = last
+                        && service.is_between_runs()
+                    {
                         return Some(Verdict::failed(stopped.message.clone()));
                     }
                     false
@@ -128,7 +131,7 @@ impl<'v> Judge<'v> {
         if is_to_be_started && awaits_other_release(view, service) {
             return true;
         }
-        if unmet(view, service.id, service.spec_version, &service.spec).is_none() {
+        if unmet_dependency(view, service.id, service.spec_version, &service.spec).is_none() {
             return false;
         }
         // If nothing runs and its dependencies are merely starting, the proven release would have to wait too.
@@ -149,6 +152,7 @@ impl<'v> Judge<'v> {
         replicas.unwrap_or_else(|| self.view.task_counts(self.service.id).slots.into())
     }
 
+    /// Whether each slot has a task that has run for the monitor time, or has ended well.
     fn all_have_lasted(self, now: Timestamp, plan: &mut Plan) -> bool {
         let Self { view, service, .. } = self;
         let counts = view.task_counts(service.id);
@@ -182,6 +186,7 @@ impl<'v> Judge<'v> {
         spec.task.restart.condition != RestartCondition::Any || !spec.uses_ingress()
     }
 
+    /// A failed task with which the release has used up its attempts, or which its restart policy does not replace.
     fn last_failed_attempt(self) -> Option<&'v Task> {
         let Self { view, service, release } = self;
         let is_job = service.spec.mode.is_job();
@@ -221,6 +226,6 @@ impl<'v> Judge<'v> {
             && view
                 .wanted_tasks(service.id)
                 .all(|task| task.status.message.kind() == TaskMessageKind::NeverHealthy)
-            && !crate::update::is_possible(view, service)
+            && !crate::update::may_have_stale_tasks(view, service)
     }
 }

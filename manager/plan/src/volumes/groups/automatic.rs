@@ -25,29 +25,27 @@ impl GroupPlan<'_> {
     pub(super) fn needed_operation(&mut self) -> Option<VolumeOperation> {
         let failed = self.group.operation.clone().filter(|last| !last.error.is_empty());
         let is_drained = self.is_drained();
-        let destination = (is_drained && self.unmovable().is_none())
-            .then(|| self.best_destination(failed.as_ref().map(|it| it.to)))
-            .flatten();
+        let must_move = is_drained && self.why_unmovable().is_none();
+        let destination = if must_move {
+            self.best_destination(failed.as_ref().map(|operation| operation.to))
+        } else {
+            None
+        };
         // A node that only connects to a new leader is no reason to stop the tasks.
         let is_unsettled =
             is_drained && self.view.nodes().any(|node| node.status.state == NodeState::Unknown);
         self.group.draining = destination.is_some() || (self.group.draining && is_unsettled);
+        let is_busy_neighbour =
+            |group: &skep_model::VolumeGroup| group.node == self.group.node && group.active().is_some();
         let operation = match destination {
             // One at a time: each is down for less, and the next one sees what the last one has reserved.
-            Some(_)
-                if self
-                    .view
-                    .volume_groups()
-                    .any(|it| it.node == self.group.node && it.active().is_some()) =>
-            {
-                None
-            }
-            Some(to) => Some(self.operation(OperationKind::Move, to)),
-            None if self.needs_recovery() => self.recovery(),
-            None => self.failover().ok().flatten(),
-        }?;
+            Some(_) if self.view.volume_groups().any(|group| is_busy_neighbour(group)) => return None,
+            Some(to) => self.operation(OperationKind::Move, to),
+            None if self.needs_recovery() => self.recovery()?,
+            None => self.failover().ok().flatten()?,
+        };
         let is_too_soon =
-            failed.is_some_and(|last| last.kind == operation.kind && self.waits(last.ended_at, RETRY));
+            failed.is_some_and(|last| last.kind == operation.kind && self.is_waiting(last.ended_at, RETRY));
         (!is_too_soon).then_some(VolumeOperation { automatic: true, ..operation })
     }
 
@@ -60,14 +58,16 @@ impl GroupPlan<'_> {
         self.group.volumes.iter().filter(|volume| self.members.used.contains(&volume.name))
     }
 
-    /// Takes whichever is newer, and waits for a node with a newer copy even if that is down. A volume that is not in it
-    /// gets an operation of its own afterwards.
+    /// The failover or restore that recovers the data of a node that was given up. It takes the newer of copy and backup, and
+    /// waits for a node with a newer copy even if that is down. A volume that the chosen one lacks gets an operation of its
+    /// own afterwards.
     fn recovery(&self) -> Option<VolumeOperation> {
         // After a restore of the swarm, any node may have a newer copy than the managers know of.
         if self.members.policy().copies > 0 && self.view.nodes().any(|node| is_awaited(node)) {
             return None;
         }
-        let is_left = |node| self.view.node(node).is_some_and(|node| crate::volumes::binds(self.view, node));
+        let is_left =
+            |node| self.view.node(node).is_some_and(|node| crate::volumes::still_holds_data(self.view, node));
         let has_newer_copy = |volume: &GroupVolume| {
             let saved_at = is_restorable(self.view, volume).then_some(volume.backup.succeeded_at);
             self.group
@@ -106,12 +106,13 @@ impl GroupPlan<'_> {
         }
         let (data_at, to) = self.newest_copy().ok_or("no node with a copy can run the task")?;
         if let Some(volume) =
-            self.used().find(|it| !self.group.copies_of(&it.name).any(|copy| copy.node == to))
+            self.used().find(|volume| !self.group.copies_of(&volume.name).any(|copy| copy.node == to))
         {
             return Err(format!("the newest copy does not have volume {}", volume.name));
         }
         if let Some(limit) = policy.max_loss.filter(|limit| self.loss(data_at) > *limit) {
-            let (loss, limit) = (rounded(self.loss(data_at)), rounded(limit));
+            let loss = rounded(self.loss(data_at));
+            let limit = rounded(limit);
             return Err(format!(
                 "the newest copy lacks up to {loss} of writes, which is more than max_loss ({limit})"
             ));

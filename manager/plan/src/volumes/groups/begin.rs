@@ -56,43 +56,48 @@ pub fn requested(
     volume: &str,
     request: &Request,
 ) -> Result<(Vec<Change>, u64), String> {
-    let group =
-        view.group_of(node, volume).map_or_else(|| new_group(view, now, node, volume), |it| (**it).clone());
-    let mut own = GroupPlan::new(view, now, group);
-    if let Some(operation) = own.group.active().filter(|_| *request != Request::Cancel) {
+    let group = view
+        .group_of(node, volume)
+        .map_or_else(|| new_group(view, now, node, volume), |group| (**group).clone());
+    let mut plan = GroupPlan::new(view, now, group);
+    if let Some(operation) = plan.group.active()
+        && *request != Request::Cancel
+    {
         return Err(format!(
             "a {} of volume {volume} is in progress: wait for it, or run \"skep volume cancel {volume}\"",
             operation.kind
         ));
     }
-    if let Some(old) = own.home().filter(|home| home.may_be_there() && !home.protects_volumes()) {
-        let (host, version) = (&old.description.hostname, &old.description.engine_version);
+    if let Some(old) = plan.home().filter(|home| home.may_be_there() && !home.protects_volumes()) {
+        let host = &old.description.hostname;
+        let version = &old.description.engine_version;
         return Err(format!("volume {volume} is on {host}, whose Skep {version} cannot do this: upgrade it"));
     }
-    let is_arriving = |it: &skep_model::VolumeGroup| {
-        it.node != node
-            && it.active().is_some_and(|it| it.to == node)
-            && own.group.volumes.iter().any(|own| it.volume(&own.name).is_some())
+    let is_arriving = |other: &skep_model::VolumeGroup| {
+        other.node != node
+            && other.active().is_some_and(|operation| operation.to == node)
+            && plan.group.volumes.iter().any(|member| other.volume(&member.name).is_some())
     };
-    if *request != Request::Cancel && view.volume_groups().any(|it| is_arriving(it)) {
-        return Err(format!("another volume {volume} is on its way to {}: wait for it", own.group.hostname));
+    if *request != Request::Cancel && view.volume_groups().any(|group| is_arriving(group)) {
+        return Err(format!("another volume {volume} is on its way to {}: wait for it", plan.group.hostname));
     }
     match request {
-        Request::Move(to) => own.asked_to_move(volume, *to)?,
-        Request::Failover { to, force } => own.asked_to_fail_over(volume, *to, *force)?,
-        Request::Restore { place, at, others, to } => own.asked_to_restore(place, *at, others, *to)?,
-        Request::Keep => own.asked_to_keep(volume)?,
-        Request::Backup(target) => own.asked_to_back_up(volume, target)?,
-        Request::GiveUp => own.asked_to_give_up(volume)?,
-        Request::Cancel => own.asked_to_cancel(volume)?,
+        Request::Move(to) => plan.asked_to_move(volume, *to)?,
+        Request::Failover { to, force } => plan.asked_to_fail_over(volume, *to, *force)?,
+        Request::Restore { place, at, others, to } => plan.asked_to_restore(place, *at, others, *to)?,
+        Request::Keep => plan.asked_to_keep(volume)?,
+        Request::Backup(target) => plan.asked_to_back_up(volume, target)?,
+        Request::GiveUp => plan.asked_to_give_up(volume)?,
+        Request::Cancel => plan.asked_to_cancel(volume)?,
     }
-    let id = own.group.active().map_or(0, |operation| operation.id);
-    Ok((own.into_changes(), id))
+    let id = plan.group.active().map_or(0, |operation| operation.id);
+    Ok((plan.into_changes(), id))
 }
 
 /// Where the volume's last good backup is.
 pub(super) fn backups_of(volume: &GroupVolume) -> BackupPlace {
-    let (target, history) = (volume.backup.target.clone(), volume.backup.history);
+    let target = volume.backup.target.clone();
+    let history = volume.backup.history;
     BackupPlace {
         volume: volume.name.clone(),
         target,
@@ -137,20 +142,22 @@ impl GroupPlan<'_> {
 
     /// How much a failover to a copy of this time loses, counted until the node went down.
     pub(super) fn loss(&self, taken_at: Timestamp) -> std::time::Duration {
-        self.home()
-            .filter(|home| !home.may_be_there())
-            .map_or(self.now, |home| home.status.since)
-            .since(taken_at)
+        match self.home() {
+            Some(home) if !home.may_be_there() => home.status.since.since(taken_at),
+            _ => self.now.since(taken_at),
+        }
     }
 
     /// Why the volumes cannot move. A directory of the host stays, because other programs may use it.
-    pub(super) fn unmovable(&self) -> Option<String> {
+    pub(super) fn why_unmovable(&self) -> Option<String> {
         if let Some(reason) = behind_copy(self.view, &self.group) {
             return Some(reason.to_string());
         }
-        let is_wanted = |it: &&GroupVolume| self.members.used.contains(&it.name) || self.carried().is_empty();
+        let is_wanted = |volume: &&GroupVolume| {
+            self.members.used.contains(&volume.name) || self.carried_volumes().is_empty()
+        };
         let GroupVolume { name, directory, .. } =
-            self.group.volumes.iter().filter(|it| !it.directory.is_empty()).find(is_wanted)?;
+            self.group.volumes.iter().filter(|volume| !volume.directory.is_empty()).find(is_wanted)?;
         Some(format!(
             "volume {name} is the directory {directory} of {}, and Skep does not move those: see \"Directories of the host\" in \
              docs/volumes.md",
@@ -165,17 +172,18 @@ impl GroupPlan<'_> {
             if home.may_be_there() && !is_lost {
                 return Err(format!("volume {volume} is on {}, which is not down", self.group.hostname));
             }
-            // Otherwise it would still attract tasks.
-            let mut node = Node::clone(home);
-            node.description.remove_volume(volume);
-            self.changes.extend((!home.may_be_there()).then(|| Change::Update(node.into())));
+            // A node that is down cannot report the volume's end, so it would still attract tasks.
+            if !home.may_be_there() {
+                let mut node = Node::clone(home);
+                node.description.remove_volume(volume);
+                self.changes.push(Change::Update(node.into()));
+            }
         }
-        self.changes.extend(
-            records
-                .iter()
-                .map(|it| Change::Remove { key: ObjectKey::Volume(it.id), version: it.meta.version }),
-        );
-        self.group.volumes.retain(|own| own.name != volume);
+        self.changes.extend(records.iter().map(|record| Change::Remove {
+            key: ObjectKey::Volume(record.id),
+            version: record.meta.version,
+        }));
+        self.group.volumes.retain(|member| member.name != volume);
         Ok(())
     }
 
@@ -187,7 +195,7 @@ impl GroupPlan<'_> {
             ));
         }
         let group = &self.group;
-        let ahead = group.volumes.iter().flat_map(|own| copies_ahead(self.view, group, &own.name));
+        let ahead = group.volumes.iter().flat_map(|member| copies_ahead(self.view, group, &member.name));
         let is_held = |earlier: &&_| group.all_copies().any(|copy| copy.generations.contains(earlier));
         let overruled =
             ahead.flat_map(|copy| &copy.generations).chain(group.overruled.iter().filter(is_held));
@@ -199,7 +207,9 @@ impl GroupPlan<'_> {
     fn asked_to_move(&mut self, volume: &str, to: Option<NodeId>) -> Result<(), String> {
         let host = self.group.hostname.clone();
         self.check_present(volume)?;
-        self.unmovable().map_or(Ok(()), Err)?;
+        if let Some(reason) = self.why_unmovable() {
+            return Err(reason);
+        }
         if to == Some(self.group.node) {
             return Err(format!("volume {volume} is on {host} already"));
         }
@@ -213,8 +223,8 @@ impl GroupPlan<'_> {
             ));
         }
         let to = match to {
-            Some(to) => self.checked(to)?,
-            None => self.best_destination(None).ok_or_else(|| self.nowhere(volume))?,
+            Some(to) => self.check_destination(to)?,
+            None => self.best_destination(None).ok_or_else(|| self.why_no_destination(volume))?,
         };
         self.begin(self.operation(OperationKind::Move, to));
         Ok(())
@@ -222,7 +232,8 @@ impl GroupPlan<'_> {
 
     fn asked_to_fail_over(&mut self, volume: &str, to: Option<NodeId>, force: bool) -> Result<(), String> {
         // A copy that is ahead loses less than the volume, however old it is. Another one must not be taken in its place.
-        let ahead = self.group.volumes.iter().flat_map(|own| copies_ahead(self.view, &self.group, &own.name));
+        let ahead =
+            self.group.volumes.iter().flat_map(|member| copies_ahead(self.view, &self.group, &member.name));
         let ahead = ahead.filter(|copy| to.is_none_or(|to| to == copy.node));
         let ahead = ahead.max_by_key(|copy| (copy.taken_at, self.is_there(copy.node))).map(|copy| copy.node);
         if ahead.is_some() && !force && has_running_task(self.view, &self.group) {
@@ -231,7 +242,8 @@ impl GroupPlan<'_> {
                  anyway, or run \"skep volume keep {volume}\""
             ));
         }
-        let (to, force) = (to.or(ahead), force || ahead.is_some());
+        let to = to.or(ahead);
+        let force = force || ahead.is_some();
         if self.is_there(self.group.node) && !force {
             let host = &self.group.hostname;
             return Err(format!(
@@ -246,7 +258,7 @@ impl GroupPlan<'_> {
                 "volume {volume} has no copy on another node; if it has a backup, run \"skep volume restore {volume}\""
             ));
         };
-        let to = self.checked(to.or_else(|| Some(self.newest_copy()?.1)).unwrap_or(any.node))?;
+        let to = self.check_destination(to.or_else(|| Some(self.newest_copy()?.1)).unwrap_or(any.node))?;
         let copy = self.group.whole_copies().find(|copy| copy.node == to && copy.has(volume));
         let data_at =
             copy.ok_or_else(|| format!("{} has no copy of volume {volume}", self.hostname(to)))?.taken_at;
@@ -271,35 +283,39 @@ impl GroupPlan<'_> {
         others: &[String],
         chosen: Option<NodeId>,
     ) -> Result<(), String> {
-        let (mut to, mut backups) = (self.group.node, vec![place.clone()]);
+        let mut to = self.group.node;
+        let mut backups = vec![place.clone()];
         let mut others: BTreeSet<&String> = others.iter().filter(|name| **name != place.volume).collect();
         // If the tasks start on another node, they need their other volumes too.
         let is_lost = !self.is_there(to);
         if let Some(chosen) = chosen.filter(|chosen| *chosen != to) {
-            let is_left =
-                |own: &&GroupVolume| !is_lost && own.name != place.volume && !others.contains(&own.name);
+            let is_left = |member: &&GroupVolume| {
+                !is_lost && member.name != place.volume && !others.contains(&member.name)
+            };
             if let Some(left) = self.used().find(is_left) {
                 return Err(format!(
                     "its tasks also need volume {} on the other node: name that too, or use --as",
                     left.name
                 ));
             }
-            to = self.checked(chosen)?;
+            to = self.check_destination(chosen)?;
         } else if is_lost {
-            to = self.best_destination(None).ok_or_else(|| self.nowhere(&place.volume))?;
+            to = self.best_destination(None).ok_or_else(|| self.why_no_destination(&place.volume))?;
         }
-        for own in self.group.volumes.iter().filter(|it| it.name != place.volume) {
-            let is_needed = is_lost && self.members.used.contains(&own.name) && is_restorable(self.view, own);
-            if own.backup.is_dump && others.contains(&own.name) {
+        for member in self.group.volumes.iter().filter(|member| member.name != place.volume) {
+            let is_needed =
+                is_lost && self.members.used.contains(&member.name) && is_restorable(self.view, member);
+            if member.backup.is_dump && others.contains(&member.name) {
                 return Err(format!(
                     "the backups of volume {} are dumps: load one with \"skep backup cat\"",
-                    own.name
+                    member.name
                 ));
             }
-            if others.remove(&own.name) || is_needed {
+            if others.remove(&member.name) || is_needed {
                 let target =
-                    if own.backup.target.is_empty() { &place.target } else { &own.backup.target }.clone();
-                backups.push(BackupPlace { target, until: place.until, ..backups_of(own) });
+                    if member.backup.target.is_empty() { &place.target } else { &member.backup.target }
+                        .clone();
+                backups.push(BackupPlace { target, until: place.until, ..backups_of(member) });
             }
         }
         if let Some(other) = others.first() {
@@ -317,22 +333,23 @@ impl GroupPlan<'_> {
         if let Some(reason) = unfit_for_backup(self.view, &self.group) {
             return Err(reason.to_string());
         }
-        let is_running =
-            |name: &str| self.group.order.iter().flat_map(|it| &it.backups).any(|it| it.volume == name);
+        let is_running = |name: &str| {
+            self.group.order.iter().flat_map(|order| &order.backups).any(|place| place.volume == name)
+        };
         let mut volumes = self.group.volumes.clone();
         // Those that have backups too are saved from the same snapshot.
-        for own in &mut volumes {
-            let policy = self.members.backup(&own.name);
-            if own.name == volume
+        for member in &mut volumes {
+            let policy = self.members.backup(&member.name);
+            if member.name == volume
                 || policy.is_some()
-                || (own.backup != Default::default() && self.members.used.contains(&own.name))
-                || is_running(&own.name)
+                || (member.backup != Default::default() && self.members.used.contains(&member.name))
+                || is_running(&member.name)
             {
                 let wanted =
                     if target.is_empty() { policy.map_or("", |policy| &policy.target) } else { target };
                 match super::health::usable_target(self.view, wanted) {
-                    Ok(target) => own.backup.requested.clone_from(&target.name),
-                    Err(reason) if own.name == volume => return Err(reason),
+                    Ok(target) => member.backup.requested.clone_from(&target.name),
+                    Err(reason) if member.name == volume => return Err(reason),
                     Err(_) => {}
                 }
             }
@@ -372,7 +389,7 @@ impl GroupPlan<'_> {
         }
     }
 
-    fn checked(&self, to: NodeId) -> Result<NodeId, String> {
+    fn check_destination(&self, to: NodeId) -> Result<NodeId, String> {
         match self.verdicts().remove(&to) {
             Some(Ok(_)) => Ok(to),
             Some(Err(reason)) => Err(format!("node {} {reason}", self.hostname(to))),
@@ -381,13 +398,14 @@ impl GroupPlan<'_> {
     }
 
     /// Says why no other node can take the volume.
-    pub(super) fn nowhere(&self, volume: &str) -> String {
+    pub(super) fn why_no_destination(&self, volume: &str) -> String {
         let refused = self.verdicts().into_iter().filter_map(|(node, verdict)| Some((node, verdict.err()?)));
         let reasons: Vec<_> =
             refused.take(3).map(|(node, reason)| format!("{} {reason}", self.hostname(node))).collect();
-        match reasons.is_empty() {
-            true => format!("the swarm has no other node for volume {volume}"),
-            false => format!("no other node can take volume {volume}: {}", reasons.join("; ")),
+        if reasons.is_empty() {
+            format!("the swarm has no other node for volume {volume}")
+        } else {
+            format!("no other node can take volume {volume}: {}", reasons.join("; "))
         }
     }
 }

@@ -7,8 +7,11 @@ use skep_model::{
 use super::group_plan::GroupPlan;
 
 impl GroupPlan<'_> {
+    /// Makes the destination the group's node, and binds the slots to the data there. Does nothing while an older destination
+    /// has yet to report the volumes.
     pub(super) fn complete(&mut self, operation: &VolumeOperation) {
-        let (from, placed) = (self.group.node, self.carried());
+        let from = self.group.node;
+        let placed = self.carried_volumes();
         // Without an id, a volume that its node has not reported would count as removed.
         let is_ready =
             |to: &Node| to.description.data.is_some() || placed.iter().all(|name| to.has_volume(name));
@@ -17,8 +20,9 @@ impl GroupPlan<'_> {
         for volume in volumes.iter_mut().filter(|volume| placed.contains(&volume.name)) {
             // The node's version may have changed since the order.
             let mut ordered = self.group.order.iter().flat_map(|order| &order.data);
-            let data =
-                ordered.find(|it| it.name == volume.name && to.description.data.is_some()).map(|it| it.id);
+            let data = ordered
+                .find(|bound| bound.name == volume.name && to.description.data.is_some())
+                .map(|bound| bound.id);
             if let Some(place) = operation.backups.iter().find(|place| place.volume == volume.name) {
                 note_restore(volume, place, operation, self.now);
                 self.group.outdate_copies_of(&volume.name);
@@ -33,22 +37,32 @@ impl GroupPlan<'_> {
             self.leave_behind(from, placed);
         }
         self.group.copies.retain(|copy| copy.node != to.id);
-        self.group.merged.iter_mut().for_each(|part| part.copies.retain(|copy| copy.node != to.id));
-        (self.group.node, self.group.hostname) = (to.id, to.description.hostname.clone());
-        (self.group.copied_at, self.group.draining) = (Timestamp::NEVER, false);
+        for part in &mut self.group.merged {
+            part.copies.retain(|copy| copy.node != to.id);
+        }
+        self.group.node = to.id;
+        self.group.hostname = to.description.hostname.clone();
+        self.group.copied_at = Timestamp::NEVER;
+        self.group.draining = false;
         self.end_operation(String::new());
     }
 
+    /// Points the records of the slots that use this volume to its new data on the node `to`.
     fn rebind(&mut self, volume: &GroupVolume, to: &Node) {
-        let (view, from) = (self.view, self.group.node);
+        let view = self.view;
+        let from = self.group.node;
         // The node has set these aside. Those with an id follow their data.
-        let displaced =
-            view.volumes_named(&volume.name, Some(to.id)).filter(|it| to.id != from && !it.data.is_known());
-        self.changes.extend(
-            displaced.map(|it| Change::Remove { key: ObjectKey::Volume(it.id), version: it.meta.version }),
-        );
+        let displaced = view
+            .volumes_named(&volume.name, Some(to.id))
+            .filter(|record| to.id != from && !record.data.is_known());
+        self.changes.extend(displaced.map(|record| Change::Remove {
+            key: ObjectKey::Volume(record.id),
+            version: record.meta.version,
+        }));
         for record in view.volumes_named(&volume.name, Some(from)) {
-            let (hostname, since, data) = (to.description.hostname.clone(), self.now, volume.data);
+            let hostname = to.description.hostname.clone();
+            let since = self.now;
+            let data = volume.data;
             let next = Volume { node: to.id, hostname, since, data, left: None, ..Volume::clone(record) };
             self.changes.push(Change::Update(next.into()));
         }
@@ -59,9 +73,11 @@ impl GroupPlan<'_> {
         if placed.len() == self.group.volumes.len() {
             return;
         }
-        let part = self.part(placed);
+        let part = self.split_off(placed);
         let mut rest = std::mem::replace(&mut self.group, part);
-        (self.group.operation, rest.order, rest.draining) = (rest.operation.take(), None, false);
+        self.group.operation = rest.operation.take();
+        rest.order = None;
+        rest.draining = false;
         rest.copies.retain(|copy| copy.node != operation.to || !operation.backups.is_empty());
         self.store(rest);
     }
@@ -70,18 +86,21 @@ impl GroupPlan<'_> {
 /// What was restored is the last good backup from now on, so that a recovery does not undo the restore.
 fn note_restore(volume: &mut GroupVolume, place: &BackupPlace, operation: &VolumeOperation, now: Timestamp) {
     let is_own = place.repository == volume.repository()
-        || BackupTarget::volume_of(&place.repository).is_some_and(|it| it.0 == volume.name);
+        || BackupTarget::volume_of(&place.repository).is_some_and(|(name, _)| name == volume.name);
     let state = &mut volume.backup;
     if operation.automatic {
         // A restored swarm may have found later backups than it knew of.
         if operation.backups.iter().all(|other| other.until == place.until)
             && operation.data_at > state.succeeded_at
         {
-            (state.succeeded_at, state.history) = (operation.data_at, volume.data.history);
+            state.succeeded_at = operation.data_at;
+            state.history = volume.data.history;
         }
     } else if is_own && place.path.is_empty() {
         state.ended(&place.target, operation.data_at, "", now);
-        (state.history, state.repository) = (place.history, place.repository.clone());
-        (state.is_dump, state.is_empty) = (false, false);
+        state.history = place.history;
+        state.repository = place.repository.clone();
+        state.is_dump = false;
+        state.is_empty = false;
     }
 }

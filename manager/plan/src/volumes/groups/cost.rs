@@ -37,17 +37,17 @@ impl GroupPlan<'_> {
         if policy.copies == 0 || self.affordable_period() <= policy.copy_period() {
             return None;
         }
-        let (period, frozen) = (rounded(self.copy_period()), self.frozen_for());
-        let (title, choice) = match self.members.insists_on_period() {
-            true => (
+        let period = rounded(self.copy_period());
+        let frozen = self.frozen_for();
+        let (title, choice) = if self.members.insists_on_period() {
+            (
                 format!(
                     "copies of volume {name} freeze its tasks for more than {FROZEN_PERCENT_MAX} % of the time"
                 ),
                 "set a longer 'every'",
-            ),
-            false => {
-                (format!("volume {name} is copied less often than once a minute"), "set 'every' to insist")
-            }
+            )
+        } else {
+            (format!("volume {name} is copied less often than once a minute"), "set 'every' to insist")
         };
         let finding = Finding::warning(Check::Services, title)
             .cause(format!(
@@ -58,33 +58,38 @@ impl GroupPlan<'_> {
     }
 
     pub(super) fn freeze_problem(&self, name: &str) -> Option<Finding> {
-        let (frozen, limit) =
-            (self.frozen_for(), self.members.policy().freeze_limit.unwrap_or(limits::FREEZE_DEFAULT));
-        (self.gets_snapshots(name) && frozen > limit / 2).then(|| {
-            Finding::warning(
-                Check::Services,
-                format!("snapshots of volume {name} need more than half of freeze_limit"),
-            )
-            .cause(format!("the last one froze its tasks for {frozen:.1?}, and they fail at {limit:?}"))
-            .fix(format!("raise freeze_limit, {}", self.other_remedies()))
-        })
+        let frozen = self.frozen_for();
+        let limit = self.members.policy().freeze_limit.unwrap_or(limits::FREEZE_DEFAULT);
+        if !self.gets_snapshots(name) || frozen <= limit / 2 {
+            return None;
+        }
+        let finding = Finding::warning(
+            Check::Services,
+            format!("snapshots of volume {name} need more than half of freeze_limit"),
+        )
+        .cause(format!("the last one froze its tasks for {frozen:.1?}, and they fail at {limit:?}"))
+        .fix(format!("raise freeze_limit, {}", self.other_remedies()));
+        Some(finding)
     }
 
     /// Each byte of growth is needed twice, so this warns when the volumes can grow by less than a quarter.
     pub(super) fn room_problem(&self, name: &str) -> Option<Finding> {
         let SnapshotCost { used_bytes, free_bytes, .. } = self.group.cost;
-        (self.gets_snapshots(name) && free_bytes < used_bytes / 2).then(|| {
-            let (used, free, host) =
-                (decimal_size(used_bytes), decimal_size(free_bytes), &self.group.hostname);
-            Finding::warning(
-                Check::Services,
-                format!("{host} is running out of room for snapshots of volume {name}"),
-            )
-            .cause(format!(
-                "the last one took {used} and left {free}, and whatever the volume gains is needed twice"
-            ))
-            .fix(format!("enlarge the disk, {}", self.other_remedies()))
-        })
+        if !self.gets_snapshots(name) || free_bytes >= used_bytes / 2 {
+            return None;
+        }
+        let used = decimal_size(used_bytes);
+        let free = decimal_size(free_bytes);
+        let host = &self.group.hostname;
+        let finding = Finding::warning(
+            Check::Services,
+            format!("{host} is running out of room for snapshots of volume {name}"),
+        )
+        .cause(format!(
+            "the last one took {used} and left {free}, and whatever the volume gains is needed twice"
+        ))
+        .fix(format!("enlarge the disk, {}", self.other_remedies()));
+        Some(finding)
     }
 
     /// Copies need snapshots even if the backups are dumps.

@@ -14,16 +14,21 @@ impl GroupPlan<'_> {
     /// reason follows the node's name in a sentence.
     pub(super) fn verdicts(&self) -> BTreeMap<NodeId, Result<usize, String>> {
         let others = self.view.nodes().filter(|node| node.id != self.group.node);
-        let busy: Vec<&VolumeGroup> =
-            self.view.volume_groups().map(|it| &**it).filter(|it| it.id != self.group.id).collect();
+        let busy: Vec<&VolumeGroup> = self
+            .view
+            .volume_groups()
+            .map(|group| &**group)
+            .filter(|group| group.id != self.group.id)
+            .collect();
         let mut verdicts: BTreeMap<_, _> = others.map(|node| (node.id, self.judge(node, &busy))).collect();
         for service in &self.members.services {
             for verdict in explain(self.view, service.id, self.now) {
-                let Some(own) = verdicts.get_mut(&verdict.node).filter(|own| own.is_ok()) else { continue };
-                *own = match verdict.rank {
-                    Ok(rank) => own.clone().map(|before| before + rank),
+                let Some(&Ok(sum)) = verdicts.get(&verdict.node) else { continue };
+                let judged = match verdict.rank {
+                    Ok(rank) => Ok(sum + rank),
                     Err(refusal) => Err(format!("cannot run {}: it {refusal}", service.spec.name)),
                 };
+                verdicts.insert(verdict.node, judged);
             }
         }
         verdicts
@@ -54,8 +59,9 @@ impl GroupPlan<'_> {
             fit.iter().rev().filter_map(|node| self.group.whole_copies().find(|copy| copy.node == *node));
         let last = self.group.operation.as_ref().filter(|last| last.kind == OperationKind::Failover);
         let failed = last.filter(|last| !last.error.is_empty() && last.data_at != Timestamp::NEVER);
-        let has_failed =
-            |copy: &VolumeCopy| failed.is_some_and(|it| (it.to, it.data_at) == (copy.node, copy.taken_at));
+        let has_failed = |copy: &VolumeCopy| {
+            failed.is_some_and(|operation| (operation.to, operation.data_at) == (copy.node, copy.taken_at))
+        };
         copies.max_by_key(|copy| (!has_failed(copy), copy.taken_at)).map(|copy| (copy.taken_at, copy.node))
     }
 
@@ -63,15 +69,19 @@ impl GroupPlan<'_> {
     pub(super) fn keeps_copy(&self, node: &Node) -> bool {
         let is_lost = !node.may_be_there()
             && node.status.since.wait_end(skep_model::limits::COPY_NODE_WAIT, self.now).is_none();
-        let fits =
-            self.members.services.iter().all(|it| NodeMatcher::new(&it.spec.task.placement).node(node));
+        let fits = self
+            .members
+            .services
+            .iter()
+            .all(|service| NodeMatcher::new(&service.spec.task.placement).node(node));
         fits && !is_lost && node.spec.availability != Availability::Drain && self.taken_name(node).is_none()
     }
 
     fn judge(&self, node: &Node, others: &[&VolumeGroup]) -> Result<usize, String> {
         let shares_name = |names: &[String]| names.iter().any(|name| self.group.volume(name).is_some());
         let all = || others.iter().copied().chain([&self.group]);
-        let arriving = || others.iter().filter(|other| other.active().is_some_and(|it| it.to == node.id));
+        let arriving =
+            || others.iter().filter(|other| other.active().is_some_and(|operation| operation.to == node.id));
         let reason = if node.status.state != NodeState::Ready {
             format!("is {}", node.status.state)
         } else if node.spec.availability != Availability::Active {
@@ -84,15 +94,17 @@ impl GroupPlan<'_> {
             format!("runs Skep {}, which cannot receive volumes: upgrade it", node.description.engine_version)
         } else if let Some(reason) = self.taken_name(node) {
             reason
-        } else if all().flat_map(|it| &it.leftovers).any(|it| it.node == node.id && shares_name(&it.volumes))
+        } else if all()
+            .flat_map(|group| &group.leftovers)
+            .any(|order| order.node == node.id && shares_name(&order.volumes))
         {
             "has not set aside its old volume of this name yet".into()
         } else if others
             .iter()
-            .any(|it| it.node == node.id && it.active().is_some() && shares_name(&it.names()))
+            .any(|other| other.node == node.id && other.active().is_some() && shares_name(&other.names()))
         {
             "is busy with another volume of this name".into()
-        } else if node.description.data.is_none() && self.used().any(|it| !it.directory.is_empty()) {
+        } else if node.description.data.is_none() && self.used().any(|volume| !volume.directory.is_empty()) {
             format!(
                 "runs Skep {}, which cannot restore directories: upgrade it",
                 node.description.engine_version
@@ -108,27 +120,32 @@ impl GroupPlan<'_> {
 
     /// Says so if another slot uses a volume of the same name on this node.
     fn taken_name(&self, node: &Node) -> Option<String> {
-        let mut records = self.group.volumes.iter().flat_map(|own| {
+        let mut records = self.group.volumes.iter().flat_map(|member| {
             // The records of a host that has just joined again still name its old node.
-            let id = node.volume(&own.name).map(|it| it.id);
-            let is_claimed = self.view.volumes_named(&own.name, Some(node.id)).next().is_some();
-            let all =
-                self.view.volumes_named(&own.name, Some(node.id).filter(|_| is_claimed || id.is_none()));
+            let id = node.volume(&member.name).map(|volume| volume.id);
+            let is_claimed = self.view.volumes_named(&member.name, Some(node.id)).next().is_some();
+            let only_on = if is_claimed || id.is_none() { Some(node.id) } else { None };
+            let all = self.view.volumes_named(&member.name, only_on);
             // A clone has the same data, but is another host. The data of a first task may have no id yet.
             let host = node.description.host_id;
-            let is_same_host = move |other: &Node, data| match host == 0 || other.description.host_id == 0 {
-                true => Some(data) == id,
-                false => other.description.host_id == host,
+            let is_same_host = move |other: &Node, data| {
+                if host == 0 || other.description.host_id == 0 {
+                    Some(data) == id
+                } else {
+                    other.description.host_id == host
+                }
             };
-            all.filter(move |it| {
-                it.node == node.id
-                    || self.view.node(it.node).is_some_and(|other| is_same_host(other, it.data))
+            all.filter(move |record| {
+                record.node == node.id
+                    || self.view.node(record.node).is_some_and(|other| is_same_host(other, record.data))
             })
         });
         // Unused data makes way, but only with an id can its record find it again.
-        let taken = records
-            .find(|it| user_of(self.view, it).is_some() || (it.node != node.id && !it.data.is_known()))?;
-        let (name, host) = (&taken.name, &self.group.hostname);
+        let taken = records.find(|record| {
+            user_of(self.view, record).is_some() || (record.node != node.id && !record.data.is_known())
+        })?;
+        let name = &taken.name;
+        let host = &self.group.hostname;
         // If none is used, this may be the very volume that the user wants to keep.
         let advice = (!self.members.used.is_empty() && !self.members.used.contains(name)).then(|| {
             format!(

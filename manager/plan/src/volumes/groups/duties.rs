@@ -9,14 +9,14 @@ use skep_store::View;
 
 use super::holders::{expendable_up_to, judge_copies, newer_copy, unfit_for_backup};
 use super::members::{Members, tasks_using};
-use crate::release::version_after;
+use crate::release::version_for_replacement;
 use crate::volumes::task_data;
 
 /// The node's orders, and what it has to keep. `login` gives a service's login for an image.
 pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -> VolumeDuties {
     let mut duties = VolumeDuties { adopted: adopted(view, node), ..VolumeDuties::default() };
     duties.copies.extend(inherited_copies(view, node));
-    for group in view.volume_groups().filter(|group| group.nodes().any(|own| own == node)) {
+    for group in view.volume_groups().filter(|group| group.nodes().any(|involved| involved == node)) {
         // The order may have been given before the node came back with an old disk.
         let orders = group.orders().filter(|order| match order.step {
             VolumeStep::Copy => newer_copy(view, group).is_none(),
@@ -35,11 +35,13 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
         {
             duties.snapshots.push(group.id);
         }
-        duties.operations.extend(operation.filter(|own| own.to == node).map(|own| own.id));
+        duties
+            .operations
+            .extend(operation.filter(|operation| operation.to == node).map(|operation| operation.id));
         let merged = group.merged.iter().filter(|part| part.copies.iter().any(|copy| copy.node == node));
         duties.copies.extend(merged.map(|part| part.id));
-        let is_destination =
-            operation.is_some_and(|own| own.to == node && own.kind != OperationKind::Restore);
+        let is_destination = operation
+            .is_some_and(|operation| operation.to == node && operation.kind != OperationKind::Restore);
         if !is_destination && !group.copies.iter().any(|copy| copy.node == node) {
             continue;
         }
@@ -50,15 +52,20 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
         duties.expendable.extend(recorded.filter_map(|held| expendable_up_to(view, Some(group.node), *held)));
         // From the start of a failover on, the old node cannot change a copy any more.
         let accepts = match operation {
-            Some(own) => {
-                is_destination && own.kind == OperationKind::Move && group.step() != Some(VolumeStep::Promote)
+            Some(operation) => {
+                is_destination
+                    && operation.kind == OperationKind::Move
+                    && group.step() != Some(VolumeStep::Promote)
             }
             None => true,
         };
+        if !accepts {
+            continue;
+        }
         let sending =
             group.orders().find(|order| order.to.contains(&node)).map(|order| order.volumes.clone());
         let plain = group.volumes.iter().filter(|volume| volume.directory.is_empty());
-        duties.inbound.extend(accepts.then(|| InboundVolumes {
+        duties.inbound.push(InboundVolumes {
             group: group.id,
             from: group.node,
             volumes: sending.unwrap_or_else(|| plain.map(|volume| volume.name.clone()).collect()),
@@ -68,7 +75,7 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
             } else {
                 Vec::new()
             },
-        }));
+        });
     }
     if let Some(node) = view.node(node) {
         judge_copies(view, node, &mut duties);
@@ -78,7 +85,7 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
 
 /// The copies that the node's host got before it left the swarm, until the planner has counted them for the new node.
 fn inherited_copies(view: &View, node: NodeId) -> impl Iterator<Item = VolumeGroupId> {
-    let host = move |id| view.node(id).map(|it| it.description.host_id).filter(|host| *host != 0);
+    let host = move |id| view.node(id).map(|node| node.description.host_id).filter(|host| *host != 0);
     let is_inherited =
         move |copy: &VolumeCopy| copy.node != node && host(node).is_some() && host(copy.node) == host(node);
     let parts = view.volume_groups().flat_map(|group| {
@@ -94,7 +101,8 @@ fn images(view: &View, group: &VolumeGroup, login: fn(&Service, &str) -> Content
         users.filter(|task| (task.desired, task.status.state) == (TaskState::Running, TaskState::Running));
     let needed = running.filter_map(|task| {
         let service = view.service(task.service)?;
-        let container = &view.release(service.id, version_after(view, service, task))?.spec.task.container;
+        let container =
+            &view.release(service.id, version_for_replacement(view, service, task))?.spec.task.container;
         Some(NeededImage {
             name: container.image.clone(),
             pull: container.pull,
@@ -106,11 +114,12 @@ fn images(view: &View, group: &VolumeGroup, login: fn(&Service, &str) -> Content
 
 fn bind_sources(members: &Members<'_>) -> Vec<String> {
     let containers = members.services.iter().map(|service| &service.spec.task.container);
-    let mounts = containers.flat_map(|it| it.mounts.iter().filter(|mount| !it.has_copy_of(mount)));
+    let mounts = containers
+        .flat_map(|container| container.mounts.iter().filter(|mount| !container.has_copy_of(mount)));
     let sources = mounts.filter_map(|mount| match &mount.kind {
         MountKind::Bind { source, .. } => Some(source),
-        MountKind::Volume(volume) => volume.options.get("device").filter(|_| volume.is_directory()),
-        MountKind::Tmpfs { .. } => None,
+        MountKind::Volume(volume) if volume.is_directory() => volume.options.get("device"),
+        MountKind::Volume(_) | MountKind::Tmpfs { .. } => None,
     });
     sources.filter(|source| !source.contains("{{")).cloned().collect()
 }

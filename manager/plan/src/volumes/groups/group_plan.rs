@@ -9,8 +9,8 @@ use skep_model::{
 use skep_store::View;
 
 use super::members::Members;
-use crate::new_task::derived;
-use crate::volumes::binds;
+use crate::new_task::derive_id_value;
+use crate::volumes::still_holds_data;
 
 /// A group as it will be written, and what goes with that.
 #[derive(Debug)]
@@ -42,7 +42,7 @@ impl<'v> GroupPlan<'v> {
 
     /// Whether the operator has given up the node with the data.
     pub(super) fn is_given_up(&self) -> bool {
-        self.home().is_none_or(|node| !binds(self.view, node))
+        self.home().is_none_or(|node| !still_holds_data(self.view, node))
     }
 
     /// Whether services use the volumes, and their node is to be emptied.
@@ -60,22 +60,24 @@ impl<'v> GroupPlan<'v> {
     }
 
     /// Whether a wait is not over; the planner then runs again at its end.
-    pub(super) fn waits(&mut self, since: Timestamp, length: std::time::Duration) -> bool {
-        since.wait_end(length, self.now).map(|end| self.wake(end)).is_some()
+    pub(super) fn is_waiting(&mut self, since: Timestamp, length: std::time::Duration) -> bool {
+        let Some(end) = since.wait_end(length, self.now) else { return false };
+        self.wake(end);
+        true
     }
 
     pub(super) fn new_id(&self, salt: u128) -> u64 {
-        derived(self.view, self.now, &[self.group.id.value(), salt]) as u64
+        derive_id_value(self.view, self.now, &[self.group.id.value(), salt]) as u64
     }
 
     /// The volumes that the current operation puts on its destination, or else those that copies hold.
-    pub(super) fn carried(&self) -> Vec<String> {
+    pub(super) fn carried_volumes(&self) -> Vec<String> {
         let is_carried = |volume: &&GroupVolume| match self.group.active() {
-            Some(it) if it.kind == OperationKind::Restore => {
-                it.backups.iter().any(|place| place.volume == volume.name)
+            Some(operation) if operation.kind == OperationKind::Restore => {
+                operation.backups.iter().any(|place| place.volume == volume.name)
             }
-            Some(it) if it.kind == OperationKind::Failover => {
-                self.group.copies.iter().any(|copy| copy.node == it.to && copy.has(&volume.name))
+            Some(operation) if operation.kind == OperationKind::Failover => {
+                self.group.copies.iter().any(|copy| copy.node == operation.to && copy.has(&volume.name))
             }
             _ => volume.directory.is_empty(),
         };
@@ -85,14 +87,16 @@ impl<'v> GroupPlan<'v> {
     /// The id that the current operation gives to a volume's data.
     pub(super) fn next_id(&self, volume: &GroupVolume) -> DataId {
         let has_ids = |node| self.view.node(node).is_some_and(|node| node.description.data.is_some());
-        let Some(operation) = self.group.active().filter(|it| has_ids(it.to)) else { return DataId::UNKNOWN };
+        let Some(operation) = self.group.active().filter(|operation| has_ids(operation.to)) else {
+            return DataId::UNKNOWN;
+        };
         // A volume that is restored under its old name goes on with its history.
-        let own = operation
+        let restored = operation
             .backups
             .iter()
-            .find(|it| it.volume == volume.name && it.repository == volume.repository());
+            .find(|place| place.volume == volume.name && place.repository == volume.repository());
         let new = (operation.id ^ skep_model::Volume::id_of("", 0, &volume.name).value() as u64).max(1);
-        let known = [volume.data.history, own.map_or(0, |place| place.history)]
+        let known = [volume.data.history, restored.map_or(0, |place| place.history)]
             .into_iter()
             .find(|history| *history != 0);
         DataId {
@@ -111,9 +115,12 @@ impl<'v> GroupPlan<'v> {
             directory: volume.directory.clone(),
             target: String::new(),
         };
-        let volumes = self.carried();
-        let named =
-            self.group.volumes.iter().filter(|it| step == VolumeStep::Backup || volumes.contains(&it.name));
+        let volumes = self.carried_volumes();
+        let named = self
+            .group
+            .volumes
+            .iter()
+            .filter(|volume| step == VolumeStep::Backup || volumes.contains(&volume.name));
         VolumeOrder {
             data: named.map(bound).collect(),
             id: self.new_id(node.value() ^ step as u128),
@@ -122,13 +129,13 @@ impl<'v> GroupPlan<'v> {
             node,
             since: self.now,
             volumes,
-            to: operation.map(|own| own.to).into_iter().collect(),
-            backups: operation.map(|own| own.backups.clone()).unwrap_or_default(),
+            to: operation.map(|operation| operation.to).into_iter().collect(),
+            backups: operation.map(|operation| operation.backups.clone()).unwrap_or_default(),
             before: Vec::new(),
             freeze_limit: self.members.policy().freeze_limit,
-            operation: operation.map_or(0, |own| own.id),
-            data_at: operation.map_or(Timestamp::NEVER, |own| own.data_at),
-            suffix: operation.map(|own| own.suffix()).unwrap_or_default(),
+            operation: operation.map_or(0, |operation| operation.id),
+            data_at: operation.map_or(Timestamp::NEVER, |operation| operation.data_at),
+            suffix: operation.map(|operation| operation.suffix()).unwrap_or_default(),
             report: OrderReport::default(),
             is_extra: false,
         }

@@ -35,30 +35,31 @@ pub struct Protection {
 
 /// The state of one volume of a group.
 pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &GroupVolume) -> Protection {
-    let own = GroupPlan::new(view, now, group.clone());
-    let (policy, backup) = (own.members.policy(), own.members.backup(&volume.name));
-    let backup_due_at = backup.and_then(|backup| own.scheduled(volume, backup)).unwrap_or_default();
+    let plan = GroupPlan::new(view, now, group.clone());
+    let policy = plan.members.policy();
+    let backup = plan.members.backup(&volume.name);
+    let backup_due_at = backup.and_then(|backup| plan.scheduled(volume, backup)).unwrap_or_default();
     let about =
         |topic: &str, finding: Finding| finding.about(format!("{topic}-{}", volume.slot)).on([group.node]);
     let copies = group.copies.iter().map(|copy| copy.node);
     let problems = [
-        own.stuck(&volume.name).map(|it| about("placement", it)),
-        own.backup_problem(volume, backup_due_at).map(|it| about("backup", it)),
-        own.conflict_problem(&volume.name).map(|it| about("conflict", it)),
-        own.copy_problem(&volume.name).map(|it| about("copies", it).on(copies)),
-        own.behind_problem(&volume.name).map(|it| about("behind", it)),
-        own.period_problem(&volume.name).map(|it| about("period", it)),
-        own.freeze_problem(&volume.name).map(|it| about("freeze", it)),
-        own.room_problem(&volume.name).map(|it| about("room", it)),
+        plan.stuck(&volume.name).map(|finding| about("placement", finding)),
+        plan.backup_problem(volume, backup_due_at).map(|finding| about("backup", finding)),
+        plan.conflict_problem(&volume.name).map(|finding| about("conflict", finding)),
+        plan.copy_problem(&volume.name).map(|finding| about("copies", finding).on(copies)),
+        plan.behind_problem(&volume.name).map(|finding| about("behind", finding)),
+        plan.period_problem(&volume.name).map(|finding| about("period", finding)),
+        plan.freeze_problem(&volume.name).map(|finding| about("freeze", finding)),
+        plan.room_problem(&volume.name).map(|finding| about("room", finding)),
     ];
-    let leftovers = own.leftover_problems(&volume.name).map(|it| about("outdated", it));
+    let leftovers = plan.leftover_problems(&volume.name).map(|finding| about("outdated", finding));
     let problems = problems.into_iter().flatten().chain(leftovers);
     Protection {
         schedule: backup.map(|backup| backup.schedule().to_string()).unwrap_or_default(),
         backed_up_at: if is_saved(view, volume) { volume.backup.succeeded_at } else { Timestamp::NEVER },
         backup_due_at,
         copies_wanted: policy.copies,
-        copy_period: own.copy_period(),
+        copy_period: plan.copy_period(),
         auto_failover: policy.auto_failover,
         problems: problems.map(|finding| finding.at(&volume.name)).collect(),
     }
@@ -67,7 +68,8 @@ pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &Gro
 /// What an operation is doing, or how it has ended.
 pub fn describe_operation(view: &View, group: &VolumeGroup, operation: &VolumeOperation) -> String {
     let to = view.node(operation.to).map_or("a removed node", |node| &node.description.hostname);
-    let (from, age) = (&operation.from, rounded(operation.started_at.since(operation.data_at)));
+    let from = &operation.from;
+    let age = rounded(operation.started_at.since(operation.data_at));
     let awaits_lease = || {
         let is_leased =
             |task: &&Arc<skep_model::Task>| view.task_spec(task).is_some_and(|spec| spec.is_leased());
@@ -143,7 +145,8 @@ impl GroupPlan<'_> {
     /// What managers should do by themselves, and cannot.
     fn stuck(&self, name: &str) -> Option<Finding> {
         let last = self.group.operation.as_ref().filter(|last| last.automatic && !last.error.is_empty());
-        let (error, host) = (last.map(|last| last.error.clone()), &self.group.hostname);
+        let error = last.map(|last| last.error.clone());
+        let host = &self.group.hostname;
         let (title, cause, fix) = if self.group.active().is_some() || self.members.services.is_empty() {
             return None;
         } else if let Some(old) =
@@ -159,18 +162,20 @@ impl GroupPlan<'_> {
             let cause = if self.group.draining {
                 error?
             } else {
-                self.unmovable().unwrap_or_else(|| self.nowhere(name))
+                self.why_unmovable().unwrap_or_else(|| self.why_no_destination(name))
             };
             let fix = format!("fix the cause, or run \"skep node update --availability active {host}\"");
             (format!("volume {name} cannot leave the drained node {host}"), cause, fix)
         } else if self.needs_recovery() {
             let copies: Vec<_> =
-                self.group.whole_copies().filter(|it| self.view.node(it.node).is_some()).collect();
-            let cause = match copies.first().filter(|_| self.newest_copy().is_none()) {
-                Some(copy) => {
+                self.group.whole_copies().filter(|copy| self.view.node(copy.node).is_some()).collect();
+            let cause = match copies.first() {
+                Some(copy) if self.newest_copy().is_none() => {
                     format!("its copy is on {}, which cannot run the task", self.hostname(copy.node))
                 }
-                None => error.or_else(|| self.destinations().is_empty().then(|| self.nowhere(name)))?,
+                _ => {
+                    error.or_else(|| self.destinations().is_empty().then(|| self.why_no_destination(name)))?
+                }
             };
             let fix = format!(
                 "fix the cause, run \"skep volume restore {name}\", or start empty with \"skep volume rm --force --node {host} {name}\""
@@ -184,7 +189,9 @@ impl GroupPlan<'_> {
     }
 
     fn backup_problem(&self, volume: &GroupVolume, due_at: Timestamp) -> Option<Finding> {
-        let (name, state, policy) = (&volume.name, &volume.backup, self.members.backup(&volume.name)?);
+        let name = &volume.name;
+        let state = &volume.backup;
+        let policy = self.members.backup(&volume.name)?;
         let last = match state.succeeded_at {
             Timestamp::NEVER => "it has never been backed up".to_owned(),
             _ if !is_saved(self.view, volume) => {
@@ -221,7 +228,8 @@ impl GroupPlan<'_> {
 
     fn conflict_problem(&self, name: &str) -> Option<Finding> {
         let (chosen, ignored) = self.members.conflicting_backups(name)?;
-        let (chosen, ignored) = (&chosen.spec.name, &ignored.spec.name);
+        let chosen = &chosen.spec.name;
+        let ignored = &ignored.spec.name;
         let finding = Finding::warning(
             Check::Services,
             format!("the backup settings of {ignored} do not apply to volume {name}"),
@@ -233,9 +241,13 @@ impl GroupPlan<'_> {
 
     fn behind_problem(&self, name: &str) -> Option<Finding> {
         let ahead = copies_ahead(self.view, &self.group, name).into_iter();
-        let copy = ahead.max_by_key(|copy| copy.taken_at).filter(|_| self.group.active().is_none())?;
-        let (host, holder, age) =
-            (&self.group.hostname, self.hostname(copy.node), rounded(self.now.since(copy.taken_at)));
+        let copy = ahead.max_by_key(|copy| copy.taken_at)?;
+        if self.group.active().is_some() {
+            return None;
+        }
+        let host = &self.group.hostname;
+        let holder = self.hostname(copy.node);
+        let age = rounded(self.now.since(copy.taken_at));
         let finding = Finding::fault(Check::Services, format!("volume {name} is behind its copy on {holder}, so no new task starts on it"))
             .cause(format!("the copy is {age} old, and has writes that {host} lacks: was its disk rolled back?"))
             .fix(format!(
@@ -246,8 +258,8 @@ impl GroupPlan<'_> {
 
     fn copy_problem(&self, name: &str) -> Option<Finding> {
         let policy = self.members.policy();
-        if let Some(own) =
-            self.used().find(|own| own.name == name && !own.directory.is_empty() && policy.copies > 0)
+        if let Some(volume) = self.used().find(|volume| volume.name == name && !volume.directory.is_empty())
+            && policy.copies > 0
         {
             let finding = Finding::warning(
                 Check::Services,
@@ -255,12 +267,13 @@ impl GroupPlan<'_> {
             );
             return Some(
                 finding
-                    .cause(format!("it is the directory {}", own.directory))
+                    .cause(format!("it is the directory {}", volume.directory))
                     .fix("use a named volume in its place")
                     .advice(),
             );
         }
-        let (wanted, limit) = (policy.copies as usize, self.copy_period().saturating_mul(2) + COPY_GRACE);
+        let wanted = policy.copies as usize;
+        let limit = self.copy_period().saturating_mul(2) + COPY_GRACE;
         let is_fresh = |copy: &&skep_model::VolumeCopy| {
             self.now.since(copy.taken_at) <= limit && self.is_there(copy.node)
         };
@@ -294,7 +307,7 @@ impl GroupPlan<'_> {
 
     fn leftover_problems<'a>(&'a self, name: &'a str) -> impl Iterator<Item = Finding> + 'a {
         let failed = self.group.leftovers.iter().filter(|order| !order.report.error.is_empty());
-        failed.filter(move |order| order.volumes.iter().any(|own| own == name)).map(move |order| {
+        failed.filter(move |order| order.volumes.iter().any(|volume| volume == name)).map(move |order| {
             let title = format!("{} still has an outdated volume {name}", self.hostname(order.node));
             let fix = "fix the cause; the node then renames the volume";
             Finding::warning(Check::Services, title).cause(&order.report.error).fix(fix)

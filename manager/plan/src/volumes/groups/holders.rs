@@ -9,7 +9,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::members::{Members, has_running_task};
-use crate::volumes::binds;
+use crate::volumes::still_holds_data;
 
 /// Corrects the records of a node's copies. It belongs in the write that makes the node ready, so that no planner sees one without the other.
 pub fn reported_copies(view: &View, node: &Node) -> Vec<Change> {
@@ -64,7 +64,7 @@ fn has_successor(node: &Node, group: &VolumeGroup) -> bool {
     group
         .volumes
         .iter()
-        .any(|volume| node.volume(&volume.name).is_some_and(|it| it.id.supersedes(volume.data)))
+        .any(|volume| node.volume(&volume.name).is_some_and(|reported| reported.id.supersedes(volume.data)))
 }
 
 /// After a failover has failed: its destination may have reported meanwhile that it has no copy, which did not count then.
@@ -106,9 +106,9 @@ fn correct(record: &mut VolumeCopy, held: Option<&HeldCopy>, volumes: &[GroupVol
     if held.taken_at == Timestamp::NEVER {
         return;
     }
-    let lacking = volumes
-        .iter()
-        .filter(|volume| !held.generations.iter().any(|it| it.data.is_or_supersedes(volume.data)));
+    let lacking = volumes.iter().filter(|volume| {
+        !held.generations.iter().any(|generation| generation.data.is_or_supersedes(volume.data))
+    });
     record.lacks = lacking.map(|volume| volume.name.clone()).collect();
     record.taken_at = held.taken_at;
     record.generations.clone_from(&held.generations);
@@ -117,7 +117,8 @@ fn correct(record: &mut VolumeCopy, held: Option<&HeldCopy>, volumes: &[GroupVol
 /// The copies that have writes which the volume lacks, because its disk was rolled back.
 pub(super) fn copies_ahead<'g>(view: &View, group: &'g VolumeGroup, name: &'g str) -> Vec<&'g VolumeCopy> {
     let home = view.node(group.node).filter(|home| home.status.state == NodeState::Ready);
-    let Some(volume) = home.and_then(|home| home.volume(name)).filter(|it| !it.lineage.runs.is_empty())
+    let Some(volume) =
+        home.and_then(|home| home.volume(name)).filter(|volume| !volume.lineage.runs.is_empty())
     else {
         return Vec::new();
     };
@@ -127,7 +128,8 @@ pub(super) fn copies_ahead<'g>(view: &View, group: &'g VolumeGroup, name: &'g st
             && !volume.lineage.includes(*held)
             && !is_overruled(group, *held)
     };
-    let counts = |copy: &&VolumeCopy| view.node(copy.node).is_some_and(|holder| binds(view, holder));
+    let counts =
+        |copy: &&VolumeCopy| view.node(copy.node).is_some_and(|holder| still_holds_data(view, holder));
     group.copies_of(name).filter(|copy| copy.generations.iter().any(is_ahead)).filter(counts).collect()
 }
 
@@ -145,19 +147,22 @@ pub(super) fn behind_copy(view: &View, group: &VolumeGroup) -> Option<TaskError>
 
 /// Why the group's volumes must not be saved. Outdated data must not become the newest backup, unless a task goes on with it.
 pub(super) fn unfit_for_backup(view: &View, group: &VolumeGroup) -> Option<TaskError> {
-    behind_copy(view, group).filter(|_| !has_running_task(view, group))
+    let reason = behind_copy(view, group)?;
+    if has_running_task(view, group) { None } else { Some(reason) }
 }
 
 /// Why no task may start on the group's volumes: a copy is newer, or may be.
 pub(crate) fn newer_copy(view: &View, group: &VolumeGroup) -> Option<TaskError> {
-    behind_copy(view, group).or_else(|| {
-        let holder =
-            group.copies.iter().filter_map(|copy| view.node(copy.node)).find(|node| is_awaited(node))?;
-        // A single manager may have been restored, or rolled back with the volumes, so its records prove nothing.
-        let has_one_manager = view.managers().count() == 1;
-        let volume = group.volumes.first().filter(|_| has_one_manager)?.name.clone();
-        Some(TaskError::WaitingForCopyHolder { volume, holder: holder.description.hostname.clone() })
-    })
+    if let Some(reason) = behind_copy(view, group) {
+        return Some(reason);
+    }
+    let holder = group.copies.iter().filter_map(|copy| view.node(copy.node)).find(|node| is_awaited(node))?;
+    // A single manager may have been restored, or rolled back with the volumes, so its records prove nothing.
+    if view.managers().count() != 1 {
+        return None;
+    }
+    let volume = group.volumes.first()?.name.clone();
+    Some(TaskError::WaitingForCopyHolder { volume, holder: holder.description.hostname.clone() })
 }
 
 /// Whether the node has yet to tell this leader what it has. It is down soon if it does not.
@@ -188,14 +193,18 @@ fn may_have(view: &View, node: &Node, held: Generation) -> bool {
     let volumes = node.description.data.iter().flat_map(|data| &data.volumes);
     let mut related = volumes.filter(|volume| volume.id.history == held.data.history);
     let is_away = node.status.state != NodeState::Ready;
-    is_awaited(node) || (binds(view, node) && related.any(|volume| is_away || volume.lineage.runs.is_empty()))
+    is_awaited(node)
+        || (still_holds_data(view, node) && related.any(|volume| is_away || volume.lineage.runs.is_empty()))
 }
 
 /// How much of the snapshot's run lives on in some volume, or was removed by a user. None if the snapshot itself is not part of that.
 /// `home` is the node that most likely has it.
 pub(super) fn expendable_up_to(view: &View, home: Option<NodeId>, held: Generation) -> Option<Generation> {
     let on_node = |node: &Arc<Node>| {
-        let data = node.description.data.as_ref().filter(|_| node.status.state == NodeState::Ready)?;
+        if node.status.state != NodeState::Ready {
+            return None;
+        }
+        let data = node.description.data.as_ref()?;
         if !held.is_known() {
             let is_removed = data.removed.iter().any(|removed| removed.is_or_supersedes(held.data));
             return (is_removed || data.volumes.iter().any(|volume| volume.id == held.data)).then_some(held);

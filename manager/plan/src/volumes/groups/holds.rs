@@ -15,7 +15,9 @@ pub(crate) struct Holds(BTreeMap<NodeId, BTreeMap<String, TaskError>>);
 impl Holds {
     pub(crate) fn of(view: &View) -> Self {
         let mut holds = Self::default();
-        view.volume_groups().for_each(|group| holds.add(view, group));
+        for group in view.volume_groups() {
+            holds.add(view, group);
+        }
         holds
     }
 
@@ -52,8 +54,9 @@ impl Holds {
 
 /// Whether the task runs on although its node is drained, until its volumes are ready to move.
 pub(crate) fn stays_for_move(view: &View, task: &Task, node: NodeId) -> bool {
-    let is_moving =
-        |name: &String| view.group_of(node, name).is_some_and(|it| it.draining || it.active().is_some());
+    let is_moving = |name: &String| {
+        view.group_of(node, name).is_some_and(|group| group.draining || group.active().is_some())
+    };
     task.status.state == skep_model::TaskState::Running
         && view.node(node).is_some_and(|node| is_being_drained(node))
         && Slot::names_of(view, task).iter().any(is_moving)

@@ -25,23 +25,26 @@ impl GroupPlan<'_> {
         self.group.leftovers.push(order);
     }
 
+    /// Orders each node with outdated volumes to set them aside, once no task uses them. Forgets the orders that are done,
+    /// whose node is gone, or whose volumes belong to a slot again.
     pub(super) fn tend_leftovers(&mut self) {
         let view = self.view;
         for mut order in std::mem::take(&mut self.group.leftovers) {
             order.node = present_node(view, order.node).map_or(order.node, |node| node.id);
             let is_used = |name: &String| {
-                view.volumes_named(name, Some(order.node)).any(|it| user_of(view, it).is_some())
+                view.volumes_named(name, Some(order.node)).any(|record| user_of(view, record).is_some())
             };
             let is_done = order.report.done && order.report.error.is_empty();
-            let Some(node) = view.node(order.node).filter(|_| !is_done && !order.volumes.iter().any(is_used))
-            else {
+            let Some(node) = view.node(order.node) else { continue };
+            if is_done || order.volumes.iter().any(is_used) {
                 continue;
-            };
+            }
             let is_due =
-                order.step == VolumeStep::Stop || (order.report.done && !self.waits(order.since, RETRY));
+                order.step == VolumeStep::Stop || (order.report.done && !self.is_waiting(order.since, RETRY));
             if is_due && node.may_be_there() && tasks_using(view, order.node, &order.volumes).is_empty() {
-                (order.id, order.step, order.since) =
-                    (self.new_id(order.id.into()), VolumeStep::SetAside, self.now);
+                order.id = self.new_id(order.id.into());
+                order.step = VolumeStep::SetAside;
+                order.since = self.now;
                 order.report.done = false;
             }
             self.group.leftovers.push(order);

@@ -49,9 +49,10 @@ impl<'v> Members<'v> {
             for record in view.volumes_named(&name, Some(node)) {
                 let Some(service) = user_of(view, record) else { continue };
                 for other in Slot::of_service(view, service, record.slot).records() {
-                    match other.node == node {
-                        true => open.push(other.name.clone()),
-                        false => _ = members.elsewhere.insert(other.node),
+                    if other.node == node {
+                        open.push(other.name.clone());
+                    } else {
+                        members.elsewhere.insert(other.node);
                     }
                 }
                 members.used.insert(name.clone());
@@ -81,8 +82,9 @@ impl<'v> Members<'v> {
         self.policy().copies == 0
             && self.services.iter().any(|service| {
                 let mut before = service.previous_spec.iter().flat_map(|spec| &spec.volume_policies);
-                before.any(|it| {
-                    it.copies > 0 && service.spec.named_volumes().any(|own| own.1.name == it.volume)
+                before.any(|policy| {
+                    policy.copies > 0
+                        && service.spec.named_volumes().any(|(_, volume)| volume.name == policy.volume)
                 })
             })
     }
@@ -155,8 +157,12 @@ pub(super) fn policies_of<'v>(
     service: &'v Service,
     record: &Volume,
 ) -> impl Iterator<Item = &'v VolumePolicy> {
-    let own = service.spec.volume_policy(service.id, record.slot, &record.name);
-    own.into_iter().chain(service.spec.policy_for_all_data().filter(|_| !is_single_file(view, record)))
+    let of_volume = service.spec.volume_policy(service.id, record.slot, &record.name);
+    let of_service = match service.spec.policy_for_all_data() {
+        Some(policy) if !is_single_file(view, record) => Some(policy),
+        _ => None,
+    };
+    of_volume.into_iter().chain(of_service)
 }
 
 /// Whether the record stands for a file of the host. Only directories can be backed up.

@@ -9,7 +9,7 @@ use super::group_plan::GroupPlan;
 use super::members::tasks_using;
 use crate::new_task::dismiss;
 use crate::replacement::evict;
-use crate::runs::has_begun;
+use crate::runs::is_job_under_way;
 
 impl GroupPlan<'_> {
     /// Goes on with the current operation as far as the reports allow.
@@ -20,7 +20,8 @@ impl GroupPlan<'_> {
         if let Some(error) = self.obstacle(&operation, &order) {
             return self.give_up(&operation, &order, error);
         }
-        let (home, report) = (self.group.node, &order.report);
+        let home = self.group.node;
+        let report = &order.report;
         let next = match (order.step, operation.kind) {
             (VolumeStep::Stop, _) if !self.stop_tasks(&operation) => return,
             (VolumeStep::Stop, OperationKind::Move) => self.order(VolumeStep::Send, home),
@@ -31,15 +32,18 @@ impl GroupPlan<'_> {
             (VolumeStep::Send, _) => self.order(VolumeStep::Promote, operation.to),
             _ => return self.complete(&operation),
         };
-        if let Some(own) = self.group.operation.as_mut().filter(|_| order.step == VolumeStep::Download) {
-            own.data_at = report.data_at;
+        if order.step == VolumeStep::Download
+            && let Some(stored) = &mut self.group.operation
+        {
+            stored.data_at = report.data_at;
         }
         self.group.order = Some(next);
     }
 
     /// Why the operation cannot go on.
     fn obstacle(&self, operation: &VolumeOperation, order: &VolumeOrder) -> Option<String> {
-        let (home, to) = (self.group.node, operation.to);
+        let home = self.group.node;
+        let to = operation.to;
         let error = order.report.error_of(&to.to_string());
         if !error.is_empty() {
             return Some(error.to_owned());
@@ -49,11 +53,12 @@ impl GroupPlan<'_> {
         if !self.is_there(to) {
             // That node may now have the only data there is, so wait for it while nothing else is possible.
             let has_no_other = to == home || (!self.is_there(home) && self.newest_copy().is_none());
-            let is_left = self.view.node(to).is_some_and(|node| crate::volumes::binds(self.view, node));
+            let is_left =
+                self.view.node(to).is_some_and(|node| crate::volumes::still_holds_data(self.view, node));
             return if is_placing && has_no_other && is_left { None } else { down(to) };
         }
         let has_returned =
-            self.home().is_some_and(|it| it.may_be_there() && it.status.since >= operation.started_at);
+            self.home().is_some_and(|home| home.may_be_there() && home.status.since >= operation.started_at);
         match operation.kind {
             OperationKind::Move if !self.is_there(home) && !is_placing && !self.has_sent(order) => down(home),
             OperationKind::Move
@@ -63,7 +68,7 @@ impl GroupPlan<'_> {
             }
             OperationKind::Move if matches!(order.step, VolumeStep::Presend | VolumeStep::Stop) => {
                 let is_new = |name: &&String| {
-                    self.group.volume(name).is_none() && self.home().is_some_and(|it| it.has_volume(name))
+                    self.group.volume(name).is_none() && self.home().is_some_and(|home| home.has_volume(name))
                 };
                 self.members
                     .used
@@ -84,25 +89,25 @@ impl GroupPlan<'_> {
 
     /// Replaces the tasks that use the volumes; their successors wait. Returns whether none is left that could write.
     fn stop_tasks(&mut self, operation: &VolumeOperation) -> bool {
-        let (view, now) = (self.view, self.now);
+        let view = self.view;
+        let now = self.now;
         if self.running_job().is_some() {
             return false;
         }
         let mut users = tasks_using(view, self.group.node, &self.stopped());
         users.sort_by_key(|task| std::cmp::Reverse((task.meta.created_at, task.id)));
-        let (mut slots, why) =
-            (BTreeSet::new(), StopReason::VolumeOperation { operation: operation.kind.to_string() });
+        let mut slots = BTreeSet::new();
+        let why = StopReason::VolumeOperation { operation: operation.kind.to_string() };
         // The planners of jobs decide what becomes of a run on a lost node.
         for task in users.iter().filter(|task| task.desired < TaskState::Complete) {
             let is_other =
                 |other: &&Arc<Task>| other.is_given() && !users.iter().any(|user| user.id == other.id);
             let has_successor = view.wanted_in_slot(task.service, task.slot).find(is_other).is_some();
-            match view
-                .service(task.service)
-                .filter(|_| !has_successor && slots.insert((task.service, task.slot)))
-            {
-                Some(service) => self.changes.extend(evict(view, now, service, task, &why)),
-                None => self.changes.extend(dismiss(task, TaskState::Shutdown, now, &why)),
+            match view.service(task.service) {
+                Some(service) if !has_successor && slots.insert((task.service, task.slot)) => {
+                    self.changes.extend(evict(view, now, service, task, &why))
+                }
+                _ => self.changes.extend(dismiss(task, TaskState::Shutdown, now, &why)),
             }
         }
         match self.home() {
@@ -119,15 +124,16 @@ impl GroupPlan<'_> {
     /// The name of a job or step that works on the volumes. To stop it would leave its work half done, or have it done twice.
     pub(super) fn running_job(&self) -> Option<&str> {
         let users = tasks_using(self.view, self.group.node, &self.stopped());
-        let job =
-            users.into_iter().find(|task| has_begun(self.view, task) && self.is_there(self.group.node))?;
+        let job = users
+            .into_iter()
+            .find(|task| is_job_under_way(self.view, task) && self.is_there(self.group.node))?;
         Some(&self.view.task_spec(job)?.name)
     }
 
     /// The volumes whose tasks the current operation stops.
     fn stopped(&self) -> Vec<String> {
-        if self.group.active().is_some_and(|it| it.to == self.group.node) {
-            self.carried()
+        if self.group.active().is_some_and(|operation| operation.to == self.group.node) {
+            self.carried_volumes()
         } else {
             self.group.names()
         }
@@ -138,7 +144,7 @@ impl GroupPlan<'_> {
         {
             // A node that did not answer may have used up its copy, and have volumes that must not be taken for the data.
             if order.report.error.is_empty() {
-                self.leave_behind(operation.to, self.carried());
+                self.leave_behind(operation.to, self.carried_volumes());
                 self.group.copies.retain(|copy| copy.node != operation.to);
             }
         }
@@ -146,7 +152,8 @@ impl GroupPlan<'_> {
     }
 
     pub(super) fn end_operation(&mut self, error: String) {
-        if let Some(failover) = self.group.active().filter(|it| it.kind == OperationKind::Failover)
+        if let Some(failover) =
+            self.group.active().filter(|operation| operation.kind == OperationKind::Failover)
             && !error.is_empty()
         {
             let holder = failover.to;
@@ -154,7 +161,8 @@ impl GroupPlan<'_> {
         }
         self.group.order = None;
         if let Some(operation) = &mut self.group.operation {
-            (operation.ended_at, operation.error) = (self.now, error);
+            operation.ended_at = self.now;
+            operation.error = error;
         }
     }
 }

@@ -10,16 +10,16 @@ use skep_store::{Scratch, View};
 use super::automatic::is_being_drained;
 use super::group_plan::GroupPlan;
 use super::members::{Members, policies_of};
-use crate::new_task::derived;
+use crate::new_task::derive_id_value;
 use crate::reconciler::{Plan, Reconciler};
-use crate::volumes::{binds, user_of};
+use crate::volumes::{still_holds_data, user_of};
 
 /// How long the result of an operation is kept for a group that is not needed otherwise.
 const RESULT_KEPT: Duration = Duration::from_secs(3600);
 /// How long a volume is listed that a restore has failed to make.
 const FAILURE_SHOWN: Duration = Duration::from_secs(30);
 
-/// See the module.
+/// Gives each group of volumes its next order: a copy, a backup, or the next step of a move, failover or restore.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct VolumeGroups;
 
@@ -49,7 +49,9 @@ impl Reconciler for VolumeGroups {
         let mut scratch = Scratch::new(view.clone());
         for id in view.volume_groups().map(|group| group.id) {
             let group = scratch.view().volume_group(id).map(|group| VolumeGroup::clone(group));
-            group.into_iter().for_each(|group| reconcile(&mut scratch, now, group, &mut plan));
+            if let Some(group) = group {
+                reconcile(&mut scratch, now, group, &mut plan);
+            }
         }
         for record in view.volumes().filter(|record| needs_group(view, record)) {
             if scratch.view().slot_volume(&record.service, record.slot, &record.name) == Some(record)
@@ -65,13 +67,20 @@ impl Reconciler for VolumeGroups {
 
 fn reconcile(scratch: &mut Scratch, now: Timestamp, group: VolumeGroup, plan: &mut Plan) {
     let view = scratch.view();
-    let mut own = GroupPlan::new(&view, now, group);
-    let is_kept = own.reconcile();
-    own.wake_at.into_iter().for_each(|moment| plan.wake(moment));
-    let removal =
-        Change::Remove { key: ObjectKey::VolumeGroup(own.group.id), version: own.group.meta.version };
-    let changes =
-        if is_kept { own.into_changes() } else { own.changes.into_iter().chain([removal]).collect() };
+    let mut group_plan = GroupPlan::new(&view, now, group);
+    let is_kept = group_plan.reconcile();
+    if let Some(moment) = group_plan.wake_at {
+        plan.wake(moment);
+    }
+    let removal = Change::Remove {
+        key: ObjectKey::VolumeGroup(group_plan.group.id),
+        version: group_plan.group.meta.version,
+    };
+    let changes = if is_kept {
+        group_plan.into_changes()
+    } else {
+        group_plan.changes.into_iter().chain([removal]).collect()
+    };
     if !changes.is_empty() {
         scratch.apply(changes.clone());
         plan.group(changes);
@@ -94,7 +103,7 @@ fn needs_group(view: &View, record: &Volume) -> bool {
 /// Whether the volume has a copy or a backup, which would outlast its node.
 pub(crate) fn is_recoverable(view: &View, group: &VolumeGroup, volume: &GroupVolume) -> bool {
     let mut holders = group.copies_of(&volume.name).filter_map(|copy| view.node(copy.node));
-    is_restorable(view, volume) || holders.any(|node| binds(view, node))
+    is_restorable(view, volume) || holders.any(|node| still_holds_data(view, node))
 }
 
 pub(super) fn is_saved(view: &View, volume: &GroupVolume) -> bool {
@@ -109,15 +118,16 @@ pub(super) fn is_restorable(view: &View, volume: &GroupVolume) -> bool {
 /// The entry for the data that slots are bound to, or else for what the node has under this name.
 pub(super) fn group_volume(view: &View, node: NodeId, name: String, slot: u32) -> GroupVolume {
     let bound = view.volumes_named(&name, Some(node)).find(|record| record.data.is_known());
-    let reported = || view.node(node)?.volume(&name).map(|it| (it.id, it.directory.clone()));
+    let reported = || view.node(node)?.volume(&name).map(|volume| (volume.id, volume.directory.clone()));
     let (data, directory) =
-        bound.map(|it| (it.data, it.directory.clone())).or_else(reported).unwrap_or_default();
+        bound.map(|record| (record.data, record.directory.clone())).or_else(reported).unwrap_or_default();
     GroupVolume { name, slot, data, directory, ..GroupVolume::default() }
 }
 
 /// A group with this volume and those that are mounted together with it.
 pub(super) fn new_group(view: &View, now: Timestamp, node: NodeId, volume: &str) -> VolumeGroup {
-    let id = VolumeGroupId::new(derived(view, now, &[node.value(), Volume::id_of("", 0, volume).value()]));
+    let id =
+        VolumeGroupId::new(derive_id_value(view, now, &[node.value(), Volume::id_of("", 0, volume).value()]));
     let home = view.node(node);
     let recorded = || Some(view.volumes_named(volume, Some(node)).next()?.hostname.clone());
     let hostname = home.map(|home| home.description.hostname.clone()).or_else(recorded).unwrap_or_default();
@@ -141,11 +151,16 @@ impl GroupPlan<'_> {
             return true;
         }
         // A restore that has failed may leave no volume, and its user must still be told why.
-        let failed_at = self.group.operation.as_ref().filter(|it| !it.error.is_empty()).map(|it| it.ended_at);
+        let failed_at = self
+            .group
+            .operation
+            .as_ref()
+            .filter(|operation| !operation.error.is_empty())
+            .map(|operation| operation.ended_at);
         let is_unmade = self.home().is_some_and(|home| {
-            !self.group.volumes.iter().any(|it| it.data.is_known() || home.has_volume(&it.name))
+            !self.group.volumes.iter().any(|volume| volume.data.is_known() || home.has_volume(&volume.name))
         });
-        if is_unmade && failed_at.is_some_and(|at| self.waits(at, FAILURE_SHOWN)) {
+        if is_unmade && failed_at.is_some_and(|at| self.is_waiting(at, FAILURE_SHOWN)) {
             return true;
         }
         self.regroup();
@@ -161,9 +176,11 @@ impl GroupPlan<'_> {
         let is_saved = group.volumes.iter().any(|volume| volume.backup != Default::default());
         let is_drained = self.is_drained();
         // A node that was given up may come back with its copy.
-        let has_copy =
-            |it: &GroupVolume| group.copies_of(&it.name).any(|copy| self.view.node(copy.node).is_some());
-        let is_recoverable = group.volumes.iter().any(|it| has_copy(it) || self::is_saved(self.view, it));
+        let has_copy = |volume: &GroupVolume| {
+            group.copies_of(&volume.name).any(|copy| self.view.node(copy.node).is_some())
+        };
+        let is_recoverable =
+            group.volumes.iter().any(|volume| has_copy(volume) || self::is_saved(self.view, volume));
         let is_busy = group.orders().next().is_some();
         let ended_at = group.operation.as_ref().map(|operation| operation.ended_at);
         is_busy
@@ -171,6 +188,6 @@ impl GroupPlan<'_> {
             || is_recoverable
             || self.members.has_policy()
             || (is_saved && self.home().is_some())
-            || ended_at.is_some_and(|at| self.waits(at, RESULT_KEPT))
+            || ended_at.is_some_and(|at| self.is_waiting(at, RESULT_KEPT))
     }
 }

@@ -10,7 +10,7 @@ use skep_model::{
 use super::group_plan::GroupPlan;
 use super::holders::add_unlisted_copies;
 use super::members::Members;
-use crate::new_task::derived;
+use crate::new_task::derive_id_value;
 use crate::volumes::fit_together;
 use crate::volumes::locator::{LastSeen, VolumeLocator, present_node};
 
@@ -36,7 +36,7 @@ impl GroupPlan<'_> {
             // Each part fails over to its own copies.
             _ => {
                 while let Some(MergedGroup { id, volumes, copies }) = self.group.merged.pop() {
-                    let part = self.part(&volumes);
+                    let part = self.split_off(&volumes);
                     self.store(VolumeGroup { id, copies, ..part });
                 }
             }
@@ -48,8 +48,8 @@ impl GroupPlan<'_> {
     }
 
     /// Takes these volumes out, as a new group without copies.
-    pub(super) fn part(&mut self, names: &[String]) -> VolumeGroup {
-        let id = VolumeGroupId::new(derived(self.view, self.now, &[self.group.id.value()]));
+    pub(super) fn split_off(&mut self, names: &[String]) -> VolumeGroup {
+        let id = VolumeGroupId::new(derive_id_value(self.view, self.now, &[self.group.id.value()]));
         let volumes = self.group.volumes.extract_if(.., |volume| names.contains(&volume.name)).collect();
         self.find_members();
         VolumeGroup {
@@ -74,42 +74,48 @@ impl GroupPlan<'_> {
         }
     }
 
+    /// Updates the group's node, and the names and ids of its volumes, from what nodes report. Drops the volumes that were
+    /// removed.
     fn follow_data(&mut self) {
-        let (node, hostname) = (self.group.node, self.group.hostname.clone());
-        for mut own in std::mem::take(&mut self.group.volumes) {
-            match (LastSeen {
+        let node = self.group.node;
+        let hostname = self.group.hostname.clone();
+        for mut member in std::mem::take(&mut self.group.volumes) {
+            let seen = LastSeen {
                 node,
                 hostname: &hostname,
-                name: &own.name,
-                id: own.data,
+                name: &member.name,
+                id: member.data,
                 since: Timestamp::NEVER,
-            })
-            .whereabouts(self.view)
-            {
+            };
+            match seen.whereabouts(self.view) {
                 VolumeLocator::AsBefore => {}
                 VolumeLocator::Removed => continue,
-                VolumeLocator::On(home, None) if is_gone(home, &own) => continue,
+                VolumeLocator::On(home, None) if is_gone(home, &member) => continue,
                 VolumeLocator::On(home, found) => {
                     if home.id != node {
-                        (self.group.node, self.group.hostname) = (home.id, home.description.hostname.clone());
+                        self.group.node = home.id;
+                        self.group.hostname = home.description.hostname.clone();
                     }
                     if let Some(found) = found {
-                        if found.id.supersedes(own.data) && home.id == node {
-                            self.group.outdate_copies_of(&own.name);
+                        if found.id.supersedes(member.data) && home.id == node {
+                            self.group.outdate_copies_of(&member.name);
                         }
-                        self.rename(&mut own, &found.name);
-                        (own.data, own.directory) = (found.id, found.directory.clone());
+                        self.rename(&mut member, &found.name);
+                        member.data = found.id;
+                        member.directory = found.directory.clone();
                     }
                 }
             }
-            self.group.volumes.push(own);
+            self.group.volumes.push(member);
         }
         self.group.volumes.sort_by(|one, other| one.name.cmp(&other.name));
-        let (home, is_empty) = (self.group.node, self.group.volumes.is_empty());
+        let home = self.group.node;
+        let is_empty = self.group.volumes.is_empty();
         self.group.copies.retain(|copy| copy.node != home && !is_empty);
     }
 
-    /// Nodes find a volume in a copy by its id.
+    /// Renames a volume in the group's lists. Its backups stay in their repository. Its copies need no change, since nodes
+    /// find a volume there by its id.
     fn rename(&mut self, volume: &mut GroupVolume, name: &str) {
         if volume.name == name {
             return;
@@ -121,25 +127,33 @@ impl GroupPlan<'_> {
             part.copies.iter_mut().flat_map(|copy| &mut copy.lacks).chain(&mut part.volumes)
         });
         let listed = self.group.copies.iter_mut().flat_map(|copy| &mut copy.lacks).chain(merged);
-        listed.filter(|listed| **listed == volume.name).for_each(|listed| name.clone_into(listed));
+        for listed in listed.filter(|listed| **listed == volume.name) {
+            name.clone_into(listed);
+        }
         name.clone_into(&mut volume.name);
     }
 
-    /// A host that joins again may get a group for a volume before the old one has followed it there.
+    /// Absorbs a second group for the same data. A host that joins again may get one before the old group has followed it
+    /// there.
     fn unite(&mut self) {
-        let (view, node, id) = (self.view, self.group.node, self.group.id);
-        let is_same = |other: &VolumeGroup, own: &GroupVolume| {
-            other.volume(&own.name).is_some_and(|it| it.data == own.data)
+        let view = self.view;
+        let node = self.group.node;
+        let id = self.group.id;
+        let is_same = |other: &VolumeGroup, member: &GroupVolume| {
+            other.volume(&member.name).is_some_and(|volume| volume.data == member.data)
         };
-        let twin = self.group.volumes.iter().find_map(|own| {
-            view.group_of(node, &own.name).filter(|other| other.id != id && is_same(other, own))
+        let twin = self.group.volumes.iter().find_map(|member| {
+            view.group_of(node, &member.name).filter(|other| other.id != id && is_same(other, member))
         });
-        let Some(twin) = twin.filter(|it| it.step().is_none_or(|step| step == VolumeStep::Copy)) else {
+        let Some(twin) = twin.filter(|twin| twin.step().is_none_or(|step| step == VolumeStep::Copy)) else {
             return;
         };
-        for own in &mut self.group.volumes {
-            let later = twin.volume(&own.name).filter(|it| it.backup.succeeded_at > own.backup.succeeded_at);
-            later.into_iter().for_each(|it| own.backup.clone_from(&it.backup));
+        for member in &mut self.group.volumes {
+            if let Some(same) = twin.volume(&member.name)
+                && same.backup.succeeded_at > member.backup.succeeded_at
+            {
+                member.backup.clone_from(&same.backup);
+            }
         }
         self.absorb(twin);
         self.group.volumes.sort_by(|one, other| one.name.cmp(&other.name));
@@ -149,27 +163,27 @@ impl GroupPlan<'_> {
     /// Volumes that are no longer mounted together part, unless they would lose their copies by that.
     fn split(&mut self) {
         let first = self.members.used.iter().find(|name| self.group.volume(name).is_some());
-        let Some(first) = first.filter(|_| {
-            self.group.volumes.len() > 1 && self.group.order.is_none() && self.group.extra_copy.is_none()
-        }) else {
+        let Some(first) = first else { return };
+        if self.group.volumes.len() <= 1 || self.group.order.is_some() || self.group.extra_copy.is_some() {
             return;
-        };
+        }
         let together = Members::of(self.view, self.group.node, vec![first.clone()]).volumes;
         let others: Vec<String> =
             self.group.names().into_iter().filter(|name| !together.contains_key(name)).collect();
         let specs: Vec<_> = self.members.services.iter().map(|service| &*service.spec).collect();
         let must_part =
-            || !fit_together(self.view, &specs) && specs.iter().all(|it| fit_together(self.view, &[it]));
+            || !fit_together(self.view, &specs) && specs.iter().all(|spec| fit_together(self.view, &[spec]));
         let has_copies = others.iter().any(|name| self.group.copies_of(name).next().is_some());
         if !others.is_empty() && (!has_copies || must_part()) {
-            let part = self.part(&others);
+            let part = self.split_off(&others);
             self.store(part);
         }
     }
 
     /// Adds the volumes that are mounted together with its own, and their groups.
     fn gather(&mut self, home: &Node) {
-        let (view, count) = (self.view, self.group.volumes.len());
+        let view = self.view;
+        let count = self.group.volumes.len();
         for (name, slot) in self.members.volumes.clone() {
             if self.group.volume(&name).is_some() || !home.has_volume(&name) {
                 continue;
@@ -191,27 +205,32 @@ impl GroupPlan<'_> {
         }
     }
 
+    /// Takes over another group's volumes, copies and open orders, and removes that group.
     fn absorb(&mut self, other: &VolumeGroup) {
         let group = &mut self.group;
         let new: Vec<GroupVolume> =
-            other.volumes.iter().filter(|it| group.volume(&it.name).is_none()).cloned().collect();
-        new.iter().for_each(|volume| group.outdate_copies_of(&volume.name));
+            other.volumes.iter().filter(|volume| group.volume(&volume.name).is_none()).cloned().collect();
+        for volume in new.iter() {
+            group.outdate_copies_of(&volume.name);
+        }
         group.volumes.extend(new);
         let copies: Vec<_> = other.whole_copies().cloned().collect();
-        group.merged.extend((!copies.is_empty()).then(|| MergedGroup {
-            id: other.id,
-            volumes: other.names(),
-            copies,
-        }));
+        if !copies.is_empty() {
+            group.merged.push(MergedGroup { id: other.id, volumes: other.names(), copies });
+        }
         group.merged.extend_from_slice(&other.merged);
-        group.leftovers.extend(other.leftovers.iter().map(|it| skep_model::VolumeOrder {
+        group.leftovers.extend(other.leftovers.iter().map(|order| skep_model::VolumeOrder {
             group: group.id,
-            id: !it.id,
-            ..it.clone()
+            id: !order.id,
+            ..order.clone()
         }));
         // A command may be waiting for the result.
-        group.operation =
-            group.operation.take().into_iter().chain(other.operation.clone()).max_by_key(|it| it.ended_at);
+        group.operation = group
+            .operation
+            .take()
+            .into_iter()
+            .chain(other.operation.clone())
+            .max_by_key(|operation| operation.ended_at);
         self.changes
             .push(Change::Remove { key: ObjectKey::VolumeGroup(other.id), version: other.meta.version });
     }

@@ -26,7 +26,7 @@ impl GroupPlan<'_> {
     /// Looks after a group without an operation.
     pub(super) fn routine(&mut self) {
         let ended = [&mut self.group.order, &mut self.group.extra_copy]
-            .map(|it| it.take_if(|order| order.report.done));
+            .map(|current| current.take_if(|order| order.report.done));
         for order in ended.into_iter().flatten() {
             self.note_end(&order, "");
         }
@@ -40,7 +40,7 @@ impl GroupPlan<'_> {
             self.end_routine(&format!("its node {} is down", self.group.hostname));
         }
         let is_able =
-            self.home().is_some_and(|it| it.status.state == NodeState::Ready && it.protects_volumes());
+            self.home().is_some_and(|home| home.status.state == NodeState::Ready && home.protects_volumes());
         if self.group.extra_copy.is_some() || !is_able {
             return;
         }
@@ -50,28 +50,27 @@ impl GroupPlan<'_> {
         }
         // The copies of a volume that is no longer mounted stay, as it does itself.
         if self.members.has_ended_copies() {
-            (self.group.copies, self.group.merged) = Default::default();
+            self.group.copies.clear();
+            self.group.merged.clear();
         }
         // Whichever has been due for longer comes first, so that neither keeps the other waiting forever.
         let backups = self.group.volumes.iter().filter_map(|volume| Some(self.next_backup(volume)?.0));
-        let due = self
-            .next_copy(&policy)
-            .map(|at| (at, false))
-            .into_iter()
-            .chain(backups.map(|at| (at, true)))
-            .min();
-        match due {
-            Some((at, _)) if at > self.now => self.wake(at),
-            Some((_, true)) => self.order_backup(),
-            Some((_, false)) => self.group.order = self.order_copy(policy.copies as usize),
-            None => {}
+        let copy_due_at = self.next_copy(&policy);
+        let Some(due_at) = backups.chain(copy_due_at).min() else { return };
+        if due_at > self.now {
+            self.wake(due_at);
+        } else if copy_due_at == Some(due_at) {
+            self.group.order = self.order_copy(policy.copies as usize);
+        } else {
+            self.order_backup();
         }
     }
 
     /// Such a copy may need a second snapshot, so it waits until the backup has lasted for a whole period.
     fn copy_during_backup(&mut self, policy: &VolumePolicy) {
         let is_able = self.home().is_some_and(|home| home.knows_generations());
-        let Some(backup) = self.group.order.as_ref().filter(|it| is_able && it.step == VolumeStep::Backup)
+        let Some(backup) =
+            self.group.order.as_ref().filter(|order| is_able && order.step == VolumeStep::Backup)
         else {
             return;
         };
@@ -98,10 +97,13 @@ impl GroupPlan<'_> {
         }
     }
 
+    /// Records in the group's copies and volumes how an order has ended: by its report, or with this error if it has none.
     fn note_end(&mut self, order: &VolumeOrder, error: &str) {
         let report = if order.report.done { order.report.clone() } else { OrderReport::ended(error) };
         // A second snapshot takes room only for a while.
-        if let Some(cost) = report.cost.filter(|_| !order.is_extra) {
+        if let Some(cost) = report.cost
+            && !order.is_extra
+        {
             self.group.cost = cost;
         }
         let lacks: Vec<String> =
@@ -114,21 +116,25 @@ impl GroupPlan<'_> {
                 None => format!("the snapshot on {} failed: {}", self.group.hostname, report.error),
             };
             if copy.error.is_empty() {
-                (copy.taken_at, copy.lacks) = (order.since, lacks.clone());
+                copy.taken_at = order.since;
+                copy.lacks = lacks.clone();
                 copy.generations.clone_from(&report.generations);
                 self.group.merged.retain(|part| {
-                    !part.volumes.is_empty() && !part.volumes.iter().any(|it| order.volumes.contains(it))
+                    !part.volumes.is_empty() && !part.volumes.iter().any(|name| order.volumes.contains(name))
                 });
             }
         }
         for place in &order.backups {
-            let Some(volume) = self.group.volumes.iter_mut().find(|it| it.name == place.volume) else {
+            let Some(volume) = self.group.volumes.iter_mut().find(|volume| volume.name == place.volume)
+            else {
                 continue;
             };
             volume.backup.ended(&place.target, order.since, report.error_of(&place.volume), self.now);
             if volume.backup.failures == 0 {
-                let tagged = order.data.iter().find(|it| it.name == place.volume).map(|it| it.id.history);
-                (volume.backup.history, volume.backup.repository) = (tagged.unwrap_or(0), String::new());
+                let tagged =
+                    order.data.iter().find(|bound| bound.name == place.volume).map(|bound| bound.id.history);
+                volume.backup.history = tagged.unwrap_or(0);
+                volume.backup.repository = String::new();
                 volume.backup.is_dump = place.is_dump();
                 volume.backup.is_empty = report.empty.contains(&place.volume);
             }
@@ -141,7 +147,10 @@ impl GroupPlan<'_> {
 
     /// When copies are to be made next. One that is missing does not wait for the period.
     fn next_copy(&self, policy: &VolumePolicy) -> Option<Timestamp> {
-        if policy.copies == 0 || self.carried().is_empty() || newer_copy(self.view, &self.group).is_some() {
+        if policy.copies == 0
+            || self.carried_volumes().is_empty()
+            || newer_copy(self.view, &self.group).is_some()
+        {
             return None;
         }
         let is_good =
@@ -181,7 +190,8 @@ impl GroupPlan<'_> {
 
     /// A volume whose last backup is not in its current target does not wait for the schedule.
     fn due_in_new_target(&self, volume: &GroupVolume, policy: &BackupPolicy) -> Option<Timestamp> {
-        let (state, current) = (&volume.backup, self.view.backup_target(&policy.target)?);
+        let state = &volume.backup;
+        let current = self.view.backup_target(&policy.target)?;
         if state.succeeded_at == Timestamp::NEVER || state.target == current.name {
             return None;
         }
@@ -189,8 +199,8 @@ impl GroupPlan<'_> {
         self.due(state.tried_at, |at| Some(at.plus(pause)))
     }
 
-    /// Nobody expects the backups for a new target, which include the rest of the group. They must not push out one that a user is
-    /// about to restore.
+    /// Which older backups stay after the volume's next one. All do if it is made only because the group has a new target:
+    /// nobody expects that backup, so it must not push out one that a user is about to restore.
     fn retention(&self, volume: &GroupVolume, policy: &BackupPolicy) -> Retention {
         let has_new_target = |member: &GroupVolume| {
             let policy = self.members.backup(&member.name);
@@ -220,7 +230,8 @@ impl GroupPlan<'_> {
 
     /// When the volume is to be saved next, and where.
     fn next_backup(&self, volume: &GroupVolume) -> Option<(Timestamp, BackupPlace)> {
-        let (state, policy) = (&volume.backup, self.members.backup(&volume.name));
+        let state = &volume.backup;
+        let policy = self.members.backup(&volume.name);
         if newer_copy(self.view, &self.group).is_some() && !has_running_task(self.view, &self.group) {
             return None;
         }
@@ -241,7 +252,10 @@ impl GroupPlan<'_> {
         let mut records = self.view.volumes_named(&volume.name, Some(self.group.node));
         let is_upgraded = self.home().is_some_and(|home| home.knows_generations());
         let place = BackupPlace {
-            command: policy.filter(|_| is_upgraded).map(|policy| policy.command.clone()).unwrap_or_default(),
+            command: match policy {
+                Some(policy) if is_upgraded => policy.command.clone(),
+                _ => Vec::new(),
+            },
             runs_in: if is_upgraded {
                 self.members.command_runners(self.view, self.group.node, &volume.name)
             } else {
@@ -250,7 +264,10 @@ impl GroupPlan<'_> {
             volume: volume.name.clone(),
             target: self.view.backup_target(target).filter(|target| !target.paused)?.name.clone(),
             repository: BackupTarget::repository(&volume.name, volume.slot),
-            keep: policy.filter(|_| state.requested.is_empty()).map(|policy| self.retention(volume, policy)),
+            keep: match policy {
+                Some(policy) if state.requested.is_empty() => Some(self.retention(volume, policy)),
+                _ => None,
+            },
             is_first: state.succeeded_at == Timestamp::NEVER
                 && state.requested.is_empty()
                 && records.all(|record| self.now.since(record.meta.created_at) < FRESH),
@@ -269,7 +286,7 @@ impl GroupPlan<'_> {
         next.sort_by_key(|(at, _)| *at);
         let mut backups: Vec<BackupPlace> = next.into_iter().map(|(_, place)| place).collect();
         let command =
-            |place: &BackupPlace| self.members.backup(&place.volume).map_or(&[][..], |it| &it.before);
+            |place: &BackupPlace| self.members.backup(&place.volume).map_or(&[][..], |policy| &policy.before);
         let before = backups.iter().map(command).find(|words| !words.is_empty()).unwrap_or_default().to_vec();
         let runs_all = self.home().is_some_and(|home| home.description.data.is_some());
         backups.retain(|place| runs_all || command(place).is_empty() || command(place) == before);
@@ -282,8 +299,11 @@ impl GroupPlan<'_> {
         }
         // The command runs where the first volume is mounted.
         backups.sort_by_key(|place| command(place).is_empty());
-        for volume in
-            self.group.volumes.iter_mut().filter(|it| backups.iter().any(|place| place.volume == it.name))
+        for volume in self
+            .group
+            .volumes
+            .iter_mut()
+            .filter(|volume| backups.iter().any(|place| place.volume == volume.name))
         {
             volume.backup.requested.clear();
         }
@@ -294,9 +314,9 @@ impl GroupPlan<'_> {
             let is_copied = has_copies && volume.directory.is_empty();
             is_copied || backups.iter().any(|place| place.volume == volume.name && !place.is_dump())
         };
-        order.volumes = order.data.iter().filter(is_in_snapshot).map(|it| it.name.clone()).collect();
-        order.data.retain(|it| {
-            order.volumes.contains(&it.name) || backups.iter().any(|place| place.volume == it.name)
+        order.volumes = order.data.iter().filter(is_in_snapshot).map(|volume| volume.name.clone()).collect();
+        order.data.retain(|volume| {
+            order.volumes.contains(&volume.name) || backups.iter().any(|place| place.volume == volume.name)
         });
         self.group.order = Some(VolumeOrder { backups, before, ..order });
     }
@@ -319,7 +339,8 @@ impl GroupPlan<'_> {
         // A copy in a bad place is better than none, until there are enough others.
         let missing = wanted - good.iter().filter(|copy| copy.taken_at != Timestamp::NEVER).count();
         good.extend(others.into_iter().filter(|copy| copy.taken_at != Timestamp::NEVER).take(missing));
-        (self.group.copies, self.group.copied_at) = (good, self.now);
+        self.group.copies = good;
+        self.group.copied_at = self.now;
         (!to.is_empty()).then(|| VolumeOrder { to, ..self.order(VolumeStep::Copy, self.group.node) })
     }
 }

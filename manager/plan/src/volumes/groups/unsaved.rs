@@ -24,7 +24,7 @@ fn unsaved(view: &View, record: &Volume) -> Option<Finding> {
         let is_empty = |name: &String| {
             view.group_of(record.node, name)
                 .and_then(|group| group.volume(name))
-                .is_some_and(|it| it.backup.is_empty)
+                .is_some_and(|volume| volume.backup.is_empty)
         };
         let slot = Slot::of_service(view, service, record.slot);
         let empty = slot.records().find(|other| is_empty(&other.name) && has_backups(&other.name))?;
