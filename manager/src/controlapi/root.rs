@@ -1,5 +1,5 @@
 //! Starts, replaces or cancels the rotation of the swarm's root certificate.
-//! `manager/plan/src/root_rotation.rs` describes the whole rotation and carries it out.
+//! `manager/plan/src/upkeep/root_rotation.rs` describes the whole rotation and carries it out.
 
 use std::fmt;
 

@@ -15,7 +15,7 @@ use skep_store::View;
 
 use super::home::still_holds_data;
 use super::slot::{Slot, may_run_beside, new_record, service_of};
-use crate::project_home::has_started;
+use crate::placement::project_home::has_started;
 
 /// The record of a path that keeps its slot on a node.
 #[derive(Clone, Copy, Debug)]

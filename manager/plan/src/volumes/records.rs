@@ -15,8 +15,8 @@ use super::home::{is_kept, still_holds_data};
 use super::host_paths::{follow_tasks, is_host_path};
 use super::locator::{LastSeen, VolumeLocator, is_aside};
 use super::slot::{Slot, may_run_beside, new_record, pins_slot, user_of};
-use crate::reconciler::{Plan, Reconciler, services_to_check};
-use crate::release::{stores_releases, version_in_slot};
+use crate::rollout::release::{stores_releases, version_in_slot};
+use crate::rounds::reconciler::{Plan, Reconciler, services_to_check};
 
 /// Lets records follow their data, and deletes those that say nothing any more. Adds those that the scheduler could not
 /// write: for places that have just been written, and for tasks from before there were records.

@@ -11,8 +11,8 @@ use skep_model::{
 use skep_store::View;
 
 use super::home::{is_kept, outdated};
-use crate::node_matcher::NodeMatcher;
-use crate::release::waits_for_health_with_data;
+use crate::placement::node_matcher::NodeMatcher;
+use crate::rollout::release::waits_for_health_with_data;
 
 /// One slot of a service, with one of its specs.
 #[derive(Debug)]

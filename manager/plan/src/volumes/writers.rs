@@ -4,7 +4,7 @@ use skep_model::{BindingRule, NodeId, SlotVolume, Task, TaskError};
 use skep_store::View;
 
 use super::Slot;
-use crate::slots::is_node_lost;
+use crate::tasks::slots::is_node_lost;
 
 /// Why the task must not start on this node yet; none if it may.
 ///

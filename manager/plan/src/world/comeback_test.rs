@@ -127,7 +127,7 @@ fn after_a_long_shutdown_it_waits_too_but_not_for_ever() {
     world.set_state(1, NodeState::Ready);
     world.pass(100);
     // Other nodes that come and go do not prolong the wait.
-    world.write(vec![Change::Create(crate::scheduler::fixture::node(2).into())]);
+    world.write(vec![Change::Create(crate::placement::scheduler::fixture::node(2).into())]);
     [NodeState::Down, NodeState::Ready].into_iter().for_each(|state| world.set_state(2, state));
     world.pass(19);
     assert!(world.task_of(DB).is_given() && world.waits_for("service db to be healthy"));
@@ -247,7 +247,7 @@ fn other_replicas_stay_and_need_the_operator() {
 fn a_new_node_moves_nothing() {
     let mut world = World::new(1);
     world.run_for_a_while(of_project(spec(2)));
-    world.write(vec![Change::Create(crate::scheduler::fixture::node(2).into())]);
+    world.write(vec![Change::Create(crate::placement::scheduler::fixture::node(2).into())]);
     world.pass(3600);
     assert!(world.is_crowded());
 }
@@ -280,7 +280,7 @@ fn a_dependency_that_was_stopped_holds_back_no_attempt() {
 #[test]
 fn a_node_that_returns_keeps_a_server_whose_successor_is_not_ready() {
     let mut world = World::with_shop();
-    world.write(vec![Change::Create(crate::scheduler::fixture::node(2).into())]);
+    world.write(vec![Change::Create(crate::placement::scheduler::fixture::node(2).into())]);
     let server = world.task_of(DB).id;
     world.falls_silent(1);
     let kept = |world: &World, running: &[skep_model::TaskId]| {
@@ -306,7 +306,7 @@ fn a_crash_loop_keeps_its_first_failure_when_the_task_is_gone() {
         world.set_status(WEB, TaskStatus { state: TaskState::Failed, error, ..TaskStatus::default() });
         world.pass(1);
     }
-    let cause = crate::health::findings(&world.view(), &world.service(), world.now).remove(0).cause;
+    let cause = crate::status::health::findings(&world.view(), &world.service(), world.now).remove(0).cause;
     let [first, last] = [1, 9].map(|code| TaskError::NonZeroExit { code }.brief());
     assert_eq!(cause, format!("first {first}; lately {last}"));
 }

@@ -3,7 +3,7 @@
 use skep_model::{Change, NetworkId, NetworkMode, NodeId, PortConfig, PortMode, Protocol, Task, TaskState};
 
 use super::fixture::{World, spec};
-use crate::scheduler::fixture::node;
+use crate::placement::scheduler::fixture::node;
 
 #[test]
 fn a_deploy_spreads_tasks_and_gives_each_an_address() {

@@ -10,9 +10,9 @@ use skep_model::{
 };
 use skep_store::{Store, View};
 
-use crate::reconciler::ROUND_OBJECTS_MAX;
-use crate::round::Round;
-use crate::scheduler::fixture::node;
+use crate::placement::scheduler::fixture::node;
+use crate::rounds::reconciler::ROUND_OBJECTS_MAX;
+use crate::rounds::round::Round;
 use crate::{Transition, planners};
 
 pub(super) struct World {
@@ -103,7 +103,7 @@ impl World {
         let waiting = view.tasks().filter(|task| {
             self.prepares
                 && (task.desired, task.status.state) == (TaskState::Ready, TaskState::Assigned)
-                && crate::slots::in_same_slot(&view, task).any(|other| other.is_wanted())
+                && crate::tasks::slots::in_same_slot(&view, task).any(|other| other.is_wanted())
         });
         let status = || TaskStatus { state: TaskState::Ready, at: self.now, ..TaskStatus::default() };
         waiting.map(|task| Change::Update(Task { status: status(), ..Task::clone(task) }.into())).collect()

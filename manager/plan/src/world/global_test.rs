@@ -6,7 +6,7 @@ use skep_model::{
 };
 
 use super::fixture::{World, spec};
-use crate::scheduler::fixture::node;
+use crate::placement::scheduler::fixture::node;
 
 fn global() -> ServiceSpec {
     ServiceSpec { mode: ServiceMode::Global, ..spec(0) }

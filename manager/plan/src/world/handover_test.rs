@@ -9,7 +9,7 @@ use skep_model::{
 };
 
 use super::fixture::{World, is_to_run, spec};
-use crate::scheduler::fixture::node;
+use crate::placement::scheduler::fixture::node;
 
 fn web(order: UpdateOrder, parallelism: u64) -> ServiceSpec {
     ServiceSpec { update: Some(UpdateConfig { order, parallelism, ..UpdateConfig::default() }), ..spec(4) }

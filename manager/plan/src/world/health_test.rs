@@ -5,7 +5,7 @@ use std::time::Duration;
 use skep_model::{PortConfig, PortMode, Protocol, RestartCondition, ServiceMode, Severity, TaskState};
 
 use super::fixture::{World, spec};
-use crate::health::{ServiceHealth, ServiceState};
+use crate::status::health::{ServiceHealth, ServiceState};
 
 fn health(world: &World) -> (ServiceState, Vec<&'static str>) {
     let service = world.service();
@@ -128,7 +128,7 @@ fn a_full_node_that_an_update_has_skipped_is_a_problem_until_it_follows() {
 
 /// The topic of each finding, and whether it is an outage.
 fn found(world: &World) -> Vec<(String, bool)> {
-    let findings = crate::health::findings(&world.view(), &world.service(), world.now);
+    let findings = crate::status::health::findings(&world.view(), &world.service(), world.now);
     findings.into_iter().map(|finding| (finding.topic, finding.is_outage)).collect()
 }
 
@@ -183,6 +183,6 @@ fn a_service_that_waits_out_its_window_stays_down_and_names_the_next_attempt() {
     }
     world.wait(Duration::from_secs(1200));
     assert_eq!(found(&world), [("crashing".into(), true)]);
-    let cause = crate::health::problems(&world.view(), &world.service(), world.now)[0].to_string();
+    let cause = crate::status::health::problems(&world.view(), &world.service(), world.now)[0].to_string();
     assert!(cause.ends_with("the next attempt is in 40 minutes"), "{cause}");
 }

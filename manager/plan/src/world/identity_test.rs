@@ -77,7 +77,7 @@ impl World {
 
     /// A host with the disk of this node joins as the fourth.
     fn join_again(&mut self, node: u128, host_id: u64) {
-        let mut again = crate::scheduler::fixture::node(4);
+        let mut again = crate::placement::scheduler::fixture::node(4);
         again.description = self.view().node(NodeId::new(node)).unwrap().description.clone();
         again.description.host_id = host_id;
         self.wait(MINUTE);

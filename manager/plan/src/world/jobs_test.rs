@@ -7,7 +7,7 @@ use skep_model::{
 use std::time::Duration;
 
 use super::fixture::{World, spec};
-use crate::scheduler::fixture::node;
+use crate::placement::scheduler::fixture::node;
 
 fn job(max_concurrent: u64, total_completions: u64) -> ServiceSpec {
     let mut job = spec(0);

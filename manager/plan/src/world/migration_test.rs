@@ -8,7 +8,7 @@ use skep_model::{
 };
 
 use super::fixture::{World, spec};
-use crate::scheduler::fixture::node;
+use crate::placement::scheduler::fixture::node;
 
 const MIGRATE: ServiceId = ServiceId::new(77);
 const WEB: ServiceId = ServiceId::new(78);

@@ -8,7 +8,7 @@ use skep_model::{
 };
 
 use super::fixture::{World, spec};
-use crate::one_offs::created;
+use crate::orchestration::one_offs::created;
 
 fn with_mount(kind: MountKind) -> World {
     let mut spec = spec(1);

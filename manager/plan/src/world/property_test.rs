@@ -159,7 +159,7 @@ impl World {
             } else if let Some(most) = service.spec.mode.replicas() {
                 assert!(u64::from(counts.slots) <= most, "{} has {} slots", service.spec.name, counts.slots);
             }
-            for tasks in crate::slots::wanted_tasks_by_slot(&view, service.id).values() {
+            for tasks in crate::tasks::slots::wanted_tasks_by_slot(&view, service.id).values() {
                 // A task that leaves its node during an update has a successor in its own release, too.
                 let is_leaving = |task: &&&Arc<Task>| {
                     task.node.and_then(|id| view.node(id)).is_some_and(|it| it.is_draining())

@@ -10,7 +10,7 @@ use skep_model::{
 
 use super::fixture::{World, is_to_run, spec};
 use crate::moves;
-use crate::scheduler::fixture::node;
+use crate::placement::scheduler::fixture::node;
 
 /// A world in which one node runs this many tasks of `web` and a second node has just joined.
 fn uneven(replicas: u64, percent: u8) -> World {

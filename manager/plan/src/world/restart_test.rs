@@ -8,7 +8,7 @@ use skep_model::{
 use std::time::Duration;
 
 use super::fixture::{World, spec};
-use crate::scheduler::fixture::node;
+use crate::placement::scheduler::fixture::node;
 
 #[test]
 fn a_failed_task_is_replaced_after_the_delay() {

@@ -9,8 +9,8 @@ use std::sync::Arc;
 
 use super::fixture::{World, spec};
 use crate::planners;
-use crate::reconciler::ROUND_OBJECTS_MAX;
-use crate::round::Round;
+use crate::rounds::reconciler::ROUND_OBJECTS_MAX;
+use crate::rounds::round::Round;
 
 /// A service for which no node is suitable.
 fn nowhere(replicas: u64) -> ServiceSpec {

@@ -8,8 +8,8 @@ use skep_model::{
 };
 
 use super::fixture::{World, spec};
-use crate::reconciler::Reconciler;
-use crate::runs::Schedules;
+use crate::orchestration::runs::Schedules;
+use crate::rounds::reconciler::Reconciler;
 
 const MINUTE: Duration = Duration::from_secs(60);
 

@@ -4,10 +4,10 @@ use skep_model::{Change, Node, NodeId, ServiceId, ServiceMode, ServiceSpec, Task
 use skep_store::testing::visits;
 
 use super::fixture::{World, spec};
+use crate::placement::scheduler::fixture::node;
 use crate::planners;
-use crate::reconciler::ROUND_OBJECTS_MAX;
-use crate::round::Round;
-use crate::scheduler::fixture::node;
+use crate::rounds::reconciler::ROUND_OBJECTS_MAX;
+use crate::rounds::round::Round;
 
 const SIZES: [u64; 2] = [10, 300];
 

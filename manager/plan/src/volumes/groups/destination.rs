@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use skep_model::{Availability, Node, NodeId, NodeState, OperationKind, Timestamp, VolumeCopy, VolumeGroup};
 
 use super::group_plan::GroupPlan;
-use crate::node_matcher::NodeMatcher;
-use crate::scheduler::explain;
+use crate::placement::node_matcher::NodeMatcher;
+use crate::placement::scheduler::explain;
 use crate::volumes::user_of;
 
 impl GroupPlan<'_> {

@@ -9,7 +9,7 @@ use skep_store::View;
 
 use super::holders::{expendable_up_to, judge_copies, newer_copy, unfit_for_backup};
 use super::members::{Members, tasks_using};
-use crate::release::version_for_replacement;
+use crate::rollout::release::version_for_replacement;
 use crate::volumes::task_data;
 
 /// The node's orders, and what it has to keep. `login` gives a service's login for an image.

@@ -9,7 +9,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::members::Members;
-use crate::new_task::derive_id_value;
+use crate::tasks::new_task::derive_id_value;
 use crate::volumes::still_holds_data;
 
 /// A group as it will be written, and what goes with that.

@@ -7,9 +7,9 @@ use skep_model::{OperationKind, StopReason, Task, TaskState, VolumeOperation, Vo
 
 use super::group_plan::GroupPlan;
 use super::members::tasks_using;
-use crate::new_task::dismiss;
-use crate::replacement::evict;
-use crate::runs::is_job_under_way;
+use crate::orchestration::runs::is_job_under_way;
+use crate::tasks::new_task::dismiss;
+use crate::tasks::replacement::evict;
 
 impl GroupPlan<'_> {
     /// Goes on with the current operation as far as the reports allow.

@@ -10,8 +10,8 @@ use skep_store::{Scratch, View};
 use super::automatic::is_being_drained;
 use super::group_plan::GroupPlan;
 use super::members::{Members, policies_of};
-use crate::new_task::derive_id_value;
-use crate::reconciler::{Plan, Reconciler};
+use crate::rounds::reconciler::{Plan, Reconciler};
+use crate::tasks::new_task::derive_id_value;
 use crate::volumes::{still_holds_data, user_of};
 
 /// How long the result of an operation is kept for a group that is not needed otherwise.

@@ -10,7 +10,7 @@ use skep_model::{
 use super::group_plan::GroupPlan;
 use super::holders::add_unlisted_copies;
 use super::members::Members;
-use crate::new_task::derive_id_value;
+use crate::tasks::new_task::derive_id_value;
 use crate::volumes::fit_together;
 use crate::volumes::locator::{LastSeen, VolumeLocator, present_node};
 

@@ -1,0 +1,174 @@
+//! Decides which release a new task gets: the proven one stands in while the wanted one waits or has failed.
+
+use std::sync::Arc;
+
+use skep_model::{ScaleReset, Service, ServiceRelease, ServiceSpec, Task, TaskState, UpdateState};
+use skep_store::View;
+
+use super::legacy::{is_waiting, proven_version};
+use super::opened_data::data_owner;
+use super::rotations::is_same_release;
+use crate::rollout::obstacles::missing_reference;
+use crate::rollout::update::{Staleness, is_interchangeable, may_have_stale_tasks, version_during_canary};
+use crate::tasks::handover::has_data;
+
+/// The last release that is known to have served, if it can and may still run.
+pub(super) fn proven<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
+    // A deployment lifts a stop only for its own release. The proven one may have been stopped for doing harm.
+    let is_stopped = service.releases.as_ref().is_some_and(|releases| {
+        releases.scale_reset() == ScaleReset::Applied && releases.settings.replicas == Some(0)
+    });
+    if is_stopped {
+        return None;
+    }
+    view.release(service.id, proven_version(view, service))
+        .filter(|release| missing_reference(view, &release.spec).is_none())
+}
+
+/// Whether there is a proven release, and it has other tasks than the wanted one.
+pub fn is_unproven(view: &View, service: &Service) -> bool {
+    service.proven != service.spec_version
+        && view
+            .release(service.id, service.proven)
+            .is_some_and(|proven| !is_interchangeable(&proven.spec, &service.spec))
+}
+
+/// Whether a failure keeps the wanted release from getting more tasks. A failed release is not halted if there is none to
+/// return to, or with `failure_action: continue`.
+pub(crate) fn is_halted(service: &Service) -> bool {
+    service.update.as_ref().is_some_and(|update| update.state.is_paused())
+        || service.awaited_steps().is_some_and(|steps| steps.failure.is_some())
+}
+
+/// Whether it has a rolling update that is not over, or is about to get one.
+pub(super) fn is_updating(view: &View, service: &Service) -> bool {
+    service.has_open_update()
+        || (service.update.is_none() && !service.spec.mode.is_job() && may_have_stale_tasks(view, service))
+}
+
+/// The proven release, while the wanted one waits or is halted.
+pub(crate) fn stand_in<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
+    if is_halted(service) || is_waiting(view, service) { proven(view, service) } else { None }
+}
+
+/// The proven release, while another one is on its way or has failed.
+pub fn serving_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
+    let proven = if service.has_open_update() { proven(view, service) } else { stand_in(view, service) }?;
+    let is_other = service.awaited_steps().is_some()
+        || service.is_on_trial()
+        || !is_same_release(view, &proven.spec, &service.spec);
+    is_other.then_some(proven)
+}
+
+/// The spec whose networks, aliases and target ports lead to the tasks that run.
+pub fn reached_spec<'v>(view: &'v View, service: &'v Service) -> &'v ServiceSpec {
+    let wanted = &service.spec;
+    if is_unproven(view, service)
+        && let Some(older) = proven(view, service)
+    {
+        let differs =
+            older.spec.task.networks != wanted.task.networks || older.spec.endpoint != wanted.endpoint;
+        if differs && !has_new_task(view, service) {
+            return &older.spec;
+        }
+    }
+    wanted
+}
+
+/// Whether an update replaces a proven release, and none of its tasks runs yet.
+pub(crate) fn is_untried(view: &View, service: &Service) -> bool {
+    service
+        .update
+        .as_ref()
+        .is_some_and(|update| update.state == UpdateState::Updating && update.failures == 0)
+        && is_unproven(view, service)
+        && !has_new_task(view, service)
+}
+
+pub(crate) fn has_new_task(view: &View, service: &Service) -> bool {
+    let staleness = Staleness::new(view, service);
+    view.wanted_tasks(service.id)
+        .any(|task| task.status.state == TaskState::Running && !staleness.is_stale(task))
+}
+
+/// The proven release, while the wanted one waits, is halted, or has no running task yet.
+pub(crate) fn only_serving_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
+    if is_untried(view, service) { proven(view, service) } else { stand_in(view, service) }
+}
+
+/// The spec version for the first task of a slot. One that may have data needs [`version_in_slot`] too.
+pub(crate) fn version_for_new_slot(view: &View, service: &Service) -> u64 {
+    let proven = only_serving_release(view, service);
+    // A version from before a job's run would count as an earlier run.
+    let proven =
+        proven.filter(|proven| service.job.is_none_or(|run| proven.spec_version >= run.since_spec_version));
+    proven.map_or_else(|| version_during_canary(view, service), |release| release.spec_version)
+}
+
+/// The spec version for the replacement of a task that has ended or must move. Only an update spreads a new release.
+pub(crate) fn version_for_replacement(view: &View, service: &Service, task: &Task) -> u64 {
+    if service.spec.mode.is_job() {
+        return version_for_new_slot(view, service);
+    }
+    let is_behind = task.spec_version != service.spec_version
+        && is_updating(view, service)
+        && Staleness::new(view, service).is_stale(task);
+    let proven = if is_behind || is_halted(service) { proven(view, service) } else { None };
+    let version = match proven {
+        // A rollback judges the tasks of its own version.
+        Some(proven)
+            if !is_halted(service)
+                && service.awaited_steps().is_none()
+                && proven.spec.task == service.spec.task =>
+        {
+            service.spec_version
+        }
+        Some(proven) => proven.spec_version,
+        None if is_behind => task.spec_version,
+        None => service.spec_version,
+    };
+    version_in_slot(view, service, task.slot, version)
+}
+
+/// This version, unless it is an older one and a newer release may have converted the slot's data.
+pub(crate) fn version_in_slot(view: &View, service: &Service, slot: u32, version: u64) -> u64 {
+    if version == service.spec_version {
+        return version;
+    }
+    data_owner(view, service, slot).map_or(version, |release| release.spec_version)
+}
+
+/// Whether a task that has never been healthy is left running, as Compose does: it may be importing data, or waiting for its peers.
+/// One without data fails if something better is at hand.
+pub fn waits_for_health(view: &View, task: &Task) -> bool {
+    if has_data(view, task) {
+        return waits_for_health_with_data(view, task);
+    }
+    let Some(service) = view.service(task.service).filter(|service| service.spec.follows_compose()) else {
+        return false;
+    };
+    let running_in_slot = view
+        .wanted_in_slot(service.id, task.slot)
+        .filter(|other| other.status.state == TaskState::Running)
+        .count();
+    let has_other_replica = view.task_counts(service.id).running as usize > running_in_slot;
+    !(replaces_proven(view, service, task) || has_release_policy(view, service) || has_other_replica)
+}
+
+/// The same for a task that has data. That fails only in a release that says how to fail.
+pub(crate) fn waits_for_health_with_data(view: &View, task: &Task) -> bool {
+    let Some(service) = view.service(task.service).filter(|service| service.spec.follows_compose()) else {
+        return false;
+    };
+    let says_how_to_fail = has_release_policy(view, service) || service.spec.update.is_some();
+    !(replaces_proven(view, service, task) && says_how_to_fail)
+}
+
+fn replaces_proven(view: &View, service: &Service, task: &Task) -> bool {
+    let specs = view.task_spec(task).zip(proven(view, service));
+    specs.is_some_and(|(spec, proven)| !spec.equals_apart_from_settings(&proven.spec))
+}
+
+fn has_release_policy(view: &View, service: &Service) -> bool {
+    service.spec.stack().and_then(|name| view.stack_named(name)?.spec.release).is_some()
+}
