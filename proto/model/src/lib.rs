@@ -1,116 +1,106 @@
-//! The shared data types of the cluster: typed ids, specs (what users want), objects (what exists), task
-//! states and their allowed transitions, limits, and validation.
+//! The shared data types of the cluster.
 //!
 //! All other crates build on these types, so this crate has no async code, I/O, clock, randomness or wire
-//! format (`proto/wire` does the conversion).
+//! format (`proto/wire` does the conversion). Types are exported from the root, whatever their directory.
+//!
+//! What users want, and what managers store:
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `spec` | what users want of services, networks and the swarm; the table of settings |
+//! | `validate` | the checks that a spec passes before it is stored |
+//! | `object` | what is in the store, and the changes to it |
+//! | `reason` | why a task waits, has failed or was stopped |
+//!
+//! What managers, nodes and clients tell each other:
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `task` | the states of a task, its assignment to a node, and the node's reports |
+//! | `network` | the endpoint table, and ranges of addresses |
+//! | `proxy` | the routes that proxies serve, their users and their traffic |
+//! | `data` | the identity and age of the data in volumes, and orders about it |
+//! | `image` | names of images, and which node has which |
+//! | `node` | facts about a host and its swarm, and calls to one node |
+//! | `container` | capabilities, detach keys, and what a caller can wait for |
+//! | `doctor` | the checks of `skep doctor`, and their findings |
+//! | [`protocol`] | names and numbers that clients and nodes must agree on |
+//!
+//! What both build on:
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `base` | ids, timestamps, errors for invalid input, and budgets |
+//! | `text` | encodings, glob patterns and templates |
+//! | [`units`] | sizes and durations as text |
+//! | [`limits`] | defaults and limits |
+//! | [`deadlines`] | time limits that depend on each other |
 
-mod assigned_content;
-mod assignment;
-mod attachment_request;
-mod backend_changes;
-mod budget;
-pub mod capability;
-mod change;
-mod colours;
+mod base;
+mod container;
 mod data;
 pub mod deadlines;
-mod detach_keys;
 mod doctor;
-mod encoding;
-mod endpoint;
-mod endpoint_merge;
-mod error;
-mod free_name;
-mod generation;
-mod host_facts;
-mod host_ranges;
-mod ids;
-mod image_name;
-mod image_reference;
+mod image;
 pub mod limits;
-mod local_image;
-mod node_call;
+mod network;
+mod node;
 mod object;
-mod pattern;
 pub mod protocol;
 mod proxy;
 mod reason;
-mod slot_volume;
 mod spec;
-mod subnet6;
-mod swarm_view;
-mod task_state;
-mod task_template;
-pub mod template;
-mod ticks;
-mod timestamp;
-mod traffic;
-mod tunnel_key;
+mod task;
+mod text;
 pub mod units;
-mod users;
 mod validate;
-mod volume_order;
-mod wait_condition;
 
-pub use assigned_content::{AssignedContent, ContentKey};
-pub use assignment::{
-    ExpectedPorts, NODE_ID_LABEL, SERVICE_ID_LABEL, TASK_ID_LABEL, TaskAssignment, TaskReport,
+pub use base::{
+    AttachmentId, AuditId, BackupTargetId, Budget, CallId, CertificateId, ClusterId, ConfigId, CredentialId,
+    ID_DIGITS, IdError, Invalid, NetworkId, NodeId, OverBudget, SecretId, ServiceId, SessionId, StackId,
+    TaskId, Timestamp, UnknownWord, VolumeGroupId, VolumeId, from_base36, to_base36,
 };
-pub use attachment_request::AttachmentRequest;
-pub use backend_changes::{BackendChanges, KnownServices};
-pub use budget::{Budget, OverBudget};
-pub use change::{Change, Transaction};
-pub use colours::without_colours;
+pub use container::{DetachKeys, WaitCondition, capability};
 pub use data::{
-    AdoptedTask, BoundVolume, DataId, NodeData, NodeVolume, SlotPath, TaskData, directory_volume,
+    AdoptedTask, BackupPlace, BoundVolume, DataId, Generation, HeldCopy, InboundVolumes, Lineage,
+    NeededImage, NodeData, NodeVolume, OrderReport, SlotPath, SlotVolume, SnapshotCost, TaskData,
+    VolumeDuties, VolumeOrder, VolumeStep, directory_volume,
 };
-pub use detach_keys::DetachKeys;
 pub use doctor::{
     Bearing, Check, Checkup, Diagnosis, Finding, Inquiry, ManagerReport, NodeReport, PathReport, Severity,
 };
-pub use encoding::{NotText, decode};
-pub use endpoint::{
-    Backend, EndpointNetwork, EndpointService, EndpointTable, Peer, PublishedPort, Subnet, Vip,
+pub use image::{
+    BUILTIN_IMAGE, FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder, ImageName, ImageReference,
+    InvalidReference, PulledImage, is_builtin_image, is_sha256_hex,
 };
-pub use error::{IdError, Invalid, UnknownWord};
-pub use free_name::free_name;
-pub use generation::{Generation, HeldCopy, Lineage};
-pub use host_facts::HostFacts;
-pub use host_ranges::HostRanges;
-pub use ids::{
-    AttachmentId, AuditId, BackupTargetId, CallId, CertificateId, ClusterId, ConfigId, CredentialId,
-    ID_DIGITS, NetworkId, NodeId, SecretId, ServiceId, SessionId, StackId, TaskId, VolumeGroupId, VolumeId,
-    from_base36, to_base36,
+pub use network::{
+    AttachmentRequest, Backend, BackendChanges, EndpointNetwork, EndpointService, EndpointTable, HostRanges,
+    KnownServices, Peer, PublishedPort, Subnet, Subnet6, TunnelKey, Vip,
 };
-pub use image_name::ImageName;
-pub use image_reference::{BUILTIN_IMAGE, ImageReference, InvalidReference, is_builtin_image, is_sha256_hex};
-pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder, PulledImage};
-pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, Reach, RelayedCall};
-pub use object::Quota;
+pub use node::{CallPiece, ExecSpec, HostFacts, LogQuery, NodeCall, Reach, RelayedCall, SwarmView};
 pub use object::{
-    AcmeOrder, AttachedNetwork, Attachment, AuditClass, AuditEntry, AuditResult, BackupState, BackupTarget,
-    CanaryState, CertIssuer, Certificate, CertificateRequest, ChallengeRecord, ClonedHost, Cluster, Config,
-    ContainerStatus, Content, ContentObject, ContentVersion, Credential, CredentialKind, Deferred, Dismissal,
-    EarlierAccount, GroupVolume, HttpKeys, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus,
-    MergedGroup, Meta, Network, Node, NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus,
-    Object, ObjectKey, OneTimeRun, OpenedData, OperationKind, Period, PreStart, PreviousStackSpec,
+    AcmeOrder, Alert, AlertHistory, Alerting, AttachedNetwork, Attachment, AuditClass, AuditEntry,
+    AuditResult, BackupState, BackupTarget, CanaryState, CertIssuer, Certificate, CertificateRequest,
+    ChallengeRecord, Change, Channel, ClonedHost, Cluster, Config, ContainerStatus, Content, ContentObject,
+    ContentVersion, Credential, CredentialKind, Deferred, Delivery, Dismissal, EarlierAccount, GroupVolume,
+    HttpKeys, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, MergedGroup, Meta, Network,
+    Node, NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Notice, Object, ObjectKey,
+    OneTimeRun, OpenedData, OperationKind, Period, PreStart, PreviousStackSpec, Quota, Receiver,
     RecordedNetwork, RecordedService, Release, ReleaseCause, ReleaseEvent, ReleaseState, Releases,
     RestartHistory, RevisionCause, RevisionOutcome, RootCa, RootRotation, RunRecord, RunResult, ScaleReset,
-    Secret, Service, ServiceEndpoint, ServiceRelease, Stack, StackAccess, StackRevision, Task, TaskNetwork,
-    TaskRecord, TaskStatus, UnlockKey, UpdateFailure, UpdateState, UpdateStatus, Volume, VolumeCopy,
-    VolumeGroup, VolumeOperation,
+    Secret, Service, ServiceEndpoint, ServiceRelease, Silence, Stack, StackAccess, StackRevision, Task,
+    TaskNetwork, TaskRecord, TaskStatus, Transaction, UnlockKey, UpdateFailure, UpdateState, UpdateStatus,
+    Volume, VolumeCopy, VolumeGroup, VolumeOperation,
 };
-pub use object::{Alert, AlertHistory, Alerting, Channel, Delivery, Notice, Receiver, Silence};
-pub use pattern::{Pattern, PatternError, clean_path};
 pub use proxy::{
     LeavingTask, NodeProblem, ProxyReport, ProxyStatus, ProxyUpdate, RouteBackend, RouteProblem,
-    RouteTraffic, ServedCertificate, ServedRoute,
+    RouteTraffic, RouteUser, ServedCertificate, ServedRoute, Traffic, route_users,
 };
 pub use reason::{
     FromLegacyText, NodeMessage, NodeMessageKind, Reason, Redactable, StopReason, StopReasonKind, TaskError,
     TaskErrorKind, TaskMessage, TaskMessageKind,
 };
-pub use slot_volume::SlotVolume;
+pub use spec::Ticks;
 pub use spec::{
     ADDRESSES_LABEL, Availability, BALANCE_LABEL, BackupPolicy, Balance, BindingRule, COMPOSE_LABEL, Canary,
     ClusterSpec, ConfigReference, Constraint, ContainerSpec, ContentReference, ContentSpec, DOCKER_SOCKETS,
@@ -133,23 +123,14 @@ pub use spec::{
     Compound, DAILY_BACKUPS_MIN, Grant, GrantKind, HIDDEN, HOST_SETTINGS, JsonField, LinkOptions,
     LocalAddressing, SERVICE_SETTINGS, SettingRow,
 };
-pub use subnet6::Subnet6;
-pub use swarm_view::SwarmView;
-pub use task_state::{StateOwner, TaskState};
-pub use task_template::{TaskTemplate, check_task_template};
-pub use ticks::Ticks;
-pub use timestamp::Timestamp;
-pub use traffic::Traffic;
-pub use tunnel_key::TunnelKey;
-pub use users::{RouteUser, route_users};
+pub use task::{
+    AssignedContent, ContentKey, ExpectedPorts, NODE_ID_LABEL, SERVICE_ID_LABEL, StateOwner, TASK_ID_LABEL,
+    TaskAssignment, TaskReport, TaskState, TaskTemplate, check_task_template,
+};
+pub use text::{NotText, Pattern, PatternError, clean_path, decode, free_name, template, without_colours};
 pub use validate::{
     check_route, check_volume_policy, validate_cluster, validate_container_name, validate_content_spec,
     validate_image, validate_ipv6_in_swarm, validate_local_network, validate_mount_target, validate_name,
     validate_named_network, validate_network, validate_no_overlap, validate_service, validate_stack,
     validate_stack_name, validate_standalone, validate_ulimit, validate_volume_name, validate_volume_options,
 };
-pub use volume_order::{
-    BackupPlace, InboundVolumes, NeededImage, OrderReport, SnapshotCost, VolumeDuties, VolumeOrder,
-    VolumeStep,
-};
-pub use wait_condition::WaitCondition;

@@ -1,7 +1,7 @@
 //! Address families, and how the kernel's interfaces treat them differently.
 //!
 //! How IPv6 works here: a network always has an IPv4 subnet, and may have an IPv6 subnet too. A container's
-//! IPv6 address is derived from its IPv4 address (`proto/model/src/subnet6.rs`), so only one address is
+//! IPv6 address is derived from its IPv4 address (`proto/model/src/network/subnet6.rs`), so only one address is
 //! allocated and sent to nodes. `host/address_pairs.rs` finds the other one, also for DNS.
 //!
 //! In the kernel, each family has an nft table of its own. Both are made by the same code and change in one

@@ -3,7 +3,7 @@
 //!
 //! A change in the store is processed once for all sessions, and costs only as much as it affects. The first
 //! table of a session is complete. Later ones hold only what changed, and the node merges them
-//! (`proto/model/src/endpoint_merge.rs`, `backend_changes.rs`).
+//! (`proto/model/src/network/endpoint_merge.rs`, `backend_changes.rs`).
 
 mod audience;
 mod backends;

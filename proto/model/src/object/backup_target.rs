@@ -61,7 +61,7 @@ impl BackupTarget {
 
     /// A target without keys. Its id follows from the name, so that no two have the same name.
     pub fn new(name: &str, url: &str) -> Self {
-        let id = BackupTargetId::new(crate::ids::hashed(name.bytes()));
+        let id = BackupTargetId::new(crate::base::hashed(name.bytes()));
         let (meta, region, access_key, secret_key, key, paused, swarm) = Default::default();
         Self {
             id,

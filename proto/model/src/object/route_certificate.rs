@@ -113,6 +113,6 @@ impl Certificate {
     }
 
     pub fn id_of(name: &str) -> CertificateId {
-        CertificateId::new(crate::ids::hashed(name.bytes()))
+        CertificateId::new(crate::base::hashed(name.bytes()))
     }
 }

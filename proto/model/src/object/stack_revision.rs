@@ -95,7 +95,7 @@ pub enum RevisionOutcome {
 impl StackRevision {
     /// The id under which the records of the stack with this name are stored.
     pub fn id_of(name: &str) -> StackId {
-        StackId::new(crate::ids::hashed(name.bytes()))
+        StackId::new(crate::base::hashed(name.bytes()))
     }
 
     pub fn service(&self, name: &str) -> Option<&RecordedService> {

@@ -58,7 +58,7 @@ impl Volume {
     pub fn id_of(service: &str, slot: u32, name: &str) -> VolumeId {
         // Names have no NUL byte.
         let bytes = slot.to_be_bytes().into_iter().chain(service.bytes()).chain([0]).chain(name.bytes());
-        VolumeId::new(crate::ids::hashed(bytes))
+        VolumeId::new(crate::base::hashed(bytes))
     }
 
     /// The same for a global service, which has a record on each node.

@@ -99,7 +99,7 @@ impl ClusterSpec {
         let own = [self.acme_server(), &self.acme_email, &self.acme_roots].map(str::as_bytes);
         let bytes =
             own.into_iter().chain(providers).chain(binding).flat_map(|it| it.iter().copied().chain([0]));
-        u64::try_from(crate::ids::hashed(bytes.chain(waits)) >> 64).unwrap_or_default().max(1)
+        u64::try_from(crate::base::hashed(bytes.chain(waits)) >> 64).unwrap_or_default().max(1)
     }
 
     /// The settings as those may see them who are not admins.

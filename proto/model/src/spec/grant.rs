@@ -74,7 +74,7 @@ impl Grant {
             GrantKind::Port => value.trim_end_matches("/tcp").to_owned(),
             GrantKind::Host => value.to_ascii_lowercase(),
             GrantKind::Image => {
-                let familiar = crate::image_name::familiar_image(value);
+                let familiar = crate::image::familiar_image(value);
                 crate::ImageName::split(&familiar).repository.to_owned()
             }
             _ => value.to_owned(),

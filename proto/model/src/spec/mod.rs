@@ -42,6 +42,7 @@ mod settings;
 mod stack;
 mod standalone;
 mod step;
+mod ticks;
 mod update;
 mod volume_policy;
 
@@ -98,6 +99,7 @@ pub use standalone::{
     ImageCommand, ImageMount, NamedNetwork, RequestedNetwork, RestartMode, StandaloneNetwork, StandaloneSpec,
 };
 pub use step::PreStartStep;
+pub use ticks::Ticks;
 pub use update::{FailureAction, UpdateConfig, UpdateOrder};
 
 /// Names and values that users attach to objects.

@@ -1,6 +1,6 @@
 //! Service and task specs.
 
-use crate::image_name::familiar_image;
+use crate::image::familiar_image;
 use crate::{
     Canary, ContainerSpec, ContentKey, Dependency, EndpointSpec, Labels, LogDriver, NetworkMode, Placement,
     PreStartStep, Resources, RestartCondition, RestartPolicy, Route, STACK_LABEL, Schedule, SecretReference,

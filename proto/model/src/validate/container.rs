@@ -8,7 +8,7 @@ use super::mount::{validate_mounts, validate_project_files};
 use super::process::validate_process;
 use crate::template::{TemplateError, is_template};
 use crate::{ContainerSpec, Invalid, Labels, MountKind, TaskTemplate, limits};
-use crate::{ImageName, task_template::check_task_template};
+use crate::{ImageName, check_task_template};
 
 /// Checks a container's spec. Pass the service's labels if it belongs to a service, because its spec may then
 /// contain templates.

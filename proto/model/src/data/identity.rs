@@ -119,7 +119,7 @@ pub fn directory_volume(path: &str) -> String {
     let path = crate::clean_path(path);
     let last = path.rsplit('/').next().unwrap_or_default().chars();
     let last: String = last.filter(|it| it.is_ascii_alphanumeric() || "_-".contains(*it)).take(32).collect();
-    let hash = crate::ids::hashed(path.bytes());
+    let hash = crate::base::hashed(path.bytes());
     format!("directory-{last}-{:012x}", (hash ^ (hash >> 64)) & 0xffff_ffff_ffff)
 }
 

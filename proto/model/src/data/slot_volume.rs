@@ -1,6 +1,6 @@
 //! The named volumes of a service's slot, as far as they are known before it has a node.
 
-use crate::task_template::label;
+use crate::task::label;
 use crate::template::{self, Term};
 use crate::{Mount, MountKind, ServiceId, ServiceSpec, VolumeMount};
 
