@@ -62,17 +62,18 @@ impl AlertHistory {
         self.deliveries.iter().find(|delivery| delivery.receiver == receiver.id)
     }
 
-    /// The alerts whose last change the receiver has not got. What was over before it was added is not for it.
+    /// The alerts whose last change the receiver has not got, without those that ended before it was added.
     pub fn unsent<'a>(&'a self, receiver: &'a Receiver) -> impl Iterator<Item = &'a Alert> {
         let sent_until = self.delivery(receiver).map(|delivery| delivery.sent_until);
         let is_unsent = move |alert: &&Alert| {
-            sent_until.is_none_or(|until| alert.changed_at > until)
+            receiver.channel != Channel::Heartbeat
+                && sent_until.is_none_or(|until| alert.changed_at > until)
                 && (alert.ended_at.is_none() || alert.changed_at > receiver.added_at)
         };
-        self.alerts.iter().filter(is_unsent).filter(|_| receiver.channel != Channel::Heartbeat)
+        self.alerts.iter().filter(is_unsent)
     }
 
-    /// Notes the outcome of an attempt to send this.
+    /// Notes the outcome of an attempt to send a notice to a receiver.
     pub fn attempted(&mut self, receiver: &Receiver, sent: &Notice, error: Option<String>, now: Timestamp) {
         let old = self.deliveries.extract_if(.., |delivery| delivery.receiver == receiver.id).next();
         let old = Delivery { receiver: receiver.id, ..old.unwrap_or_default() };

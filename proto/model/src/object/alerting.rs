@@ -53,8 +53,13 @@ pub struct Silence {
 
 impl Alerting {
     pub fn new(id: ClusterId) -> Self {
-        let (meta, receivers, silences, history) = Default::default();
-        Self { id, meta, receivers, silences, history }
+        Self {
+            id,
+            meta: Meta::default(),
+            receivers: Vec::new(),
+            silences: Vec::new(),
+            history: AlertHistory::default(),
+        }
     }
 
     pub fn receiver(&self, name: &str) -> Option<&Receiver> {

@@ -49,7 +49,7 @@ pub enum AuditClass {
 impl AuditClass {
     pub const ALL: [Self; 3] = [Self::Change, Self::Access, Self::Refusal];
 
-    /// Stored entries depend on the result.
+    /// The id of an entry: 8 bits of class, 64 of time and 56 random ones. Stored entries depend on the result.
     pub fn id(self, at: Timestamp, random: u64) -> AuditId {
         AuditId::new((self as u128) << 120 | u128::from(at.as_nanos()) << 56 | u128::from(random >> 8))
     }
@@ -58,13 +58,11 @@ impl AuditClass {
         Self::ALL.get((id.value() >> 120) as usize).copied().unwrap_or(Self::Refusal)
     }
 
+    /// All ids for which [`Self::of`] returns this class.
     pub fn ids(self) -> std::ops::RangeInclusive<AuditId> {
         let first = (self as u128) << 120;
-        AuditId::new(first)..=AuditId::new(if self == Self::Refusal {
-            u128::MAX
-        } else {
-            first + (1 << 120) - 1
-        })
+        let last = if self == Self::Refusal { u128::MAX } else { first + (1 << 120) - 1 };
+        AuditId::new(first)..=AuditId::new(last)
     }
 
     /// How many entries are kept. Every manager drops the same ones, so a change here needs a new data format.

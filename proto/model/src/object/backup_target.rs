@@ -62,18 +62,17 @@ impl BackupTarget {
     /// A target without keys. Its id follows from the name, so that no two have the same name.
     pub fn new(name: &str, url: &str) -> Self {
         let id = BackupTargetId::new(crate::base::hashed(name.bytes()));
-        let (meta, region, access_key, secret_key, key, paused, swarm) = Default::default();
         Self {
             id,
-            meta,
+            meta: Meta::default(),
             name: name.into(),
             url: url.into(),
-            region,
-            access_key,
-            secret_key,
-            key,
-            paused,
-            swarm,
+            region: String::new(),
+            access_key: String::new(),
+            secret_key: Content::default(),
+            key: Content::default(),
+            paused: false,
+            swarm: BackupState::default(),
             session_token: Content::default(),
             verify_days: 0,
             verified: BackupState::default(),
@@ -87,12 +86,15 @@ impl BackupTarget {
 
     /// The setting that needs [`crate::Cluster::FORMAT_IDENTITY`], if any.
     pub fn newer_setting(&self) -> Option<&'static str> {
-        let used = [
-            (!self.session_token.0.is_empty(), "a session token"),
-            (self.plain_url() != self.url, "a virtual-hosted bucket"),
-            (self.verify_days != 0 || self.verified != BackupState::default(), "scheduled verification"),
-        ];
-        used.into_iter().find(|(used, _)| *used).map(|(_, what)| what)
+        if !self.session_token.0.is_empty() {
+            Some("a session token")
+        } else if self.plain_url() != self.url {
+            Some("a virtual-hosted bucket")
+        } else if self.verify_days != 0 || self.verified != BackupState::default() {
+            Some("scheduled verification")
+        } else {
+            None
+        }
     }
 
     /// The path of the repository for the volume of one slot. Stored backups depend on the result.
@@ -110,9 +112,12 @@ impl BackupTarget {
 impl BackupState {
     /// Notes the end of an attempt to save the data as it was `at` that time. `error` is empty after a success.
     pub fn ended(&mut self, target: &str, at: Timestamp, error: &str, now: Timestamp) {
-        (self.tried_at, self.error) = (now, error.to_owned());
+        self.tried_at = now;
+        self.error = error.to_owned();
         if error.is_empty() {
-            (self.target, self.succeeded_at, self.failures) = (target.to_owned(), at, 0);
+            self.target = target.to_owned();
+            self.succeeded_at = at;
+            self.failures = 0;
         } else {
             self.failures = self.failures.saturating_add(1);
         }
@@ -120,22 +125,27 @@ impl BackupState {
 
     /// What to report if the last good backup is not among these, each with its history and time.
     pub fn missing_from(&self, backups: &[(u64, Timestamp)]) -> Option<String> {
-        let is_there = backups.iter().any(|own| self.counts(own.0) && own.1 >= self.succeeded_at);
+        let is_there =
+            backups.iter().any(|&(history, at)| self.matches_history(history) && at >= self.succeeded_at);
+        if is_there || self.succeeded_at == Timestamp::NEVER {
+            return None;
+        }
         let at = jiff::Timestamp::from_nanosecond(self.succeeded_at.as_nanos().into()).unwrap_or_default();
-        (self.succeeded_at != Timestamp::NEVER && !is_there)
-            .then(|| format!("the backup of {at} is missing: something else has deleted it"))
+        Some(format!("the backup of {at} is missing: something else has deleted it"))
     }
 
     /// Goes back to an earlier backup if the last good one is among those that are `gone`.
     pub fn removed(&mut self, gone: &[(u64, Timestamp)], left: &[(u64, Timestamp)]) {
-        if gone.iter().any(|own| self.counts(own.0) && own.1 == self.succeeded_at) {
-            let earlier = left.iter().filter(|own| self.counts(own.0) && own.1 <= self.succeeded_at);
-            self.succeeded_at = earlier.map(|own| own.1).max().unwrap_or_default();
+        if gone.iter().any(|&(history, at)| self.matches_history(history) && at == self.succeeded_at) {
+            let earlier = left
+                .iter()
+                .filter(|(history, at)| self.matches_history(*history) && *at <= self.succeeded_at);
+            self.succeeded_at = earlier.map(|&(_, at)| at).max().unwrap_or_default();
         }
     }
 
     /// Version 0.4.0 recorded no history, so its backups count for any.
-    fn counts(&self, history: u64) -> bool {
+    fn matches_history(&self, history: u64) -> bool {
         history == self.history || history == 0
     }
 

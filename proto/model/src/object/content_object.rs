@@ -50,6 +50,6 @@ impl<I> ContentObject<I> {
 
     /// The content of this version.
     pub fn content(&self, version: u64) -> Option<&Content> {
-        self.versions.iter().find(|each| each.number == version).map(|each| &each.content)
+        self.versions.iter().find(|stored| stored.number == version).map(|stored| &stored.content)
     }
 }

@@ -39,9 +39,11 @@ pub enum CredentialKind {
 impl Credential {
     /// When it stops working. An invitation that nobody accepts does so early.
     pub fn end(&self) -> Option<Timestamp> {
-        let unanswered =
-            self.is_invitation().then(|| self.meta.created_at.plus(crate::limits::INVITATION_VALIDITY));
-        self.expires_at.into_iter().chain(unanswered).min()
+        if !self.is_invitation() {
+            return self.expires_at;
+        }
+        let accept_by = self.meta.created_at.plus(crate::limits::INVITATION_VALIDITY);
+        Some(self.expires_at.map_or(accept_by, |expiry| expiry.min(accept_by)))
     }
 
     pub fn has_expired(&self, now: Timestamp) -> bool {

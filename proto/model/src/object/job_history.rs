@@ -83,13 +83,14 @@ impl JobHistory {
             .records
             .iter()
             .rfind(|record| matches!(record.result, RunResult::Succeeded | RunResult::Failed));
-        let failed = ended.filter(|record| record.result == RunResult::Failed);
-        let last = || {
-            self.records
-                .iter()
-                .rfind(|record| !matches!(record.result, RunResult::Running | RunResult::Replaced))
-        };
-        failed.or_else(last).filter(|record| record.result != RunResult::Succeeded)
+        if ended.is_some_and(|record| record.result == RunResult::Failed) {
+            return ended;
+        }
+        let last = self
+            .records
+            .iter()
+            .rfind(|record| !matches!(record.result, RunResult::Running | RunResult::Replaced));
+        last.filter(|record| record.result != RunResult::Succeeded)
     }
 
     /// Ends the run that has not ended, if there is one.
@@ -97,7 +98,9 @@ impl JobHistory {
         let Some(record) = self.records.iter_mut().rfind(|record| record.result == RunResult::Running) else {
             return;
         };
-        (record.result, record.message, record.ended_at) = (result, message, at);
+        record.result = result;
+        record.message = message;
+        record.ended_at = at;
         self.failures += u64::from(result == RunResult::Failed);
         if result == RunResult::Succeeded {
             self.succeeded_at = at;
@@ -107,15 +110,17 @@ impl JobHistory {
     /// Adds a record, and drops the oldest above the limit. Ticks without a run join those right before them.
     pub fn add(&mut self, record: RunRecord) {
         self.misses = self.misses.saturating_add(record.ticks);
-        match self.records.last_mut().filter(|last| record.run == 0 && last.result == record.result) {
-            Some(last) => {
-                (last.ticks, last.ended_at) = (last.ticks.saturating_add(record.ticks), record.ended_at)
+        match self.records.last_mut() {
+            Some(last) if record.run == 0 && last.result == record.result => {
+                last.ticks = last.ticks.saturating_add(record.ticks);
+                last.ended_at = record.ended_at;
             }
-            None => self.records.push(record),
+            _ => self.records.push(record),
         }
         if self.records.len() > limits::RUNS_KEPT {
             let is_running = self.records.first().is_some_and(|first| first.result == RunResult::Running);
-            self.records.remove(usize::from(is_running));
+            // A run keeps its record until it ends.
+            self.records.remove(if is_running { 1 } else { 0 });
         }
     }
 }

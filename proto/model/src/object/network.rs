@@ -52,7 +52,10 @@ impl Network {
     /// The IPv6 subnet that the network should get; none while it has no IPv4 subnet, or if it does not use
     /// IPv6.
     pub fn wanted_subnet6(&self, cluster: ClusterId) -> Option<Subnet6> {
-        let subnet = self.subnet.filter(|_| self.spec.ipv6 || self.spec.ingress)?;
+        if !self.spec.ipv6 && !self.spec.ingress {
+            return None;
+        }
+        let subnet = self.subnet?;
         Some(self.spec.subnet6.unwrap_or_else(|| Subnet6::chosen(cluster, subnet)))
     }
 
@@ -60,7 +63,8 @@ impl Network {
     /// subnet.
     pub fn assignable(&self) -> Option<RangeInclusive<Ipv4Addr>> {
         let subnet = self.subnet?;
-        let (first, last) = (subnet.host(1)?, subnet.host(subnet.hosts())?);
+        let first = subnet.host(1)?;
+        let last = subnet.host(subnet.hosts())?;
         let range = self.spec.ip_range.filter(|range| subnet.contains(range.address)).unwrap_or(subnet);
         Some(first.max(range.address)..=last.min(range.last()))
     }

@@ -51,14 +51,10 @@ impl Node {
     pub fn as_peer(&self) -> Option<Peer> {
         let address = self.data_path()?;
         let NodeDescription { tunnel_key: key, ipv6, vxlan_in_wireguard, .. } = self.description;
-        (self.number != 0).then_some(Peer {
-            node: self.id,
-            number: self.number,
-            address,
-            key,
-            ipv6,
-            vxlan_in_wireguard,
-        })
+        if self.number == 0 {
+            return None;
+        }
+        Some(Peer { node: self.id, number: self.number, address, key, ipv6, vxlan_in_wireguard })
     }
 
     /// Whether it keeps its tasks: it is not down, drained or shutting down.
@@ -80,7 +76,7 @@ impl Node {
     pub fn data_path(&self) -> Option<Ipv4Addr> {
         let text = match self.description.data_path_address.as_str() {
             "" => &self.status.address,
-            own => own,
+            configured => configured,
         };
         let address: Ipv4Addr = text.parse().ok()?;
         (!address.is_loopback() && !address.is_unspecified()).then_some(address)
@@ -88,8 +84,9 @@ impl Node {
 
     /// The addresses at which other nodes reach it. Some may be listed twice.
     pub fn contact_addresses(&self) -> impl Iterator<Item = Ipv4Addr> + use<> {
-        let advertised = self.manager.as_ref().and_then(|own| own.address.parse::<SocketAddrV4>().ok());
-        let all = [self.status.address.parse().ok(), self.data_path(), advertised.map(|own| *own.ip())];
+        let advertised =
+            self.manager.as_ref().and_then(|manager| manager.address.parse::<SocketAddrV4>().ok());
+        let all = [self.status.address.parse().ok(), self.data_path(), advertised.map(|socket| *socket.ip())];
         all.into_iter().flatten().filter(|address| !address.is_loopback())
     }
 
@@ -126,7 +123,7 @@ impl Node {
 
     /// Whether it has reported a volume of this name.
     pub fn has_volume(&self, name: &str) -> bool {
-        self.description.volumes.binary_search_by(|own| own.as_str().cmp(name)).is_ok()
+        self.description.volumes.binary_search_by(|listed| listed.as_str().cmp(name)).is_ok()
     }
 
     /// What it has reported about that volume.
@@ -219,15 +216,16 @@ pub struct NodeDescription {
 impl NodeDescription {
     /// Notes that it has no volume of this name any more. Returns what was known of it.
     pub fn remove_volume(&mut self, name: &str) -> Option<crate::NodeVolume> {
-        self.volumes.retain(|own| own != name);
-        self.data.as_mut()?.volumes.extract_if(.., |own| own.name == name).next()
+        self.volumes.retain(|listed| listed != name);
+        self.data.as_mut()?.volumes.extract_if(.., |listed| listed.name == name).next()
     }
 
     pub fn put_volume(&mut self, volume: crate::NodeVolume) {
         self.remove_volume(&volume.name);
-        self.volumes.insert(self.volumes.partition_point(|own| *own < volume.name), volume.name.clone());
+        self.volumes
+            .insert(self.volumes.partition_point(|listed| *listed < volume.name), volume.name.clone());
         if let Some(data) = &mut self.data {
-            data.volumes.insert(data.volumes.partition_point(|own| own.name < volume.name), volume);
+            data.volumes.insert(data.volumes.partition_point(|listed| listed.name < volume.name), volume);
         }
     }
 }

@@ -35,7 +35,8 @@ impl PreStart {
 
     /// Why tasks cannot start; none if all steps have succeeded.
     pub fn obstacle(&self) -> Option<TaskError> {
-        let (step, steps) = (self.done.saturating_add(1), self.steps);
+        let step = self.done.saturating_add(1);
+        let steps = self.steps;
         match &self.failure {
             Some(failure) => {
                 Some(TaskError::StepFailed { step, steps, error: Redactable::of(&failure.error) })
@@ -46,6 +47,9 @@ impl PreStart {
 
     /// How far the steps have come, for users.
     pub fn summary(&self) -> Redactable {
-        self.obstacle().map_or_else(|| "the pre_start steps have succeeded".into(), |it| Redactable::of(&it))
+        match self.obstacle() {
+            Some(obstacle) => Redactable::of(&obstacle),
+            None => "the pre_start steps have succeeded".into(),
+        }
     }
 }

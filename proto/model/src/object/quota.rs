@@ -36,8 +36,12 @@ impl Quota {
             ("memory", self.memory_bytes, limits::MEMORY_BYTES_MIN..=1 << 60, "use 4 MiB to 1 EiB"),
             ("pids", self.pids, 1..=PIDS_MAX, "use at most 4194304"),
         ];
-        let wrong = ranges.into_iter().find(|(_, value, range, _)| *value != 0 && !range.contains(value));
-        wrong.map_or(Ok(()), |(field, _, _, reason)| Err(Invalid::new(field, reason)))
+        for (field, value, range, reason) in ranges {
+            if value != 0 && !range.contains(&value) {
+                return Err(Invalid::new(field, reason));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -57,9 +61,11 @@ impl fmt::Display for Quota {
             ("cpus", self.nano_cpus as f64 / 1e9, ""),
             ("pids", self.pids as f64, ""),
         ];
-        parts
-            .iter()
-            .filter(|it| it.1 > 0.0)
-            .try_for_each(|(name, value, unit)| write!(out, " {name}={value}{unit}"))
+        for (name, value, unit) in parts {
+            if value > 0.0 {
+                write!(out, " {name}={value}{unit}")?;
+            }
+        }
+        Ok(())
     }
 }

@@ -64,7 +64,7 @@ pub enum ReleaseCause {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub enum ReleaseState {
-    /// For its steps, its dependencies, the verdict on its canary, or a user who has paused or stopped it.
+    /// It waits for its steps, its dependencies, the verdict on its canary, or a user who has paused or stopped it.
     #[default]
     Waiting,
     /// Its tasks are starting, or are being monitored.
@@ -98,7 +98,7 @@ impl ReleaseState {
         match (self, event) {
             // A later crash is a fault of the service, and not of its release.
             (Self::Proven | Self::Superseded, _) => self,
-            // Without a release to return to, its tasks are still restarted. What they lacked may have come.
+            // With no release to return to, the tasks of a failed one are still restarted, and may work later.
             (Self::Failed, ReleaseEvent::Passed) => Self::Proven,
             (Self::Failed, _) => Self::Failed,
             (_, ReleaseEvent::Blocked) => Self::Waiting,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::{
     Content, JobHistory, Meta, NetworkId, OneTimeRun, OperatorSettings, PortConfig, PreStart, ReleaseState,
-    Releases, Route, RunRecord, RunResult, ScaleReset, Schedule, ServiceId, ServiceSpec, TaskId, Timestamp,
+    Releases, Route, RunResult, ScaleReset, Schedule, ServiceId, ServiceSpec, TaskId, Timestamp,
     UpdateStatus,
 };
 
@@ -17,7 +17,7 @@ pub struct Service {
     pub meta: Meta,
     /// The wanted release with the operator's settings, as Docker's API shows it.
     pub spec: Arc<ServiceSpec>,
-    /// Number of the current spec. It grows by one with each change but of the replicas, and tasks refer to it.
+    /// Number of the current spec, by which tasks refer to it. Every change except scaling adds one.
     pub spec_version: u64,
     /// The release to which a rollback returns.
     pub previous_spec: Option<Arc<ServiceSpec>>,
@@ -106,7 +106,9 @@ impl Service {
     pub fn routes(&self) -> impl Iterator<Item = &Route> {
         let served = self.served_routes();
         let wanted = if self.spec_before().is_some() { &self.spec.routes[..] } else { &[] };
-        served.iter().chain(wanted.iter().filter(|route| !served.iter().any(|own| own.has_same_name(route))))
+        served
+            .iter()
+            .chain(wanted.iter().filter(|route| !served.iter().any(|other| other.has_same_name(route))))
     }
 
     pub fn has_routes(&self) -> bool {
@@ -156,25 +158,30 @@ impl Service {
     #[must_use]
     pub fn with_spec(&self, spec: Arc<ServiceSpec>, now: Timestamp) -> (Self, ServiceRelease) {
         let spec_version = self.spec_version + 1;
-        let is_new = spec.task != self.spec.task || self.spec.schedule.is_some();
-        let (mut job, mut runs) = (self.job, self.runs.clone());
-        if spec.mode.is_job() && spec.schedule.is_none() && is_new {
+        let needs_new_run = spec.task != self.spec.task || self.spec.schedule.is_some();
+        let mut job = self.job;
+        let mut runs = self.runs.clone();
+        if spec.mode.is_job() && spec.schedule.is_none() && needs_new_run {
             job = Some(self.next_run(now));
-            runs.iter_mut()
-                .for_each(|runs| runs.end_run(RunResult::Replaced, "the job was changed".into(), now));
+            if let Some(runs) = &mut runs {
+                runs.end_run(RunResult::Replaced, "the job was changed".into(), now);
+            }
         }
         let previous_spec = Some(Arc::clone(&self.spec));
         let pre_start = self.steps_for(&spec);
         Self { spec, spec_version, previous_spec, update: None, job, runs, pre_start, ..self.clone() }
-            .with_revision()
+            .with_release()
     }
 
     /// Whether it is a job that gets no tasks, because its run is recorded as ended or its schedule has not started one.
     pub fn is_between_runs(&self) -> bool {
-        let current =
-            |run: &&RunRecord| self.job.is_some_and(|job| job.since_spec_version == run.since_spec_version);
-        let run = self.runs.as_ref().and_then(|runs| runs.last_run()).filter(current);
-        run.map_or(self.spec.schedule.is_some(), |run| run.result != RunResult::Running)
+        if let Some(job) = self.job
+            && let Some(run) = self.runs.as_ref().and_then(|runs| runs.last_run())
+            && run.since_spec_version == job.since_spec_version
+        {
+            return run.result != RunResult::Running;
+        }
+        self.spec.schedule.is_some()
     }
 
     /// Whether its new version is a canary that has not been promoted.
@@ -182,7 +189,7 @@ impl Service {
         self.update.as_ref().is_some_and(|update| update.is_trial())
     }
 
-    /// The failure of its `pre_start` steps.
+    /// Its `pre_start` steps, if one of them has failed.
     pub fn failed_steps(&self) -> Option<&PreStart> {
         self.pre_start.as_deref().filter(|steps| steps.failure.is_some())
     }
@@ -193,20 +200,26 @@ impl Service {
         JobRun { iteration, since_spec_version: self.spec_version + 1, started_at: now }
     }
 
-    /// Steps run for another container, if they have changed themselves, and again after a failure. A restart, or a change
-    /// of the placement or the resources, is no new version to them.
+    /// The progress of the `pre_start` steps under the next spec. They start over if the container or the steps
+    /// have changed, and after a failure. A restart, or a change of placement or resources, does not repeat them.
     fn steps_for(&self, spec: &ServiceSpec) -> Option<Box<PreStart>> {
-        let is_other = spec.task.container != self.spec.task.container;
-        if !is_other && spec.pre_start == self.spec.pre_start && self.failed_steps().is_none() {
+        let container_changed = spec.task.container != self.spec.task.container;
+        if !container_changed && spec.pre_start == self.spec.pre_start && self.failed_steps().is_none() {
             return self.pre_start.clone();
         }
         let was_held = self.awaited_steps().is_some();
-        steps_of(spec, self.spec_version + 1, is_other || was_held || spec.task != self.spec.task)
+        let holds_tasks = container_changed || was_held || spec.task != self.spec.task;
+        steps_of(spec, self.spec_version + 1, holds_tasks)
     }
 
-    fn with_revision(self) -> (Self, ServiceRelease) {
-        let (service, spec_version, spec) = (self.id, self.spec_version, Arc::clone(&self.spec));
-        (self, ServiceRelease { service, spec_version, meta: Meta::default(), spec })
+    fn with_release(self) -> (Self, ServiceRelease) {
+        let release = ServiceRelease {
+            service: self.id,
+            spec_version: self.spec_version,
+            meta: Meta::default(),
+            spec: Arc::clone(&self.spec),
+        };
+        (self, release)
     }
 }
 
@@ -245,7 +258,7 @@ pub struct ServiceEndpoint {
 impl ServiceEndpoint {
     /// The virtual address on a network.
     pub fn vip(&self, network: NetworkId) -> Option<Ipv4Addr> {
-        self.vips.iter().find(|vip| vip.0 == network).map(|vip| vip.1)
+        self.vips.iter().find(|(id, _)| *id == network).map(|(_, address)| *address)
     }
 }
 

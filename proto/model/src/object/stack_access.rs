@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::{Grant, Meta, StackId};
 
-/// It outlives the stack, as the data in volumes does.
+/// A stack's grants and what it owns. The record outlives the stack, as the data in volumes does.
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct StackAccess {
@@ -28,17 +28,16 @@ impl StackAccess {
     /// The label with the stack for which an image was built.
     pub const IMAGE_LABEL: &str = "skep.stack";
 
-    /// That of a stack which has been granted nothing.
+    /// The record of a stack that has been granted nothing.
     pub fn new(stack: &str) -> Self {
-        let (meta, grants, volumes, delegated, removed_revision) = Default::default();
         Self {
             id: crate::StackRevision::id_of(stack),
-            meta,
+            meta: Meta::default(),
             stack: stack.into(),
-            grants,
-            volumes,
-            delegated,
-            removed_revision,
+            grants: Vec::new(),
+            volumes: Vec::new(),
+            delegated: false,
+            removed_revision: 0,
             auth_hosts: BTreeMap::new(),
         }
     }

@@ -50,13 +50,11 @@ impl UpdateStatus {
     /// The update with another state of its canary. It is paused while there are too few requests.
     #[must_use]
     pub fn with_canary(&self, canary: CanaryState, message: String) -> Self {
-        let waits = [self.canary, canary].map(|state| state == CanaryState::TooFewRequests);
-        Self {
-            canary,
-            message: message.into(),
-            held: if waits[0] == waits[1] { self.held } else { waits[1] },
-            ..self.clone()
-        }
+        let was_waiting = self.canary == CanaryState::TooFewRequests;
+        let is_waiting = canary == CanaryState::TooFewRequests;
+        // Unless the wait begins or ends now, a user's decision to pause or resume stands.
+        let held = if was_waiting == is_waiting { self.held } else { is_waiting };
+        Self { canary, message: message.into(), held, ..self.clone() }
     }
 
     /// The state as users see it.

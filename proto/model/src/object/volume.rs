@@ -78,13 +78,17 @@ impl Volume {
 
     /// The name that the service mounts. The volume has another if it was set aside.
     pub fn mounted_name(&self) -> &str {
-        let earlier = self.name.rsplit_once(crate::VolumeOperation::KEPT).map(|parts| parts.0);
-        earlier.filter(|name| self.id == Self::id_of(&self.service, self.slot, name)).unwrap_or(&self.name)
+        // The record's id still follows from the original name.
+        match self.name.rsplit_once(crate::VolumeOperation::KEPT) {
+            Some((original, _)) if self.id == Self::id_of(&self.service, self.slot, original) => original,
+            _ => &self.name,
+        }
     }
 
     /// Tells users that the slot runs without its latest data; none if it never changed nodes.
     pub fn warning(&self) -> Option<String> {
-        let (Self { name, service, slot, hostname, .. }, left) = (self, self.left.as_ref()?);
+        let Self { name, service, slot, hostname, .. } = self;
+        let left = self.left.as_ref()?;
         if left.found_another && left.hostname == *hostname && !self.directory.is_empty() {
             let directory = &self.directory;
             return Some(format!(

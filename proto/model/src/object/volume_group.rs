@@ -36,7 +36,7 @@ pub struct VolumeGroup {
     pub merged: Vec<MergedGroup>,
     /// The newer copies that the operator has decided against. Their holders set them aside.
     pub overruled: Vec<Generation>,
-    /// That of the last snapshot on this node.
+    /// The cost of the last snapshot on this node.
     pub cost: SnapshotCost,
 }
 
@@ -73,7 +73,7 @@ pub struct VolumeCopy {
     pub error: String,
     /// The volumes that have joined the group, or were restored, since it was taken.
     pub lacks: Vec<String>,
-    /// Those of its volumes, as far as they are known.
+    /// The generations of its volumes, as far as they are known.
     pub generations: Vec<Generation>,
 }
 
@@ -112,21 +112,19 @@ pub enum OperationKind {
 impl VolumeGroup {
     /// A group with nothing to do.
     pub fn new(id: VolumeGroupId, node: NodeId, hostname: String) -> Self {
-        let (meta, volumes, copies, copied_at, order, operation, leftovers, draining, merged) =
-            Default::default();
         Self {
             id,
-            meta,
+            meta: Meta::default(),
             node,
             hostname,
-            volumes,
-            copies,
-            copied_at,
-            order,
-            operation,
-            leftovers,
-            draining,
-            merged,
+            volumes: Vec::new(),
+            copies: Vec::new(),
+            copied_at: Timestamp::NEVER,
+            order: None,
+            operation: None,
+            leftovers: Vec::new(),
+            draining: false,
+            merged: Vec::new(),
             extra_copy: None,
             overruled: Vec::new(),
             cost: SnapshotCost::default(),
@@ -167,36 +165,42 @@ impl VolumeGroup {
 
     /// The whole copies that have this volume, also those from before a merger.
     pub fn copies_of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a VolumeCopy> {
-        let merged = self.merged.iter().filter(move |part| part.volumes.iter().any(|own| own == name));
+        let merged = self.merged.iter().filter(move |part| part.volumes.iter().any(|volume| volume == name));
         self.copies.iter().chain(merged.flat_map(|part| &part.copies)).filter(move |copy| copy.has(name))
     }
 
     /// Notes that no copy has the present data of this volume.
     pub fn outdate_copies_of(&mut self, name: &str) {
-        self.copies
-            .iter_mut()
-            .filter(|copy| copy.has(name))
-            .for_each(|copy| copy.lacks.push(name.to_owned()));
-        self.merged.iter_mut().for_each(|part| part.volumes.retain(|own| own != name));
+        for copy in &mut self.copies {
+            if copy.has(name) {
+                copy.lacks.push(name.to_owned());
+            }
+        }
+        for part in &mut self.merged {
+            part.volumes.retain(|volume| volume != name);
+        }
         self.copied_at = Timestamp::NEVER;
     }
 
-    /// The group as managers can store it that know no [`DataId`].
+    /// The group in a form that managers without [`DataId`] can store.
     #[must_use]
     pub fn without_identities(mut self) -> Self {
         for copy in self.copies.iter_mut().filter(|copy| !copy.lacks.is_empty()) {
-            (copy.taken_at, copy.lacks) = Default::default();
+            copy.taken_at = Timestamp::NEVER;
+            copy.lacks.clear();
         }
-        for own in &mut self.volumes {
-            (own.data, own.directory, own.backup.history, own.backup.repository) = Default::default();
+        for volume in &mut self.volumes {
+            volume.data = DataId::UNKNOWN;
+            volume.directory.clear();
+            volume.backup.history = 0;
+            volume.backup.repository.clear();
         }
-        let orders = self.order.iter_mut().chain(&mut self.leftovers).flat_map(|order| {
+        for order in self.order.iter_mut().chain(&mut self.leftovers) {
             order.data.clear();
-            &mut order.backups
-        });
-        for place in orders.chain(self.operation.iter_mut().flat_map(|operation| &mut operation.backups)) {
-            (place.before, place.is_first, place.history, place.until, place.lost, place.path) =
-                Default::default();
+            clear_newer_fields(&mut order.backups);
+        }
+        if let Some(operation) = &mut self.operation {
+            clear_newer_fields(&mut operation.backups);
         }
         Self { merged: Vec::new(), ..self }
     }
@@ -220,6 +224,18 @@ impl VolumeGroup {
         let others =
             self.all_copies().map(|copy| copy.node).chain(self.leftovers.iter().map(|order| order.node));
         others.chain([self.node]).chain(self.active().map(|operation| operation.to))
+    }
+}
+
+/// Clears the fields that came with the same format as [`DataId`].
+fn clear_newer_fields(backups: &mut [BackupPlace]) {
+    for place in backups {
+        place.before.clear();
+        place.is_first = false;
+        place.history = 0;
+        place.until = Timestamp::NEVER;
+        place.lost = DataId::UNKNOWN;
+        place.path.clear();
     }
 }
 
