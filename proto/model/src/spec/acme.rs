@@ -75,12 +75,18 @@ impl ClusterSpec {
 
     /// The provider for the certificate of this name; none for HTTP-01. The longest domain wins.
     pub fn dns_provider(&self, name: &str) -> Option<&DnsProvider> {
-        let has_name =
-            |domain: &str| name.strip_suffix(domain).is_some_and(|it| it.is_empty() || it.ends_with('.'));
-        let all =
-            self.acme_dns.iter().flat_map(|provider| provider.domains.iter().map(move |it| (it, provider)));
+        if self.signs_itself(name) {
+            return None;
+        }
+        let has_name = |domain: &str| {
+            name.strip_suffix(domain).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+        };
+        let all = self
+            .acme_dns
+            .iter()
+            .flat_map(|provider| provider.domains.iter().map(move |domain| (domain, provider)));
         let found = all.filter(|(domain, _)| has_name(domain)).max_by_key(|(domain, _)| domain.len());
-        found.map(|(_, provider)| provider).filter(|_| !self.signs_itself(name))
+        found.map(|(_, provider)| provider)
     }
 
     /// Whether there is a way to get a certificate of this name. Only DNS-01 proves a wildcard.
@@ -90,23 +96,35 @@ impl ClusterSpec {
 
     /// Changes with every setting on which an order depends. It is never 0.
     pub fn acme_fingerprint(&self) -> u64 {
-        let providers = self.acme_dns.iter().flat_map(|it| {
-            let texts = [&it.server, &it.key, &it.algorithm, &it.resolver].into_iter().chain(&it.domains);
-            texts.map(String::as_bytes).chain([it.kind.word().as_bytes(), &it.secret.0])
+        let providers = self.acme_dns.iter().flat_map(|provider| {
+            let texts = [&provider.server, &provider.key, &provider.algorithm, &provider.resolver]
+                .into_iter()
+                .chain(&provider.domains);
+            texts.map(String::as_bytes).chain([provider.kind.word().as_bytes(), &provider.secret.0])
         });
-        let waits = self.acme_dns.iter().flat_map(|it| it.wait.unwrap_or_default().as_secs().to_le_bytes());
-        let binding = self.acme_eab.iter().flat_map(|it| [it.key_id.as_bytes(), &it.secret.0]);
-        let own = [self.acme_server(), &self.acme_email, &self.acme_roots].map(str::as_bytes);
-        let bytes =
-            own.into_iter().chain(providers).chain(binding).flat_map(|it| it.iter().copied().chain([0]));
+        let waits = self
+            .acme_dns
+            .iter()
+            .flat_map(|provider| provider.wait.unwrap_or_default().as_secs().to_le_bytes());
+        let binding = self.acme_eab.iter().flat_map(|account| [account.key_id.as_bytes(), &account.secret.0]);
+        let general = [self.acme_server(), &self.acme_email, &self.acme_roots].map(str::as_bytes);
+        let bytes = general
+            .into_iter()
+            .chain(providers)
+            .chain(binding)
+            .flat_map(|text| text.iter().copied().chain([0]));
         u64::try_from(crate::base::hashed(bytes.chain(waits)) >> 64).unwrap_or_default().max(1)
     }
 
-    /// The settings as those may see them who are not admins.
+    /// The settings as users other than admins may see them.
     #[must_use]
     pub fn without_secrets(mut self) -> Self {
-        let of_providers = self.acme_dns.iter_mut().map(|provider| &mut provider.secret);
-        of_providers.chain(self.acme_eab.as_mut().map(|it| &mut it.secret)).for_each(|it| it.0.clear());
+        for provider in &mut self.acme_dns {
+            provider.secret.0.clear();
+        }
+        if let Some(account) = &mut self.acme_eab {
+            account.secret.0.clear();
+        }
         self
     }
 }

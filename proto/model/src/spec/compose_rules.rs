@@ -27,7 +27,7 @@ impl ServiceSpec {
         }
         let in_stack = |stack| Some(format!("{stack}-{}", self.name.strip_prefix(stack)?.strip_prefix('_')?));
         let name = self.stack().and_then(in_stack).unwrap_or_else(|| self.name.clone());
-        let valid = name.chars().map(|it| if it.is_ascii_alphanumeric() { it } else { '-' });
+        let valid = name.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '-' });
         let mut prefixes = vec![format!("{name}-"), valid.take(HOSTNAME_PREFIX_MAX).chain(['-']).collect()];
         prefixes.dedup();
         prefixes
@@ -35,20 +35,29 @@ impl ServiceSpec {
 
     /// The default host name of a slot's tasks; none if each task gets its own.
     pub fn slot_hostname(&self, slot: u32) -> Option<String> {
-        let prefix = self.slot_prefixes().pop().filter(|_| self.task.network_mode != NetworkMode::Host)?;
+        if self.task.network_mode == NetworkMode::Host {
+            return None;
+        }
+        // The last prefix is the one that is valid in a host name.
+        let prefix = self.slot_prefixes().pop()?;
         Some(format!("{prefix}{slot}"))
     }
 
     /// The names that lead to the service on all its networks, beside its name and aliases.
     pub fn container_names(&self) -> Vec<String> {
-        let hostname = Some(&self.task.container.hostname)
-            .filter(|it| self.follows_compose() && !it.is_empty() && !is_template(it));
-        let first_slot =
-            self.slot_prefixes().into_iter().filter(|_| self.is_single()).map(|prefix| prefix + "1");
-        first_slot.chain(hostname.cloned()).collect()
+        let mut names = Vec::new();
+        if self.is_single() {
+            names.extend(self.slot_prefixes().into_iter().map(|prefix| prefix + "1"));
+        }
+        let hostname = &self.task.container.hostname;
+        if self.follows_compose() && !hostname.is_empty() && !is_template(hostname) {
+            names.push(hostname.clone());
+        }
+        names
     }
 
-    /// Whether a task is stopped when it turns unhealthy. Compose never does that, so it is not done if none would follow.
+    /// Whether a task is stopped when it turns unhealthy. Compose never does that, so under its rules a task is
+    /// only stopped if the restart policy replaces it.
     pub fn stops_unhealthy_tasks(&self) -> bool {
         !self.follows_compose() || self.task.restart.condition != RestartCondition::None
     }
@@ -60,14 +69,17 @@ impl ServiceSpec {
 
     /// See [`ADDRESSES_LABEL`]. The steps of a service have its labels, but not its addresses.
     pub fn static_addresses(&self) -> impl Iterator<Item = Ipv4Addr> {
-        let list = self.labels.get(ADDRESSES_LABEL).filter(|_| !self.mode.is_job());
+        let list = if self.mode.is_job() { None } else { self.labels.get(ADDRESSES_LABEL) };
         list.into_iter().flat_map(|list| list.split(',')).filter_map(|address| address.parse().ok())
     }
 
     /// Whether no two of its tasks run at the same time, so that they can have the same address.
     pub fn runs_one_task(&self) -> bool {
         self.is_single()
-            && [self.update, self.rollback].iter().flatten().all(|it| it.order == UpdateOrder::StopFirst)
+            && [self.update, self.rollback]
+                .iter()
+                .flatten()
+                .all(|config| config.order == UpdateOrder::StopFirst)
     }
 
     pub(crate) fn validate_static_addresses(&self) -> Result<(), Invalid> {

@@ -82,13 +82,14 @@ impl NodeProperty {
 impl Constraint {
     /// A warning for a constraint that no node can meet because its key is unknown. Docker Swarm accepts these.
     pub fn warning(&self) -> Option<String> {
-        (self.subject == NodeProperty::Unknown).then(|| {
-            format!(
-                "no node can meet the constraint '{self}', so the tasks will stay pending: use node.id, \
-                 node.hostname, node.ip, node.role, node.platform.os, node.platform.arch, node.labels.NAME or \
-                 engine.labels.NAME"
-            )
-        })
+        if self.subject != NodeProperty::Unknown {
+            return None;
+        }
+        Some(format!(
+            "no node can meet the constraint '{self}', so the tasks will stay pending: use node.id, \
+             node.hostname, node.ip, node.role, node.platform.os, node.platform.arch, node.labels.NAME or \
+             engine.labels.NAME"
+        ))
     }
 
     /// Whether the node meets the constraint.
@@ -119,7 +120,8 @@ fn is_within(address: &str, range: &str) -> Option<bool> {
     let Some((network, bits)) = range.split_once('/') else {
         return Some(address == range.parse::<IpAddr>().ok()?);
     };
-    let (network, bits): (IpAddr, u32) = (network.parse().ok()?, bits.parse().ok()?);
+    let network: IpAddr = network.parse().ok()?;
+    let bits: u32 = bits.parse().ok()?;
     match (address, network) {
         (IpAddr::V4(address), IpAddr::V4(network)) if bits <= 32 => {
             let mask = u32::MAX.checked_shl(32 - bits).unwrap_or(0);
@@ -139,12 +141,13 @@ impl FromStr for Constraint {
 
     fn from_str(text: &str) -> Result<Self, Invalid> {
         let wrong = |reason: String| Err(Invalid::new("constraints", format!("'{text}': {reason}")));
-        let split = text.split_once("==").map(|parts| (parts, true));
-        let Some(((key, value), equal)) = split.or_else(|| text.split_once("!=").map(|parts| (parts, false)))
-        else {
+        let equal = text.contains("==");
+        let operator = if equal { "==" } else { "!=" };
+        let Some((key, value)) = text.split_once(operator) else {
             return wrong("constraint expected one operator from ==, !=".into());
         };
-        let (key, value) = (key.trim(), value.trim());
+        let key = key.trim();
+        let value = value.trim();
         if !is_key(key) {
             return wrong(format!("key '{key}' is invalid"));
         }

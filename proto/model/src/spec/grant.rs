@@ -62,13 +62,14 @@ impl Grant {
     pub fn new(kind: GrantKind, value: &str) -> Self {
         let value = match kind {
             GrantKind::Bind => {
-                let (path, mode) = value.strip_suffix(":ro").map_or((value, ""), |path| (path, ":ro"));
-                let path = if mode.is_empty() { path.strip_suffix(":rw").unwrap_or(path) } else { path };
+                let (path, mode) = match value.strip_suffix(":ro") {
+                    Some(path) => (path, ":ro"),
+                    None => (value.strip_suffix(":rw").unwrap_or(value), ""),
+                };
                 let trimmed = path.trim_end_matches('/');
-                format!(
-                    "{}{mode}",
-                    if trimmed.is_empty() { path.get(..1).unwrap_or_default() } else { trimmed }
-                )
+                // The root directory keeps its slash.
+                let path = if trimmed.is_empty() { path.get(..1).unwrap_or_default() } else { trimmed };
+                format!("{path}{mode}")
             }
             GrantKind::Capability => value.to_ascii_uppercase().trim_start_matches("CAP_").to_owned(),
             GrantKind::Port => value.trim_end_matches("/tcp").to_owned(),
@@ -84,15 +85,18 @@ impl Grant {
 
     /// Whether this grant allows what the other one does.
     pub fn includes(&self, wanted: &Self) -> bool {
-        let (own, value) = (self.value.as_str(), wanted.value.as_str());
-        self.kind == wanted.kind
-            && match self.kind {
-                // A container could leave a link below a path, so that it leads anywhere.
-                GrantKind::Bind => own == value || value.strip_suffix(":ro") == Some(own),
-                GrantKind::Host => crate::host_matches(own, value),
-                GrantKind::Capability | GrantKind::Port | GrantKind::Setting => own == value,
-                _ => name_matches(own, value),
-            }
+        if self.kind != wanted.kind {
+            return false;
+        }
+        let granted = self.value.as_str();
+        let value = wanted.value.as_str();
+        match self.kind {
+            // Paths below it are not included: a container could put a link there that leads anywhere.
+            GrantKind::Bind => granted == value || value.strip_suffix(":ro") == Some(granted),
+            GrantKind::Host => crate::host_matches(granted, value),
+            GrantKind::Capability | GrantKind::Port | GrantKind::Setting => granted == value,
+            _ => name_matches(granted, value),
+        }
     }
 
     /// # Errors
@@ -184,7 +188,8 @@ impl fmt::Display for Grant {
         if *self == Self::disposable() {
             return out.write_str("--disposable");
         }
-        let (flag, value) = (self.kind.word(), &self.value);
+        let flag = self.kind.word();
+        let value = &self.value;
         if value.chars().all(|c| c.is_ascii_alphanumeric() || "/:._-".contains(c)) {
             return write!(out, "--{flag} {value}");
         }

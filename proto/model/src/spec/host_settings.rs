@@ -65,28 +65,29 @@ impl FromStr for DeviceRule {
 
     /// Parses a rule in the kernel's syntax, such as `c 42:* rmw`.
     fn from_str(text: &str) -> Result<Self, Invalid> {
-        let parsed = || {
-            let mut words = text.split(' ');
-            let (kind, numbers, permissions) = (words.next()?, words.next()?, words.next()?);
-            let kind = match kind {
-                "a" => None,
-                "b" => Some(DeviceKind::Block),
-                "c" => Some(DeviceKind::Character),
-                _ => return None,
-            };
-            let (major, minor) = numbers.split_once(':')?;
-            let number = |text: &str| if text == "*" { Some(None) } else { text.parse().ok().map(Some) };
-            let fits = words.next().is_none()
-                && (1..=3).contains(&permissions.len())
-                && permissions.chars().all(|c| "rwm".contains(c));
-            let (major, minor) = (number(major)?, number(minor)?);
-            fits.then(|| Self { kind, major, minor, permissions: permissions.to_owned() })
-        };
         let reason = || {
             format!("'{text}' is not a rule like 'c 42:* rmw': a kind (a, b or c), numbers and permissions")
         };
-        parsed().ok_or_else(|| Invalid::new("device_rules", reason()))
+        parse_device_rule(text).ok_or_else(|| Invalid::new("device_rules", reason()))
     }
+}
+
+fn parse_device_rule(text: &str) -> Option<DeviceRule> {
+    let words: Vec<&str> = text.split(' ').collect();
+    let [kind, numbers, permissions] = words[..] else { return None };
+    let kind = match kind {
+        "a" => None,
+        "b" => Some(DeviceKind::Block),
+        "c" => Some(DeviceKind::Character),
+        _ => return None,
+    };
+    let (major, minor) = numbers.split_once(':')?;
+    let major = if major == "*" { None } else { Some(major.parse().ok()?) };
+    let minor = if minor == "*" { None } else { Some(minor.parse().ok()?) };
+    if !(1..=3).contains(&permissions.len()) || !permissions.chars().all(|c| "rwm".contains(c)) {
+        return None;
+    }
+    Some(DeviceRule { kind, major, minor, permissions: permissions.to_owned() })
 }
 
 /// A device that a file of its vendor describes, with all that a container needs to use it.

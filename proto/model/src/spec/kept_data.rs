@@ -70,12 +70,12 @@ impl ServiceSpec {
         self.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value == "true")
     }
 
-    /// Whether that data decides where its tasks run. Those of a global service never change nodes.
+    /// Whether kept data decides where its tasks run. The tasks of a global service never change nodes.
     pub fn follows_data(&self) -> bool {
         self.keeps_data() && !self.mode.is_global()
     }
 
-    /// Not in a job, whose runs start afresh.
+    /// Whether anonymous volumes outlast its tasks. Those of a job do not, because each run starts afresh.
     pub fn keeps_anonymous_volumes(&self) -> bool {
         self.keeps_data() && !self.mode.is_job()
     }
@@ -85,7 +85,7 @@ impl ServiceSpec {
         self.task.container.mounts.iter().any(|mount| {
             clean_path(&mount.target) == clean_path(target)
                 && !matches!(&mount.kind, MountKind::Volume(volume) if volume.name.is_empty())
-                // A writable copy of it is such a volume.
+                // A writable copy of a project file is itself an anonymous volume.
                 && !self.task.container.has_copy_of(mount)
         })
     }
@@ -178,20 +178,23 @@ impl ServiceSpec {
     pub fn with_data_protection_of(mut self, other: &Self) -> Self {
         for policy in &other.volume_policies {
             let options = |spec: &Self| {
-                Some(spec.named_volumes().find(|it| it.1.name == policy.volume)?.1.options.clone())
+                let (_, volume) = spec.named_volumes().find(|(_, volume)| volume.name == policy.volume)?;
+                Some(volume.options.clone())
             };
             if self.mode.is_global() || options(&self) != options(other) {
                 continue;
             }
-            match self.volume_policies.iter_mut().find(|own| own.volume == policy.volume) {
-                Some(own) => own.raise_to(policy),
+            match self.volume_policies.iter_mut().find(|existing| existing.volume == policy.volume) {
+                Some(existing) => existing.raise_to(policy),
                 None => self.volume_policies.extend(policy.without_lease()),
             }
         }
         if self.name == other.name {
             self.inherit_data_labels(other);
             // Its data has moved with its home, and does not move back.
-            self.labels.extend(other.labels.get(HOME_LABEL).map(|home| (HOME_LABEL.into(), home.clone())));
+            if let Some(home) = other.labels.get(HOME_LABEL) {
+                self.labels.insert(HOME_LABEL.into(), home.clone());
+            }
         }
         self
     }

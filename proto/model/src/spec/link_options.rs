@@ -25,30 +25,36 @@ impl LinkOptions {
         let given = |key| options.get(key).map(String::as_str).filter(|text| !text.is_empty());
         let sysctls = given(Self::SYSCTLS).into_iter().flat_map(|list| list.split(','));
         Ok(Self {
-            mac: given(Self::MAC).map(mac).transpose()?,
-            name: given(Self::NAME).map(name).transpose()?,
-            sysctls: sysctls.map(sysctl).collect::<Result<_, _>>()?,
+            mac: given(Self::MAC).map(parse_mac).transpose()?,
+            name: given(Self::NAME).map(parse_name).transpose()?,
+            sysctls: sysctls.map(parse_sysctl).collect::<Result<_, _>>()?,
         })
     }
 
     /// Names the options of a container's networks that have no effect.
     pub fn warnings<'a>(networks: impl IntoIterator<Item = &'a Labels>) -> Vec<String> {
         let mut first = BTreeMap::new();
-        let warning = |(key, value): (&'a String, &'a String)| match key.as_str() {
-            Self::SYSCTLS => None,
-            Self::MAC | Self::NAME => {
-                let used = *first.entry(key).or_insert(value);
-                (used != value).then(|| format!("a container has one interface for all its networks, so only one of {used} and {value} is used"))
+        let mut warnings = Vec::new();
+        for (key, value) in networks.into_iter().flatten() {
+            match key.as_str() {
+                Self::SYSCTLS => {}
+                Self::MAC | Self::NAME => {
+                    let used = *first.entry(key).or_insert(value);
+                    if used != value {
+                        warnings.push(format!("a container has one interface for all its networks, so only one of {used} and {value} is used"));
+                    }
+                }
+                _ => warnings.push(format!("the network driver option {key} is kept, but has no effect")),
             }
-            _ => Some(format!("the network driver option {key} is kept, but has no effect")),
-        };
-        networks.into_iter().flatten().filter_map(warning).collect()
+        }
+        warnings
     }
 }
 
-fn mac(text: &str) -> Result<[u8; 6], Invalid> {
-    let byte =
-        |part: &str| u8::from_str_radix(part, 16).ok().filter(|_| part.len() == 2 && !part.starts_with('+'));
+fn parse_mac(text: &str) -> Result<[u8; 6], Invalid> {
+    let byte = |part: &str| {
+        if part.len() == 2 && !part.starts_with('+') { u8::from_str_radix(part, 16).ok() } else { None }
+    };
     let bytes: Option<Vec<u8>> = text.split([':', '-']).map(byte).collect();
     let mac = bytes.and_then(|bytes| <[u8; 6]>::try_from(bytes).ok());
     mac.filter(|mac| mac[0] & 1 == 0 && *mac != [0; 6]).ok_or_else(|| {
@@ -60,7 +66,7 @@ fn is_word(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "_-".contains(c))
 }
 
-fn name(text: &str) -> Result<String, Invalid> {
+fn parse_name(text: &str) -> Result<String, Invalid> {
     if text.len() <= 15 && text.split('.').all(is_word) && !["lo", "all", "default"].contains(&text) {
         return Ok(text.to_owned());
     }
@@ -70,7 +76,7 @@ fn name(text: &str) -> Result<String, Invalid> {
     ))
 }
 
-fn sysctl(text: &str) -> Result<(String, String), Invalid> {
+fn parse_sysctl(text: &str) -> Result<(String, String), Invalid> {
     let (name, value) = text.split_once('=').unwrap_or_default();
     match name.split('.').collect::<Vec<_>>()[..] {
         // Docker's client turns the option into lower case.

@@ -54,7 +54,7 @@ impl LogFiles {
     /// # Errors
     /// If the driver is unknown or does not have one of the options.
     pub fn of(driver: &LogDriver) -> Result<Self, Invalid> {
-        let (name, own, prefix): (_, &[&str], _) = match driver.name.as_str() {
+        let (name, driver_options, prefix): (_, &[&str], _) = match driver.name.as_str() {
             "" => ("json-file", &[], ""),
             "json-file" | "local" => (driver.name.as_str(), &[], ""),
             "syslog" => ("syslog", &SYSLOG, "cache-"),
@@ -69,13 +69,14 @@ impl LogFiles {
         };
         let mut files = Self::default();
         for (key, text) in &driver.options {
-            if ATTRIBUTES.contains(&key.as_str()) || own.contains(&key.as_str()) {
+            if ATTRIBUTES.contains(&key.as_str()) || driver_options.contains(&key.as_str()) {
                 continue;
             }
-            let of_files = key.strip_prefix(prefix).unwrap_or_default();
-            if !files.read(of_files, text).map_err(|what| wrong(key, text, what))? {
+            let file_option = key.strip_prefix(prefix).unwrap_or_default();
+            if !files.read(file_option, text).map_err(|what| wrong(key, text, what))? {
                 let known = ["max-size", "max-file"].map(|key| format!("{prefix}{key}"));
-                let known = known.iter().map(String::as_str).chain(own.iter().copied()).chain(ATTRIBUTES);
+                let known =
+                    known.iter().map(String::as_str).chain(driver_options.iter().copied()).chain(ATTRIBUTES);
                 let known = known.collect::<Vec<_>>().join(", ");
                 let reason = format!("unknown log opt '{key}' for {name} log driver: it has {known}");
                 return Err(Invalid::new("options", reason));

@@ -124,7 +124,7 @@ impl std::str::FromStr for Propagation {
     fn from_str(word: &str) -> Result<Self, crate::UnknownWord> {
         let all = [Self::RPrivate, Self::Private, Self::RShared, Self::Shared, Self::RSlave, Self::Slave];
         let known = "rprivate, private, rshared, shared, rslave, slave";
-        let found = all.into_iter().find(|each| each.word() == word);
+        let found = all.into_iter().find(|propagation| propagation.word() == word);
         found.ok_or_else(|| crate::UnknownWord { word: word.into(), known })
     }
 }

@@ -35,7 +35,8 @@ impl ServiceSpec {
 }
 
 impl ServiceId {
-    /// Like [`Self::steps`], for the tasks of this service's one-off commands.
+    /// The id that the tasks of this service's one-off commands have in place of a service's. As in
+    /// [`Self::steps`], it differs in the version bits of the UUID, so no service has it.
     #[must_use]
     pub fn one_offs(self) -> Self {
         Self::new(self.value() ^ (0x8 << 76))

@@ -90,11 +90,9 @@ impl GenericResource {
             let value =
                 value.parse().map_or_else(|_| GenericValue::Named(value.to_owned()), GenericValue::Discrete);
             let resource = Self { kind: kind.to_owned(), value };
-            let mut same = all.iter().filter(|other| other.kind == resource.kind);
-            let names = matches!(resource.value, GenericValue::Named(_));
-            if same
-                .any(|other| !names || *other == resource || matches!(other.value, GenericValue::Discrete(_)))
-            {
+            let is_named = |item: &Self| matches!(item.value, GenericValue::Named(_));
+            let can_coexist = |other: &Self| is_named(&resource) && is_named(other) && *other != resource;
+            if all.iter().any(|other| other.kind == resource.kind && !can_coexist(other)) {
                 return wrong("give a kind either one number or different names");
             }
             all.push(resource);

@@ -55,7 +55,7 @@ impl Route {
     }
 }
 
-/// Two ranges are either apart, or one contains the other.
+/// The addresses that are in both lists. Two ranges are either apart, or one contains the other.
 fn common_ranges(one: &[String], other: &[String]) -> Vec<String> {
     let mut common: Vec<String> = one.iter().filter(|range| is_within(range, other)).cloned().collect();
     for range in other {

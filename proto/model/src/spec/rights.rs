@@ -70,11 +70,16 @@ impl Rights {
                 format!("name at most {} stacks, or use a prefix like 'shop*'", limits::RIGHTS_STACKS_MAX);
             return Err(Invalid::new("stack", reason));
         }
-        self.stacks.iter().try_for_each(|pattern| match pattern.strip_suffix('*') {
-            Some("") => Err(Invalid::new("stack", "leave the stack out to give the role for all stacks")),
-            Some(start) => validate_name("stack", start.trim_end_matches(['-', '_'])),
-            None => validate_name("stack", pattern),
-        })
+        for pattern in &self.stacks {
+            match pattern.strip_suffix('*') {
+                Some("") => {
+                    return Err(Invalid::new("stack", "leave the stack out to give the role for all stacks"));
+                }
+                Some(start) => validate_name("stack", start.trim_end_matches(['-', '_']))?,
+                None => validate_name("stack", pattern)?,
+            }
+        }
+        Ok(())
     }
 }
 

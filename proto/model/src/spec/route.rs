@@ -179,8 +179,10 @@ impl Route {
 impl ForwardAuth {
     /// The host of its URL, and the path with the query.
     pub fn place(&self) -> (String, String) {
-        let rest =
-            self.url.split_once("://").filter(|it| !it.0.contains(['/', '?'])).map_or(&*self.url, |it| it.1);
+        let rest = match self.url.split_once("://") {
+            Some((scheme, rest)) if !scheme.contains(['/', '?']) => rest,
+            _ => &self.url,
+        };
         let (host, target) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
         let slash = if target.starts_with('/') { "" } else { "/" };
         (host.trim_end_matches('.').to_ascii_lowercase(), format!("{slash}{target}"))
@@ -233,14 +235,20 @@ pub fn is_private_name(host: &str) -> bool {
 
 /// Whether a name in a route or certificate stands for this host.
 pub fn host_matches(name: &str, host: &str) -> bool {
-    name == host
-        || name.strip_prefix("*.").is_some_and(|parent| host.split_once('.').is_some_and(|it| it.1 == parent))
+    match (name.strip_prefix("*."), host.split_once('.')) {
+        (Some(domain), Some((_, parent))) => domain == parent,
+        _ => name == host,
+    }
 }
 
 /// Parses an address, or a range in CIDR form, into the address and the length of the prefix.
 pub fn address_range(text: &str) -> Option<(IpAddr, u8)> {
     let (address, bits) = text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
     let address: IpAddr = address.parse().ok()?;
-    let all = if address.is_ipv4() { 32 } else { 128 };
-    Some((address, bits.map_or(Some(all), |bits| bits.parse().ok().filter(|bits| *bits <= all))?))
+    let bits_max = if address.is_ipv4() { 32 } else { 128 };
+    let bits = match bits {
+        Some(bits) => bits.parse().ok()?,
+        None => bits_max,
+    };
+    (bits <= bits_max).then_some((address, bits))
 }

@@ -35,8 +35,13 @@ pub enum RunOverlap {
 
 impl Default for Schedule {
     fn default() -> Self {
-        let (cron, zone, overlap, timeout) = Default::default();
-        Self { cron, zone, overlap, catch_up: limits::CATCH_UP_DEFAULT, timeout }
+        Self {
+            cron: String::new(),
+            zone: String::new(),
+            overlap: RunOverlap::default(),
+            catch_up: limits::CATCH_UP_DEFAULT,
+            timeout: None,
+        }
     }
 }
 

@@ -79,16 +79,21 @@ impl ServiceSpec {
     /// The secret and config versions that it needs.
     pub fn contents(&self) -> impl Iterator<Item = ContentKey> {
         let container = &self.task.container;
-        let secrets = self.secrets().filter_map(|own| Some(ContentKey::Secret(own.id?, own.version)));
-        let configs =
-            container.configs.iter().filter_map(|own| Some(ContentKey::Config(own.id?, own.version)));
+        let secrets =
+            self.secrets().filter_map(|secret| Some(ContentKey::Secret(secret.id?, secret.version)));
+        let configs = container
+            .configs
+            .iter()
+            .filter_map(|config| Some(ContentKey::Config(config.id?, config.version)));
         secrets.chain(configs)
     }
 
     /// Gives it the other spec's value of a label, or removes the label if that has none.
     pub fn copy_label(&mut self, key: &str, other: &Self) {
         self.labels.remove(key);
-        self.labels.extend(other.labels.get(key).map(|value| (key.into(), value.clone())));
+        if let Some(value) = other.labels.get(key) {
+            self.labels.insert(key.into(), value.clone());
+        }
     }
 
     /// The spec with the image's name as Docker's command line writes it: with a tag, and without the default

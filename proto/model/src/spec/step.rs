@@ -42,28 +42,34 @@ impl ServiceSpec {
         if !step.entrypoint.is_empty() {
             container.entrypoint.clone_from(&step.entrypoint);
         }
-        for (own, given) in [
+        for (inherited, given) in [
             (&mut container.image, &step.image),
             (&mut container.user, &step.user),
             (&mut container.working_directory, &step.working_directory),
         ] {
             if !given.is_empty() {
-                own.clone_from(given);
+                inherited.clone_from(given);
             }
         }
         container.environment.extend_from_slice(&step.environment);
         container.privileged |= step.privileged;
         container.health = Some(HealthCheck { test: HealthTest::Disabled, ..HealthCheck::default() });
-        (container.post_start, container.pre_stop) = Default::default();
+        container.post_start.clear();
+        container.pre_stop.clear();
         let named = container.mounts.iter_mut().filter_map(|mount| match &mut mount.kind {
             MountKind::Volume(volume) if !volume.name.is_empty() => Some(&mut volume.name),
             _ => None,
         });
-        named.zip(self.slot_volumes(service, 1)).for_each(|(name, volume)| *name = volume.name);
-        task.networks.iter_mut().for_each(|network| network.aliases.clear());
+        for (name, volume) in named.zip(self.slot_volumes(service, 1)) {
+            *name = volume.name;
+        }
+        for network in &mut task.networks {
+            network.aliases.clear();
+        }
         task.restart = RestartPolicy { condition: RestartCondition::None, ..RestartPolicy::default() };
         // It runs beside the old tasks, which may have reserved all that there is.
-        (task.resources.reservations, task.placement.max_replicas_per_node) = (Reservations::default(), 0);
+        task.resources.reservations = Reservations::default();
+        task.placement.max_replicas_per_node = 0;
         Self {
             name: format!("{}-pre_start", self.name),
             labels: self.labels.clone(),

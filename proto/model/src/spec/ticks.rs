@@ -44,20 +44,20 @@ impl Ticks {
     /// # Errors
     /// If its line or zone is wrong. The path is `cron` or `zone`.
     pub fn of(schedule: &Schedule) -> Result<Self, Invalid> {
-        let (text, zone) = (schedule.cron.trim(), zone(&schedule.zone)?);
+        let text = schedule.cron.trim();
+        let zone = find_zone(&schedule.zone)?;
         let wrong = |why: &str| Invalid::new("cron", format!("'{text}' is not a schedule: {why}"));
         if text.len() > CRON_BYTES_MAX {
             return Err(Invalid::new("cron", format!("a schedule has at most {CRON_BYTES_MAX} characters")));
         }
         if let Some(period) = text.strip_prefix("@every") {
-            let period = self::period(period.trim());
-            let period =
-                period.filter(|it| (limits::SCHEDULE_PERIOD_MIN..=limits::SCHEDULE_PERIOD_MAX).contains(it));
-            let period = period
+            let allowed = limits::SCHEDULE_PERIOD_MIN..=limits::SCHEDULE_PERIOD_MAX;
+            let period = parse_period(period.trim())
+                .filter(|period| allowed.contains(period))
                 .ok_or_else(|| wrong("@every takes a duration from 1s to 365d, like 10s, 1h30m or 2d"))?;
             return Ok(Self(Rule::Every(Timestamp::NEVER.plus(period).as_nanos())));
         }
-        let line = WORDS.iter().find(|word| word.0 == text).map_or(text, |word| word.1);
+        let line = WORDS.iter().find(|(word, _)| *word == text).map_or(text, |(_, line)| line);
         if line.split_whitespace().count() != 5 {
             return Err(wrong(FORMS));
         }
@@ -70,7 +70,7 @@ impl Ticks {
 
     /// Whether the line has a period in days, which managers before format 9 cannot read.
     pub fn counts_days(cron: &str) -> bool {
-        cron.trim().strip_prefix("@every").is_some_and(|period| days(period.trim()).is_some())
+        cron.trim().strip_prefix("@every").is_some_and(|period| split_days(period.trim()).is_some())
     }
 
     /// The names of all time zones.
@@ -84,7 +84,9 @@ impl Ticks {
             Rule::Every(period) => {
                 (time.as_nanos() / period + 1).checked_mul(*period).map(Timestamp::from_nanos)
             }
-            Rule::Cron(cron, zone) => stored(&cron.find_next_occurrence(&local(time, zone)?, false).ok()?),
+            Rule::Cron(cron, zone) => {
+                to_timestamp(&cron.find_next_occurrence(&to_zoned(time, zone)?, false).ok()?)
+            }
         }
     }
 
@@ -92,7 +94,9 @@ impl Ticks {
     pub fn latest(&self, time: Timestamp) -> Option<Timestamp> {
         match &self.0 {
             Rule::Every(period) => Some(Timestamp::from_nanos(time.as_nanos() / period * period)),
-            Rule::Cron(cron, zone) => stored(&cron.find_previous_occurrence(&local(time, zone)?, true).ok()?),
+            Rule::Cron(cron, zone) => {
+                to_timestamp(&cron.find_previous_occurrence(&to_zoned(time, zone)?, true).ok()?)
+            }
         }
     }
 
@@ -102,26 +106,26 @@ impl Ticks {
             Rule::Every(_) => &TimeZone::UTC,
             Rule::Cron(_, zone) => zone,
         };
-        local(time, zone).map(|time| time.strftime("%Y-%m-%d %H:%M:%S %Z").to_string()).unwrap_or_default()
+        to_zoned(time, zone).map(|time| time.strftime("%Y-%m-%d %H:%M:%S %Z").to_string()).unwrap_or_default()
     }
 }
 
 /// A duration that may begin with a number of days, of 24 hours each.
-fn period(text: &str) -> Option<Duration> {
+fn parse_period(text: &str) -> Option<Duration> {
     let plain = |text: &str| Duration::try_from(text.parse::<SignedDuration>().ok()?).ok();
-    match days(text) {
+    match split_days(text) {
         Some((days, "")) => Some(days),
         Some((days, rest)) => days.checked_add(plain(rest)?),
         None => plain(text),
     }
 }
 
-fn days(text: &str) -> Option<(Duration, &str)> {
+fn split_days(text: &str) -> Option<(Duration, &str)> {
     let (number, rest) = text.split_once('d')?;
     Some((Duration::from_hours(u64::from(number.parse::<u16>().ok()?) * 24), rest))
 }
 
-fn zone(name: &str) -> Result<TimeZone, Invalid> {
+fn find_zone(name: &str) -> Result<TimeZone, Invalid> {
     if name.is_empty() {
         return Ok(TimeZone::UTC);
     }
@@ -131,12 +135,12 @@ fn zone(name: &str) -> Result<TimeZone, Invalid> {
     })
 }
 
-fn local(time: Timestamp, zone: &TimeZone) -> Option<jiff::ZonedDateTime> {
+fn to_zoned(time: Timestamp, zone: &TimeZone) -> Option<jiff::ZonedDateTime> {
     let seconds = i64::try_from(time.as_nanos() / SECOND).ok()?;
     Some(jiff::Timestamp::from_second(seconds).ok()?.to_zoned_datetime(zone.clone()))
 }
 
-fn stored(time: &jiff::ZonedDateTime) -> Option<Timestamp> {
+fn to_timestamp(time: &jiff::ZonedDateTime) -> Option<Timestamp> {
     u64::try_from(time.timestamp().as_second()).ok()?.checked_mul(SECOND).map(Timestamp::from_nanos)
 }
 
@@ -172,7 +176,7 @@ mod tests {
     #[test]
     fn periods_and_words_count_from_round_times() {
         assert_eq!(next("@every 1d", "", "2027-01-01T00:00:01Z", 1), ["2027-01-02 00:00:00 UTC"]);
-        assert_eq!(period("1d12h"), Some(Duration::from_hours(36)));
+        assert_eq!(parse_period("1d12h"), Some(Duration::from_hours(36)));
         assert_eq!(next("@every 1m30s", "", "2027-01-01T00:00:01Z", 1), ["2027-01-01 00:01:30 UTC"]);
         assert_eq!(next("@daily", "", "2027-01-01T00:00Z", 1), ["2027-01-02 00:00:00 UTC"]);
         let either = next("0 0 13 * FRI", "", "2027-01-09T00:00Z", 2);

@@ -69,7 +69,7 @@ impl VolumePolicy {
         self.volume == Self::ALL_DATA
     }
 
-    /// None if nothing else is left.
+    /// The policy without automatic failover; none if it has neither copies nor backups.
     pub(super) fn without_lease(&self) -> Option<Self> {
         (self.copies > 0 || self.backup.is_some()).then(|| Self { auto_failover: false, ..self.clone() })
     }
@@ -77,10 +77,12 @@ impl VolumePolicy {
     /// Takes the other's copies and backups, where those keep more.
     pub(super) fn raise_to(&mut self, other: &Self) {
         if other.copies > self.copies {
-            (self.copies, self.every, self.max_loss) = (other.copies, other.every, other.max_loss);
+            self.copies = other.copies;
+            self.every = other.every;
+            self.max_loss = other.max_loss;
         }
         match (&mut self.backup, &other.backup) {
-            (Some(own), Some(other)) if other.keep.has_more_than(&own.keep) => own.keep = other.keep,
+            (Some(backup), Some(other)) if other.keep.has_more_than(&backup.keep) => backup.keep = other.keep,
             (None, _) => self.backup.clone_from(&other.backup),
             _ => {}
         }
@@ -106,9 +108,9 @@ impl ServiceSpec {
 
     /// The policy for the volume that has this name in this slot.
     pub fn volume_policy(&self, service: ServiceId, slot: u32, name: &str) -> Option<&VolumePolicy> {
-        let is_it =
+        let is_for_volume =
             |policy: &&VolumePolicy| self.slot_name(service, slot, &policy.volume).as_deref() == Some(name);
-        self.volume_policies.iter().find(is_it)
+        self.volume_policies.iter().find(is_for_volume)
     }
 
     /// See [`VolumePolicy::ALL_DATA`].
@@ -118,8 +120,8 @@ impl ServiceSpec {
 
     /// The backups of a volume that the slot uses: its own, or else those of the service.
     pub fn backup_policy(&self, service: ServiceId, slot: u32, name: &str) -> Option<&BackupPolicy> {
-        let policies = [self.volume_policy(service, slot, name), self.policy_for_all_data()];
-        policies.into_iter().find_map(|policy| policy?.backup.as_deref())
+        let of_volume = self.volume_policy(service, slot, name).and_then(|policy| policy.backup.as_deref());
+        of_volume.or_else(|| self.policy_for_all_data()?.backup.as_deref())
     }
 }
 
@@ -128,6 +130,7 @@ impl Retention {
     pub const ALL: Self = Self { last: u32::MAX, daily: u32::MAX, ..Self::NOTHING };
     const NOTHING: Self = Self { last: 0, hourly: 0, daily: 0, weekly: 0, monthly: 0, yearly: 0 };
 
+    /// Each count, with the unit that users write after it.
     fn counts(&mut self) -> [(&'static str, &mut u32); 6] {
         let Self { last, hourly, daily, weekly, monthly, yearly } = self;
         [("", last), ("h", hourly), ("d", daily), ("w", weekly), ("m", monthly), ("y", yearly)]
@@ -137,7 +140,7 @@ impl Retention {
     pub fn has_more_than(mut self, other: &Self) -> bool {
         let mut other = *other;
         other != Self::ALL
-            && self.counts().into_iter().zip(other.counts()).any(|((_, own), (_, other))| own > other)
+            && self.counts().into_iter().zip(other.counts()).any(|((_, count), (_, other))| count > other)
     }
 
     /// Whether it keeps no backup at all.
@@ -158,8 +161,8 @@ impl fmt::Display for Retention {
         if *self == Self::ALL {
             return out.pad("all");
         }
-        let mut own = *self;
-        let counts = own.counts().into_iter().filter(|(_, count)| **count > 0);
+        let mut retention = *self;
+        let counts = retention.counts().into_iter().filter(|(_, count)| **count > 0);
         out.pad(&counts.map(|(unit, count)| format!("{count}{unit}")).collect::<Vec<_>>().join(" "))
     }
 }
@@ -180,9 +183,10 @@ impl FromStr for Retention {
         let mut keep = Self::NOTHING;
         for word in text.split([' ', ',']).filter(|word| !word.is_empty()) {
             let (number, unit) =
-                word.split_at(word.find(|it: char| !it.is_ascii_digit()).unwrap_or(word.len()));
-            let free = keep.counts().into_iter().find(|(own, count)| *own == unit && **count == 0);
-            *free.ok_or_else(wrong)?.1 = number.parse().map_err(|_| wrong())?;
+                word.split_at(word.find(|c: char| !c.is_ascii_digit()).unwrap_or(word.len()));
+            let unset = keep.counts().into_iter().find(|(known, count)| *known == unit && **count == 0);
+            let (_, count) = unset.ok_or_else(wrong)?;
+            *count = number.parse().map_err(|_| wrong())?;
         }
         if keep.is_empty() { Err(wrong()) } else { Ok(keep) }
     }

@@ -66,15 +66,16 @@ pub(super) fn is_set<T: Default + PartialEq>(value: &T) -> bool {
     *value != T::default()
 }
 
-/// Of several settings that need the same format, the first one is named.
+/// Raises `needed` to the format of a setting, if `value` uses it. Of several settings that need the same
+/// format, the first one is named.
 pub(super) fn raise<T>(
     needed: &mut NeededFormat,
-    own: NeededFormat,
+    setting: NeededFormat,
     value: &T,
     is_used: impl Fn(&T) -> bool,
 ) {
-    if own.0 > needed.0 && is_used(value) {
-        *needed = own;
+    if setting.0 > needed.0 && is_used(value) {
+        *needed = setting;
     }
 }
 
@@ -114,17 +115,17 @@ macro_rules! settings {
 
             fn raise_format(&self, _needed: &mut expand::NeededFormat) {$(
                 settings!(@raise _needed, &self.$field, $format $(($($since)*))?);
-                $(expand::Parts::<$parts>::parts(&self.$field).iter().for_each(|it| it.raise_format(_needed));)?
+                $(for part in expand::Parts::<$parts>::parts(&self.$field) { part.raise_format(_needed); })?
             )*}
 
             fn add_grants(&self, grants: &mut Vec<Grant>) {$(
                 grants.extend(grants::$grant(&self.$field $($(, $argument)*)?));
-                $(expand::Parts::<$parts>::parts(&self.$field).iter().for_each(|it| it.add_grants(grants));)?
+                $(for part in expand::Parts::<$parts>::parts(&self.$field) { part.add_grants(grants); })?
             )*}
 
             fn redact(&mut self) {$(
                 $($hide(&mut self.$field);)?
-                $(expand::Parts::<$parts>::parts_mut(&mut self.$field).iter_mut().for_each($parts::redact);)?
+                $(for part in expand::Parts::<$parts>::parts_mut(&mut self.$field) { part.redact(); })?
             )*}
 
             fn check_ranges(&self) -> Result<(), Invalid> {

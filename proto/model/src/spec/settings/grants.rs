@@ -6,7 +6,7 @@ use crate::{
     ServiceNetwork, Ulimit, VolumeMount, clean_path,
 };
 
-/// Those that a container has anyway.
+/// The capabilities that a container has anyway.
 const CAPABILITIES: [&str; 14] = [
     "CHOWN",
     "DAC_OVERRIDE",
@@ -38,7 +38,7 @@ const SYSCTLS: [&str; 12] = [
     "net.ipv4.tcp_rmem",
     "net.ipv4.tcp_wmem",
 ];
-/// The others give real-time or higher priorities, or memory of the kernel.
+/// The ulimits that need no grant. The others give real-time or higher priorities, or memory of the kernel.
 const ULIMITS: [&str; 10] =
     ["nofile", "nproc", "core", "stack", "memlock", "fsize", "data", "as", "cpu", "rss"];
 /// The drivers that keep lines on the node. For the others, the daemon connects to an address.
@@ -117,10 +117,10 @@ fn of_mount(Mount { kind, read_only, target: _ }: &Mount) -> Vec<Grant> {
         MountKind::Bind { source, propagation, recursion } => {
             let is_shared = matches!(propagation, Propagation::Shared | Propagation::RShared);
             let writes = !read_only || *recursion == Recursion::Writable;
-            // A path may itself end with what a grant has for a mode.
+            // The slash keeps a path that itself ends in `:ro` or `:rw` from being read as one with a mode.
             let path = Grant::new(GrantKind::Bind, &format!("{source}{}", if writes { "/" } else { "/:ro" }));
-            let is_odd = source.trim_end_matches('/').ends_with(":ro");
-            setting("privileged", is_shared || is_odd).into_iter().chain([path]).collect()
+            let looks_like_mode = source.trim_end_matches('/').ends_with(":ro");
+            setting("privileged", is_shared || looks_like_mode).into_iter().chain([path]).collect()
         }
         // With `o: bind`, a volume is any path of the host.
         MountKind::Volume(VolumeMount { driver, options, name: _, no_copy: _, subpath: _, labels: _ }) => {

@@ -120,13 +120,14 @@ impl SettingRow {
     /// The rows that lead to the field at a path like `task.container.mounts[0].target`, as far as there are any. The
     /// path may leave out rows without a key: those of a standalone container do not begin with `task`.
     pub fn along(mut rows: &'static [Self], path: &str) -> Vec<&'static Self> {
-        let fields = path.split('.').map(|part| part.split('[').next().unwrap_or_default());
-        let next = |field| {
-            let row = Self::find(rows, field)?;
+        let mut found = Vec::new();
+        for part in path.split('.') {
+            let field = part.split('[').next().unwrap_or_default();
+            let Some(row) = Self::find(rows, field) else { break };
+            found.push(row);
             rows = row.parts;
-            Some(row)
-        };
-        fields.map_while(next).collect()
+        }
+        found
     }
 
     fn find(rows: &'static [Self], field: &str) -> Option<&'static Self> {

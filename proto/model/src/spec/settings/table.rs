@@ -65,7 +65,7 @@ settings! {
         log_driver: "logging", Object("LogDriver"), original, free, public, parts LogDriver,
             flags "--log-opt --log-driver";
         networks: "networks", Custom("Networks", Compound::Networks),
-            since(9, "a MAC address or driver option on a network", |all| all.iter().any(|it| !it.options.is_empty())),
+            since(9, "a MAC address or driver option on a network", |all| all.iter().any(|network| !network.options.is_empty())),
             of_networks, public, flags "--network --network-add --net";
         network_mode: "network_mode", Elsewhere, since(2, "a network mode"),
             grant_if("network_mode", |mode| !matches!(mode, NetworkMode::Swarm | NetworkMode::None)), public;
