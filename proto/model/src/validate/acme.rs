@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use super::route::check_place;
+use super::route::check_host_and_path;
 use crate::{ClusterSpec, Content, DnsProvider, DnsProviderKind, Invalid, Route, is_private_name};
 
 const WAIT_MAX: Duration = Duration::from_secs(3_600);
@@ -24,13 +24,13 @@ pub(super) fn validate_acme(spec: &ClusterSpec) -> Result<(), Invalid> {
     Err(Invalid::new("HTTP.ACMEEAB", reason))
 }
 
-fn check_provider<'p>(provider: &'p DnsProvider, domains: &mut BTreeSet<&'p str>) -> Result<(), String> {
-    let DnsProvider { kind, server, key, algorithm, secret, resolver, wait, domains: own } = provider;
-    for domain in own {
-        check_place(&Route { host: domain.clone(), ..Route::default() })?;
+fn check_provider<'p>(provider: &'p DnsProvider, seen: &mut BTreeSet<&'p str>) -> Result<(), String> {
+    let DnsProvider { kind, server, key, algorithm, secret, resolver, wait, domains } = provider;
+    for domain in domains {
+        check_host_and_path(&Route { host: domain.clone(), ..Route::default() })?;
         if is_private_name(domain) {
             return Err(format!("the swarm's own authority certifies {domain}, so it needs no DNS provider"));
-        } else if !domains.insert(domain) {
+        } else if !seen.insert(domain) {
             return Err(format!("the domain {domain} is given twice: remove one"));
         }
     }
@@ -38,9 +38,10 @@ fn check_provider<'p>(provider: &'p DnsProvider, domains: &mut BTreeSet<&'p str>
         .iter()
         .filter_map(|scheme| server.strip_prefix(scheme))
         .any(|rest| is_word(rest.as_bytes()) && !rest.contains(['@', '?', '#']) && !rest.starts_with('/'));
-    let is_key_name = key.trim_end_matches('.').split('.').all(|it| it.len() < 64 && is_word(it.as_bytes()));
+    let is_key_name =
+        key.trim_end_matches('.').split('.').all(|label| label.len() < 64 && is_word(label.as_bytes()));
     let reason = match kind {
-        _ if own.is_empty() => "it needs a domain, like example.com or *.example.com",
+        _ if domains.is_empty() => "it needs a domain, like example.com or *.example.com",
         _ if !resolver.is_empty() && !is_server(resolver) => {
             "its resolver must be a host with an optional port"
         }
@@ -74,7 +75,7 @@ fn is_server(text: &str) -> bool {
     let place = Route { host: host.to_ascii_lowercase(), ..Route::default() };
     text.parse::<IpAddr>().is_ok()
         || text.parse::<SocketAddr>().is_ok()
-        || (port.parse::<u16>().is_ok() && !host.starts_with('*') && check_place(&place).is_ok())
+        || (port.parse::<u16>().is_ok() && !host.starts_with('*') && check_host_and_path(&place).is_ok())
 }
 
 fn is_word(bytes: &[u8]) -> bool {

@@ -1,6 +1,6 @@
 //! Validation of a swarm's settings.
 
-use super::network::not_reserved;
+use super::network::check_not_reserved;
 use crate::{ClusterSpec, Invalid, limits};
 
 /// Checks a swarm's settings. With invalid ones the swarm could stop working and could then no longer be
@@ -35,12 +35,13 @@ pub fn validate_cluster(spec: &ClusterSpec) -> Result<(), Invalid> {
         return Err(Invalid::new("Orchestration.RebalancePercent", reason));
     }
     super::route::validate_http_settings(spec)?;
-    let (min, max) = (limits::DATA_PATH_PORT_MIN, limits::DATA_PATH_PORT_MAX);
+    let min = limits::DATA_PATH_PORT_MIN;
+    let max = limits::DATA_PATH_PORT_MAX;
     if spec.data_path_port != 0 && !(min..=max).contains(&spec.data_path_port) {
         let reason = format!("{} is not in the valid range ({min}-{max})", spec.data_path_port);
         return Err(Invalid::new("DataPathPort", reason));
     }
-    spec.address_pools.iter().try_for_each(|pool| not_reserved("DefaultAddrPool", *pool))
+    spec.address_pools.iter().try_for_each(|pool| check_not_reserved("DefaultAddrPool", *pool))
 }
 
 #[cfg(test)]

@@ -10,8 +10,8 @@ const MODE_MAX: u32 = 0o7777;
 
 /// Checks the secrets and configs of a container: their target files, and that no two have the same one.
 pub(super) fn validate_contents(spec: &ContainerSpec) -> Result<(), Invalid> {
-    let secrets = spec.secrets.iter().map(|own| ("secret", &own.name, &own.file, own.path()));
-    let configs = spec.configs.iter().map(|own| ("config", &own.name, &own.file, own.path()));
+    let secrets = spec.secrets.iter().map(|secret| ("secret", &secret.name, &secret.file, secret.path()));
+    let configs = spec.configs.iter().map(|config| ("config", &config.name, &config.file, config.path()));
     let mut taken = BTreeMap::new();
     for (kind, name, file, path) in secrets.chain(configs) {
         let field = || format!("{kind}s.{name}");
@@ -31,8 +31,8 @@ pub(super) fn validate_contents(spec: &ContainerSpec) -> Result<(), Invalid> {
 
 fn validate_file(file: &FileTarget, path: &str) -> Result<(), Invalid> {
     let plain = |part: Component<'_>| matches!(part, Component::RootDir | Component::Normal(_));
-    let name = Path::new(path).file_name().is_some() && !path.ends_with('/');
-    if !name || path.contains('\0') || !Path::new(path).components().all(plain) {
+    let has_file_name = Path::new(path).file_name().is_some() && !path.ends_with('/');
+    if !has_file_name || path.contains('\0') || !Path::new(path).components().all(plain) {
         return Err(Invalid::new("target", format!("'{}' is not the path of a file", file.path)));
     }
     for (field, number) in [("uid", &file.uid), ("gid", &file.gid)] {

@@ -14,12 +14,12 @@ pub(super) fn validate_isolation(spec: &ContainerSpec) -> Result<(), Invalid> {
 
 fn validate_device(device: &Device) -> Result<(), Invalid> {
     for (field, path) in [("source", &device.source), ("target", &device.target)] {
-        if !path.starts_with('/') || !stays_below(path) {
+        if !path.starts_with('/') || !is_plain_path(path) {
             return Err(Invalid::new(field, format!("'{path}' is not an absolute path like /dev/ttyUSB0")));
         }
     }
     let rights = &device.permissions;
-    let twice = rights.chars().enumerate().any(|(index, one)| rights.chars().take(index).any(|it| it == one));
+    let twice = rights.chars().any(|right| rights.matches(right).count() > 1);
     if rights.is_empty() || twice || !rights.chars().all(|one| "rwm".contains(one)) {
         let reason = format!("'{rights}' is not made of r (read), w (write) and m (create the device node)");
         return Err(Invalid::new("permissions", reason));
@@ -27,7 +27,8 @@ fn validate_device(device: &Device) -> Result<(), Invalid> {
     Ok(())
 }
 
-fn stays_below(path: &str) -> bool {
+/// Whether the path names something below the root, without `..` or a NUL byte.
+fn is_plain_path(path: &str) -> bool {
     let mut parts = Path::new(path).components().filter(|part| *part != Component::RootDir).peekable();
     parts.peek().is_some() && parts.all(|part| matches!(part, Component::Normal(_))) && !path.contains('\0')
 }

@@ -45,7 +45,7 @@ pub(super) fn validate_project_files(files: &[ProjectFile]) -> Result<(), Invali
 fn validate_mount(mount: &Mount) -> Result<(), Invalid> {
     validate_mount_target("target", &mount.target)?;
     match &mount.kind {
-        MountKind::Bind { source, .. } if !absolute(source) && !is_template(source) => {
+        MountKind::Bind { source, .. } if !is_absolute(source) && !is_template(source) => {
             Err(Invalid::new("source", format!("'{source}' is not an absolute path on the node")))
         }
         MountKind::Bind { recursion: Recursion::Writable | Recursion::ReadOnly, .. } if !mount.read_only => {
@@ -86,13 +86,13 @@ fn validate_tmpfs_option(option: &str) -> Result<(), Invalid> {
 /// # Errors
 /// If it is not an absolute path below /.
 pub fn validate_mount_target(field: &str, target: &str) -> Result<(), Invalid> {
-    if !absolute(target) || target.trim_end_matches('/').is_empty() {
+    if !is_absolute(target) || target.trim_end_matches('/').is_empty() {
         return Err(Invalid::new(field, format!("'{target}' is not an absolute path below /")));
     }
     Ok(())
 }
 
-fn absolute(path: &str) -> bool {
+fn is_absolute(path: &str) -> bool {
     path.starts_with('/') && !path.contains('\0')
 }
 

@@ -14,8 +14,12 @@ pub fn validate_name(path: &str, name: &str) -> Result<(), Invalid> {
 /// The same for the full name of a service, which may be longer. In a stack it may have dots, as in Compose.
 pub(super) fn validate_service_name(path: &str, name: &str, is_in_stack: bool) -> Result<(), Invalid> {
     let check = |name: &str| validate_name_within(path, name, limits::SERVICE_NAME_BYTES_MAX);
-    let Some((_, ending)) = name.rsplit_once('.').filter(|_| is_in_stack) else { return check(name) };
+    if !is_in_stack {
+        return check(name);
+    }
+    let Some((_, ending)) = name.rsplit_once('.') else { return check(name) };
     if name.contains("..") || check(&name.replace('.', "-")).is_err() {
+        // This fails too, and its message quotes the name as the user wrote it.
         return check(name);
     }
     if ["run", "pre_start"].contains(&ending) || ending.bytes().all(|byte| byte.is_ascii_digit()) {

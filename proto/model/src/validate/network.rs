@@ -47,8 +47,13 @@ fn validate_settings(spec: &NetworkSpec) -> Result<(), Invalid> {
         };
     };
     validate_subnet(subnet)?;
-    spec.ip_range.map_or(Ok(()), |range| validate_range(subnet, range))?;
-    spec.gateway.map_or(Ok(()), |gateway| validate_gateway(subnet, gateway))
+    if let Some(range) = spec.ip_range {
+        validate_range(subnet, range)?;
+    }
+    if let Some(gateway) = spec.gateway {
+        validate_gateway(subnet, gateway)?;
+    }
+    Ok(())
 }
 
 /// Checks that the subnets requested for a network do not overlap those of other networks.
@@ -60,20 +65,23 @@ pub fn validate_no_overlap<'a>(
     others: impl IntoIterator<Item = &'a Network>,
 ) -> Result<(), Invalid> {
     for other in others {
-        let of_other = other.subnet.or(other.spec.subnet);
-        if let Some((subnet, taken)) = spec.subnet.zip(of_other).filter(|(one, other)| one.overlaps(*other)) {
-            return Err(overlap(&subnet, &taken, &other.spec.name));
-        }
-        let of_other = other.subnet6.or(other.spec.subnet6);
-        if let Some((subnet, taken)) = spec.subnet6.zip(of_other).filter(|(one, other)| one.overlaps(*other))
+        if let Some(subnet) = spec.subnet
+            && let Some(taken) = other.subnet.or(other.spec.subnet)
+            && subnet.overlaps(taken)
         {
-            return Err(overlap(&subnet, &taken, &other.spec.name));
+            return Err(overlap_error(&subnet, &taken, &other.spec.name));
+        }
+        if let Some(subnet) = spec.subnet6
+            && let Some(taken) = other.subnet6.or(other.spec.subnet6)
+            && subnet.overlaps(taken)
+        {
+            return Err(overlap_error(&subnet, &taken, &other.spec.name));
         }
     }
     Ok(())
 }
 
-fn overlap(subnet: &dyn Display, taken: &dyn Display, other: &str) -> Invalid {
+fn overlap_error(subnet: &dyn Display, taken: &dyn Display, other: &str) -> Invalid {
     let reason = format!(
         "Pool overlaps with other one on this address space: {subnet} shares addresses with {taken} of network {other}; \
          choose another subnet, or leave it out to get a free one"
@@ -82,19 +90,20 @@ fn overlap(subnet: &dyn Display, taken: &dyn Display, other: &str) -> Invalid {
 }
 
 fn validate_subnet(subnet: Subnet) -> Result<(), Invalid> {
-    let (min, max) = (limits::SUBNET_PREFIX_BITS_MIN, limits::SUBNET_PREFIX_BITS_MAX);
+    let min = limits::SUBNET_PREFIX_BITS_MIN;
+    let max = limits::SUBNET_PREFIX_BITS_MAX;
     if !(min..=max).contains(&subnet.prefix_bits) {
         return Err(Invalid::new(
             "subnet",
             format!("/{} is not between /{min} and /{max}", subnet.prefix_bits),
         ));
     }
-    not_reserved("subnet", subnet)?;
-    no_host_part("subnet", subnet)
+    check_not_reserved("subnet", subnet)?;
+    check_no_host_bits("subnet", subnet)
 }
 
 /// Refuses ranges whose addresses containers cannot have.
-pub(super) fn not_reserved(field: &'static str, subnet: Subnet) -> Result<(), Invalid> {
+pub(super) fn check_not_reserved(field: &'static str, subnet: Subnet) -> Result<(), Invalid> {
     let range = |first, second, prefix_bits| Subnet { address: [first, second, 0, 0].into(), prefix_bits };
     let reserved = [
         (limits::LOCAL_SUBNET, "every node uses for its standalone containers"),
@@ -110,7 +119,7 @@ pub(super) fn not_reserved(field: &'static str, subnet: Subnet) -> Result<(), In
 }
 
 fn validate_range(subnet: Subnet, range: Subnet) -> Result<(), Invalid> {
-    no_host_part("ip-range", range)?;
+    check_no_host_bits("ip-range", range)?;
     if range.prefix_bits > 32 || range.prefix_bits < subnet.prefix_bits || !subnet.contains(range.address) {
         return Err(Invalid::new(
             "ip-range",
@@ -135,7 +144,7 @@ fn validate_gateway(subnet: Subnet, gateway: Ipv4Addr) -> Result<(), Invalid> {
     }
 }
 
-fn no_host_part(path: &str, subnet: Subnet) -> Result<(), Invalid> {
+fn check_no_host_bits(path: &str, subnet: Subnet) -> Result<(), Invalid> {
     if !subnet.host_bits_set() {
         return Ok(());
     }

@@ -29,7 +29,10 @@ pub(super) fn validate_ipv6(spec: &NetworkSpec) -> Result<(), Invalid> {
     if subnet.prefix_bits < min {
         return refused(format!("/{} is shorter than /{min}: choose a smaller subnet", subnet.prefix_bits));
     }
-    spec.subnet.map_or(Ok(()), |ipv4| has_room(subnet, ipv4.prefix_bits))
+    if let Some(ipv4) = spec.subnet {
+        check_room(subnet, ipv4.prefix_bits)?;
+    }
+    Ok(())
 }
 
 /// Checks a requested IPv6 subnet against the swarm. It must not overlap the swarm's own prefix, from which
@@ -44,18 +47,18 @@ pub fn validate_ipv6_in_swarm(
     subnet_prefix_bits: u8,
 ) -> Result<(), Invalid> {
     let Some(subnet) = spec.subnet6 else { return Ok(()) };
-    let own = Subnet6::of_swarm(cluster);
-    if own.overlaps(subnet) {
+    let swarm = Subnet6::of_swarm(cluster);
+    if swarm.overlaps(subnet) {
         let reason = format!(
-            "{subnet} overlaps the swarm's own prefix {own}: choose another subnet, or leave it out to get a free one"
+            "{subnet} overlaps the swarm's own prefix {swarm}: choose another subnet, or leave it out to get a free one"
         );
         return Err(Invalid::new("subnet", reason));
     }
-    has_room(subnet, spec.subnet.map_or(subnet_prefix_bits, |ipv4| ipv4.prefix_bits))
+    check_room(subnet, spec.subnet.map_or(subnet_prefix_bits, |ipv4| ipv4.prefix_bits))
 }
 
 /// Checks that the IPv6 subnet has an address for every address of the IPv4 subnet.
-fn has_room(subnet: Subnet6, ipv4_prefix_bits: u8) -> Result<(), Invalid> {
+fn check_room(subnet: Subnet6, ipv4_prefix_bits: u8) -> Result<(), Invalid> {
     let max = Subnet6::prefix_bits_max(ipv4_prefix_bits);
     if subnet.prefix_bits <= max {
         return Ok(());

@@ -76,8 +76,9 @@ fn validate_capability(path: &str, name: &str) -> Result<(), Invalid> {
 
 /// Accepts only settings that a namespace has for itself. Any other would change the whole node.
 fn validate_sysctl(key: &str) -> Result<(), Invalid> {
-    let own = IPC_SYSCTLS.contains(&key) || key.starts_with("net.") || key.starts_with("fs.mqueue.");
-    if own && !key.contains("..") && !key.contains('/') {
+    let is_namespaced =
+        IPC_SYSCTLS.contains(&key) || key.starts_with("net.") || key.starts_with("fs.mqueue.");
+    if is_namespaced && !key.contains("..") && !key.contains('/') {
         return Ok(());
     }
     let reason = format!(

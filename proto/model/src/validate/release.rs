@@ -42,8 +42,8 @@ pub(super) fn validate_steps(spec: &ServiceSpec) -> Result<(), Invalid> {
         if step.timeout.is_some_and(|timeout| timeout.is_zero()) {
             return Err(wrong("its timeout must be more than 0"));
         }
-        let own = spec.of_step(ServiceId::new(0), step);
-        validate_container(&own.task.container, Some(&spec.labels))
+        let step_spec = spec.of_step(ServiceId::new(0), step);
+        validate_container(&step_spec.task.container, Some(&spec.labels))
             .map_err(|error| wrong(&error.to_string()))?;
     }
     Ok(())

@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// Headers that belong to one connection (RFC 9110, 7.6.1), or frame a message.
-const OWN_HEADERS: [&str; 8] = [
+const CONNECTION_HEADERS: [&str; 8] = [
     "connection",
     "content-length",
     "keep-alive",
@@ -59,7 +59,7 @@ pub(super) fn validate_routes(spec: &ServiceSpec) -> Result<(), Invalid> {
 /// # Errors
 /// What is wrong, and what to change.
 pub fn check_route(route: &Route) -> Result<(), String> {
-    check_place(route)?;
+    check_host_and_path(route)?;
     let host = &route.host;
     let is_public = !route.plain && route.certificate.is_none() && !is_private_name(host);
     if !route.plain && host.parse::<Ipv4Addr>().is_ok() {
@@ -82,15 +82,19 @@ pub fn check_route(route: &Route) -> Result<(), String> {
             limits::MAINTENANCE_PAGE_BYTES_MAX
         ));
     }
-    route.forward_auth.as_ref().map_or(Ok(()), |auth| check_forward_auth(route, auth))?;
-    route.rate_limit.map_or(Ok(()), check_rate_limit)?;
+    if let Some(auth) = &route.forward_auth {
+        check_forward_auth(route, auth)?;
+    }
+    if let Some(limit) = route.rate_limit {
+        check_rate_limit(limit)?;
+    }
     check_patterns(&route.redirect_patterns)?;
     check_action(route)
 }
 
 /// Refuses the keys that would have no effect.
 fn check_action(route: &Route) -> Result<(), String> {
-    let of_tasks = route.port != 0
+    let has_task_settings = route.port != 0
         || route.protocol() != "http"
         || route.sticky
         || route.compress
@@ -99,7 +103,7 @@ fn check_action(route: &Route) -> Result<(), String> {
         || route.timeout.or(route.idle_timeout).is_some()
         || !route.request_headers.is_empty();
     let redirects = !route.redirect.is_empty();
-    let reason = if !route.forwards() && of_tasks {
+    let reason = if !route.forwards() && has_task_settings {
         let what = if redirects { "a redirect" } else { "a route with deny" };
         return Err(format!(
             "{what} reaches no task: remove port, protocol, sticky, compress, buffer, max_body, request_headers and the timeouts"
@@ -125,7 +129,11 @@ fn check_forward_auth(route: &Route, auth: &ForwardAuth) -> Result<(), String> {
     let path = target.split('?').next().unwrap_or_default().trim_end_matches('/');
     let place = Route { host, path: path.to_owned(), ..Route::default() };
     let has_scheme = Route::at(auth.url.split('?').next().unwrap_or_default()).is_ok();
-    if !has_scheme || !is_url(&auth.url) || place.host.starts_with('*') || check_place(&place).is_err() {
+    if !has_scheme
+        || !is_url(&auth.url)
+        || place.host.starts_with('*')
+        || check_host_and_path(&place).is_err()
+    {
         return Err(format!(
             "forward_auth cannot ask '{}': name the URL of a route, without a port, like auth.example.com/api/authz/forward-auth. A service that has none can get one: {{url: http://auth.internal, internal: true}}",
             auth.url
@@ -182,7 +190,7 @@ fn check_status(status: u16) -> Result<(), String> {
 }
 
 /// Only paths that are in the proxy's normal form are accepted, so that two routes conflict if their names are equal.
-pub(super) fn check_place(route: &Route) -> Result<(), String> {
+pub(super) fn check_host_and_path(route: &Route) -> Result<(), String> {
     let Route { host, path, .. } = route;
     let is_label = |label: &str| {
         let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
@@ -217,7 +225,7 @@ pub(super) fn check_place(route: &Route) -> Result<(), String> {
 fn check_redirect(route: &Route) -> Result<(), String> {
     let target = Route::at(&route.redirect)?;
     let (host, port) = target.host.split_once(':').unwrap_or((&target.host, "1"));
-    check_place(&Route { host: host.to_owned(), ..target.clone() })?;
+    check_host_and_path(&Route { host: host.to_owned(), ..target.clone() })?;
 
     if !route.redirect.contains("://") || port.parse::<u16>().is_err() || host.starts_with('*') {
         Err(format!("cannot redirect to '{}': write it like https://shop.example.com", route.redirect))
@@ -229,8 +237,10 @@ fn check_redirect(route: &Route) -> Result<(), String> {
 }
 
 fn check_ranges(ranges: &[String]) -> Result<(), String> {
-    let wrong = ranges.iter().find(|text| address_range(text).is_none());
-    wrong.map_or(Ok(()), |text| Err(format!("'{text}' is not an address or a range like 192.0.2.0/24")))
+    match ranges.iter().find(|text| address_range(text).is_none()) {
+        Some(text) => Err(format!("'{text}' is not an address or a range like 192.0.2.0/24")),
+        None => Ok(()),
+    }
 }
 
 fn check_headers(headers: &Labels) -> Result<(), String> {
@@ -241,7 +251,7 @@ fn check_headers(headers: &Labels) -> Result<(), String> {
         if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
         {
             return Err(format!("'{name}' is not the name of a header"));
-        } else if OWN_HEADERS.iter().any(|own| own.eq_ignore_ascii_case(name)) {
+        } else if CONNECTION_HEADERS.iter().any(|header| header.eq_ignore_ascii_case(name)) {
             return Err(format!("the header {name} belongs to one connection, so a route cannot change it"));
         } else if value.trim().contains(char::is_control) {
             return Err(format!("the value of the header {name} has a control character"));
@@ -254,7 +264,8 @@ pub(super) fn validate_http_settings(spec: &ClusterSpec) -> Result<(), Invalid> 
     check_ranges(&spec.trusted_proxies).map_err(|reason| Invalid::new("HTTP.TrustedProxies", reason))?;
     check_ranges(&spec.proxy_protocol_from)
         .map_err(|reason| Invalid::new("HTTP.ProxyProtocolFrom", reason))?;
-    let (server, email) = (spec.acme_server(), &spec.acme_email);
+    let server = spec.acme_server();
+    let email = &spec.acme_email;
     if server
         .strip_prefix("https://")
         .is_none_or(|rest| rest.is_empty() || rest.contains(char::is_whitespace))

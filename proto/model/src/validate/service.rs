@@ -25,7 +25,9 @@ pub fn validate_service(spec: &ServiceSpec) -> Result<(), Invalid> {
     }
     validate_resources(&spec.task.resources).map_err(|error| error.within("task.resources"))?;
     validate_mode(spec)?;
-    spec.task.networks.iter().try_for_each(|it| crate::LinkOptions::read(&it.options).map(drop))?;
+    for network in &spec.task.networks {
+        crate::LinkOptions::read(&network.options)?;
+    }
     validate_dependencies(spec)?;
     validate_schedule(spec)?;
     validate_steps(spec)?;
@@ -164,7 +166,7 @@ pub(super) fn validate_ports(ports: &[PortConfig]) -> Result<(), Invalid> {
         if port.target == 0 {
             return Err(Invalid::new(format!("ports[{index}].target"), "a port is 1 to 65535"));
         }
-        if port.address.is_some_and(|address| !is_a_nodes(address)) {
+        if port.address.is_some_and(|address| !can_be_node_address(address)) {
             let reason = "this cannot be the address of a node; leave it out to publish on all addresses";
             return Err(Invalid::new(format!("ports[{index}].address"), reason));
         }
@@ -182,7 +184,7 @@ pub(super) fn validate_ports(ports: &[PortConfig]) -> Result<(), Invalid> {
 
 /// Whether this can be the address of a node, written in its canonical form. Link-local addresses are
 /// refused: several links may have the same one, so it is not clear without the link.
-fn is_a_nodes(address: IpAddr) -> bool {
+fn can_be_node_address(address: IpAddr) -> bool {
     let linked = matches!(address, IpAddr::V6(address) if address.is_unicast_link_local());
     !address.is_unspecified() && !address.is_multicast() && !linked && address == address.to_canonical()
 }

@@ -23,15 +23,15 @@ pub fn validate_stack(spec: &StackSpec) -> Result<(), Invalid> {
     for service in &spec.services {
         let path = format!("services.{}", service.name.strip_prefix(&prefix).unwrap_or(&service.name));
         validate_service(service).map_err(|error| error.within(&path))?;
-        belongs(&prefix, &service.name, &mut names).map_err(|error| error.within(&path))?;
+        claim_name(&prefix, &service.name, &mut names).map_err(|error| error.within(&path))?;
     }
     validate_no_cycle(&spec.services)?;
-    no_overlap_within(&spec.networks)?;
+    check_networks_apart(&spec.networks)?;
     names.clear();
     for network in &spec.networks {
         let path = format!("networks.{}", network.name.strip_prefix(&prefix).unwrap_or(&network.name));
         validate_network(network).map_err(|error| error.within(&path))?;
-        belongs("", &network.name, &mut names).map_err(|error| error.within(&path))?;
+        claim_name("", &network.name, &mut names).map_err(|error| error.within(&path))?;
     }
     validate_contents("secrets", &spec.secrets, limits::SECRET_BYTES_MAX)?;
     validate_contents("configs", &spec.configs, limits::CONFIG_BYTES_MAX)
@@ -43,7 +43,7 @@ fn validate_contents(section: &str, contents: &[StackContent], bytes_max: usize)
     for StackContent { spec, content } in contents {
         let within = |error: Invalid| error.within(&format!("{section}.{}", spec.name));
         validate_content_spec(spec).map_err(within)?;
-        belongs("", &spec.name, &mut names).map_err(within)?;
+        claim_name("", &spec.name, &mut names).map_err(within)?;
         let bytes = content.0.len();
         if !(limits::CONTENT_BYTES_MIN..=bytes_max).contains(&bytes) {
             let reason = format!("the content has {bytes} bytes; it must have 1 to {bytes_max}");
@@ -55,35 +55,45 @@ fn validate_contents(section: &str, contents: &[StackContent], bytes_max: usize)
 
 /// Checks the networks of one stack against each other. They are created together, so none is in the store
 /// yet for the others to be compared with.
-fn no_overlap_within(networks: &[NetworkSpec]) -> Result<(), Invalid> {
-    none_twice(networks.iter().filter_map(|it| Some((&it.name, it.subnet?))), |one, other| {
-        one.overlaps(*other)
-    })?;
-    none_twice(networks.iter().filter_map(|it| Some((&it.name, it.subnet6?))), |one, other| {
-        one.overlaps(*other)
-    })
+fn check_networks_apart(networks: &[NetworkSpec]) -> Result<(), Invalid> {
+    check_subnets_apart(networks, |network| network.subnet, crate::Subnet::overlaps)?;
+    check_subnets_apart(networks, |network| network.subnet6, crate::Subnet6::overlaps)
 }
 
-fn none_twice<'a, T: Display + Ord>(
-    asked: impl Iterator<Item = (&'a String, T)>,
-    overlap: impl Fn(&T, &T) -> bool,
+/// Checks the subnets of one address family. The error is about the network that is listed later.
+fn check_subnets_apart<S: Copy + Display + Ord>(
+    networks: &[NetworkSpec],
+    subnet_of: impl Fn(&NetworkSpec) -> Option<S>,
+    overlaps: impl Fn(S, S) -> bool,
 ) -> Result<(), Invalid> {
-    let mut sorted: Vec<_> = asked.enumerate().collect();
+    struct Requested<'a, S> {
+        position: usize,
+        network: &'a str,
+        subnet: S,
+    }
+    let mut all = Vec::new();
+    for (position, network) in networks.iter().enumerate() {
+        if let Some(subnet) = subnet_of(network) {
+            all.push(Requested { position, network: &network.name, subnet });
+        }
+    }
     // Of two subnets that overlap, one contains the other, and also all that are sorted between them.
-    sorted.sort_by(|(_, (_, one)), (_, (_, other))| one.cmp(other));
-    for (one, next) in sorted.iter().zip(sorted.iter().skip(1)) {
-        let ((_, (other, taken)), (_, (name, subnet))) =
-            if one.0 < next.0 { (one, next) } else { (next, one) };
-        if overlap(taken, subnet) {
-            let reason =
-                format!("{subnet} shares addresses with {taken} of network {other}: choose another subnet");
-            return Err(Invalid::new(format!("networks.{name}.subnet"), reason));
+    all.sort_by_key(|requested| requested.subnet);
+    for (one, next) in all.iter().zip(all.iter().skip(1)) {
+        let (earlier, later) = if one.position < next.position { (one, next) } else { (next, one) };
+        if overlaps(earlier.subnet, later.subnet) {
+            let reason = format!(
+                "{} shares addresses with {} of network {}: choose another subnet",
+                later.subnet, earlier.subnet, earlier.network
+            );
+            return Err(Invalid::new(format!("networks.{}.subnet", later.network), reason));
         }
     }
     Ok(())
 }
 
-fn belongs(prefix: &str, name: &str, names: &mut BTreeSet<String>) -> Result<(), Invalid> {
+/// Adds the name to `names`. It must have the prefix, and must not be there yet.
+fn claim_name(prefix: &str, name: &str, names: &mut BTreeSet<String>) -> Result<(), Invalid> {
     if !name.starts_with(prefix) {
         return Err(Invalid::new("name", format!("'{name}' does not start with '{prefix}'")));
     }

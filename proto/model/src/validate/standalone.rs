@@ -54,7 +54,8 @@ fn validate_neighbours(spec: &StandaloneSpec) -> Result<(), Invalid> {
 }
 
 fn validate_image_mounts(spec: &StandaloneSpec) -> Result<(), Invalid> {
-    let mut targets: BTreeSet<&Path> = spec.container.mounts.iter().map(|it| Path::new(&it.target)).collect();
+    let mut targets: BTreeSet<&Path> =
+        spec.container.mounts.iter().map(|mount| Path::new(&mount.target)).collect();
     for mount in &spec.image_mounts {
         validate_image("source", &mount.image)?;
         validate_mount_target("target", &mount.target)?;

@@ -9,10 +9,12 @@ use crate::{BackupPolicy, Invalid, ServiceId, ServiceSpec, Ticks, Timestamp, Vol
 pub(super) fn validate_volume_policies(spec: &ServiceSpec) -> Result<(), Invalid> {
     let mut seen = BTreeSet::new();
     for policy in &spec.volume_policies {
-        let twice = (!seen.insert(&policy.volume)).then(|| "it has two policies".to_owned());
-        if let Some(reason) =
-            twice.or_else(|| misuse(spec, policy)).or_else(|| check_volume_policy(policy).err())
-        {
+        let problem = if seen.insert(&policy.volume) {
+            misuse(spec, policy).or_else(|| check_volume_policy(policy).err())
+        } else {
+            Some("it has two policies".to_owned())
+        };
+        if let Some(reason) = problem {
             let subject =
                 if policy.is_for_all_data() { "backup".into() } else { format!("volume {}", policy.volume) };
             return Err(Invalid::new("volume_policies", format!("{subject}: {reason}")));
@@ -24,10 +26,8 @@ pub(super) fn validate_volume_policies(spec: &ServiceSpec) -> Result<(), Invalid
 /// Why the policy does not fit the way in which the service mounts the volume.
 fn misuse(spec: &ServiceSpec, policy: &VolumePolicy) -> Option<String> {
     if policy.is_for_all_data() {
-        return spec
-            .mode
-            .is_global()
-            .then(|| "a global service has other data on each node, so it cannot have backups".into());
+        let reason = "a global service has other data on each node, so it cannot have backups";
+        return if spec.mode.is_global() { Some(reason.into()) } else { None };
     }
     let Some((_, volume)) = spec.named_volumes().find(|(_, volume)| volume.name == policy.volume) else {
         return Some("the service does not mount it".into());
@@ -80,7 +80,10 @@ pub fn check_volume_policy(policy: &VolumePolicy) -> Result<(), String> {
     {
         return Err(format!("'freeze_limit' takes a duration from 1ms to {}s", limits::FREEZE_MAX.as_secs()));
     }
-    policy.backup.as_deref().map_or(Ok(()), check_backup)
+    if let Some(backup) = &policy.backup {
+        check_backup(backup)?;
+    }
+    Ok(())
 }
 
 fn check_backup(backup: &BackupPolicy) -> Result<(), String> {
