@@ -34,8 +34,10 @@ pub fn from_base36(text: &str) -> Result<u128, IdError> {
     }
     let mut value: u128 = 0;
     for character in text.chars() {
-        let digit = character.to_digit(36).filter(|_| !character.is_ascii_uppercase());
-        let digit = digit.ok_or_else(|| IdError::Character { text: text.into(), character })?;
+        let digit = match character.to_digit(36) {
+            Some(digit) if !character.is_ascii_uppercase() => digit,
+            _ => return Err(IdError::Character { text: text.into(), character }),
+        };
         value = value
             .checked_mul(36)
             .and_then(|shifted| shifted.checked_add(u128::from(digit)))

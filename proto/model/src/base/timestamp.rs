@@ -46,7 +46,8 @@ impl Timestamp {
     /// How far this reading of a node's clock is ahead of `now`, in milliseconds. Small differences give 0, because they include
     /// the time that a call takes.
     pub fn ahead_ms(self, now: Self) -> i64 {
-        let (ahead, behind) = (self.since(now), now.since(self));
+        let ahead = self.since(now);
+        let behind = now.since(self);
         if ahead.max(behind) < crate::limits::CLOCK_SKEW_SHOWN {
             return 0;
         }

@@ -51,7 +51,8 @@ impl DetachKeys {
         let mut passed = Vec::with_capacity(bytes.len());
         for byte in bytes {
             if self.keys.get(self.typed) != Some(byte) {
-                passed.extend(self.keys.iter().take(std::mem::take(&mut self.typed)));
+                passed.extend(self.keys.iter().take(self.typed));
+                self.typed = 0;
             }
             if self.keys.get(self.typed) == Some(byte) {
                 self.typed += 1;

@@ -49,7 +49,7 @@ impl Generation {
 
     /// Whether it is the other one, or a later one of the same run.
     pub fn includes(self, other: Self) -> bool {
-        (self.data, self.run) == (other.data, other.run) && self.number >= other.number
+        self.data == other.data && self.run == other.run && self.number >= other.number
     }
 
     /// Files and the tags of backups depend on this form.
@@ -103,8 +103,11 @@ impl Lineage {
 
     /// The last snapshot of the generation's run that the data descends from; none if it does not descend from this one.
     pub fn descendant_of(&self, generation: Generation) -> Option<Generation> {
-        let oldest = self.runs.first().filter(|_| self.runs.len() >= Self::RUNS_MAX);
-        if oldest.is_some_and(|it| it.data.is_or_supersedes(generation.data) && generation.number < it.number)
+        // A full list may have forgotten the generation's run. Then only the numbers can be compared.
+        if self.runs.len() >= Self::RUNS_MAX
+            && let Some(oldest) = self.runs.first()
+            && oldest.data.is_or_supersedes(generation.data)
+            && generation.number < oldest.number
         {
             return Some(generation);
         }
@@ -136,13 +139,12 @@ impl HeldCopy {
     pub const UNLISTED: Self =
         Self { group: VolumeGroupId::new(u128::MAX), taken_at: Timestamp::NEVER, generations: Vec::new() };
 
-    /// Whether nothing is lost if the `offered` volumes take its place, or with none, if it is deleted. `expendable` is
-    /// [`crate::VolumeDuties::expendable`].
+    /// Whether nothing is lost if the `offered` volumes replace this copy or, if none are offered, if it is
+    /// deleted. Up to the `expendable` generations, managers know that the data lives on or was removed by a user.
     pub fn may_give_way(&self, offered: &[(DataId, Lineage)], expendable: &[Generation]) -> bool {
         self.generations.iter().all(|held| {
-            let descends = |(data, lineage): &(DataId, Lineage)| match held.is_known() {
-                true => lineage.includes(*held),
-                false => data.history == held.data.history,
+            let descends = |(data, lineage): &(DataId, Lineage)| {
+                if held.is_known() { lineage.includes(*held) } else { data.history == held.data.history }
             };
             // The sender knows its own data better than the managers do.
             let is_offered = offered.iter().any(|(data, _)| *data == held.data);
@@ -154,7 +156,8 @@ impl HeldCopy {
 
     /// Whether it differs from the other only by further snapshots. Managers hear of those from the sender.
     pub fn has_same_runs(&self, other: &Self) -> bool {
-        let runs = |copy: &Self| Vec::from_iter(copy.generations.iter().map(|it| it.whole_run()));
+        let runs =
+            |copy: &Self| Vec::from_iter(copy.generations.iter().map(|generation| generation.whole_run()));
         self.group == other.group && runs(self) == runs(other)
     }
 

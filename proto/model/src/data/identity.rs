@@ -118,13 +118,13 @@ pub struct AdoptedTask {
 pub fn directory_volume(path: &str) -> String {
     let path = crate::clean_path(path);
     let last = path.rsplit('/').next().unwrap_or_default().chars();
-    let last: String = last.filter(|it| it.is_ascii_alphanumeric() || "_-".contains(*it)).take(32).collect();
+    let last: String = last.filter(|c| c.is_ascii_alphanumeric() || "_-".contains(*c)).take(32).collect();
     let hash = crate::base::hashed(path.bytes());
     format!("directory-{last}-{:012x}", (hash ^ (hash >> 64)) & 0xffff_ffff_ffff)
 }
 
 impl DataId {
-    /// Of data that its node has not reported yet, or that a version before 0.5 holds or has saved.
+    /// The id of data that its node has not reported yet, or that a version before 0.5 holds or has saved.
     pub const UNKNOWN: Self = Self { history: 0, branch: 0 };
 
     pub fn is_known(self) -> bool {
@@ -146,13 +146,15 @@ impl NodeData {
     #[must_use]
     pub fn for_format_9(mut self) -> Self {
         for volume in &mut self.volumes {
-            (volume.lineage, volume.is_file) = Default::default();
+            volume.lineage = Lineage::default();
+            volume.is_file = false;
         }
         Self { knows_generations: false, copies: Vec::new(), removed_runs: Vec::new(), ..self }
     }
 
     pub fn volume(&self, name: &str) -> Option<&NodeVolume> {
-        self.volumes.get(self.volumes.binary_search_by(|own| own.name.as_str().cmp(name)).ok()?)
+        let index = self.volumes.binary_search_by(|volume| volume.name.as_str().cmp(name)).ok()?;
+        self.volumes.get(index)
     }
 }
 

@@ -106,7 +106,7 @@ pub struct OrderReport {
     pub failures: Labels,
     /// The time of the backup that was read.
     pub data_at: Timestamp,
-    /// Those of the volumes that were copied.
+    /// The generations of the volumes that were copied.
     pub generations: Vec<Generation>,
     /// The volumes whose backups have no files.
     pub empty: Vec<String>,
@@ -172,39 +172,39 @@ impl BackupPlace {
     }
 
     /// How well a backup of this data suits a restore, the higher the better; none if it must not be used.
+    /// The later backup wins, and of two from the same time, the one of the wanted history.
     pub fn rank(&self, data: DataId, time: Timestamp) -> Option<(Timestamp, bool)> {
-        let is_own = data.history == self.history;
-        let is_extra = match self.lost.is_known() {
-            true => data.is_or_supersedes(self.lost),
+        let is_same_history = data.history == self.history;
+        let counts_anyway = if self.lost.is_known() {
+            data.is_or_supersedes(self.lost)
+        } else {
             // It is from the same snapshot as the backup that the user has chosen.
-            false => time == self.until,
+            time == self.until
         };
-        let is_in_time = time <= self.until && (is_own || !data.is_known());
-        (self.until == Timestamp::NEVER || is_in_time || is_extra).then_some((time, is_own))
+        let is_in_time = time <= self.until && (is_same_history || !data.is_known());
+        (self.until == Timestamp::NEVER || is_in_time || counts_anyway).then_some((time, is_same_history))
     }
 }
 
 impl VolumeOrder {
     /// An order about nothing yet.
     pub fn new(id: u64, group: VolumeGroupId, step: VolumeStep, node: NodeId) -> Self {
-        let (since, volumes, to, backups, before, freeze_limit, operation, data_at, suffix, report) =
-            Default::default();
         Self {
             id,
             group,
             step,
             node,
-            since,
-            volumes,
+            since: Timestamp::NEVER,
+            volumes: Vec::new(),
             data: Vec::new(),
-            to,
-            backups,
-            before,
-            freeze_limit,
-            operation,
-            data_at,
-            suffix,
-            report,
+            to: Vec::new(),
+            backups: Vec::new(),
+            before: Vec::new(),
+            freeze_limit: None,
+            operation: 0,
+            data_at: Timestamp::NEVER,
+            suffix: String::new(),
+            report: OrderReport::default(),
             is_extra: false,
         }
     }
@@ -227,10 +227,11 @@ impl OrderReport {
     pub const BEFORE_FAILED: &str = "the command before the copy, in";
     pub const DUMP_FAILED: &str = "the backup command, in";
 
-    /// One of its errors, which are stored as plain text.
+    /// Marks where a command's output begins in one of a report's errors, which are stored as plain text.
     pub fn redactable(error: &str) -> Redactable {
         let has_output = error.starts_with(Self::BEFORE_FAILED) || error.starts_with(Self::DUMP_FAILED);
-        Redactable::new(error.to_owned(), error.find(": ").filter(|_| has_output).map(|colon| colon + 2))
+        let output_at = if has_output { error.find(": ").map(|colon| colon + 2) } else { None };
+        Redactable::new(error.to_owned(), output_at)
     }
 
     /// The report of an order that has ended, with an error unless that is empty.

@@ -57,17 +57,16 @@ impl Finding {
     }
 
     fn new(severity: Severity, check: Check, failed: String) -> Self {
-        let (place, cause, fix, topic, bearing, nodes) = Default::default();
         Self {
             severity,
             check,
-            place,
+            place: String::new(),
             failed,
-            cause,
-            fix,
-            topic,
-            bearing,
-            nodes,
+            cause: String::new(),
+            fix: String::new(),
+            topic: String::new(),
+            bearing: Bearing::default(),
+            nodes: Vec::new(),
             is_outage: false,
             is_notice: false,
         }

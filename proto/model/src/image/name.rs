@@ -23,14 +23,22 @@ impl<'a> ImageName<'a> {
     pub const DEFAULT_TAG: &'static str = "latest";
 
     pub fn split(text: &'a str) -> Self {
-        let (rest, digest) = text.split_once('@').map_or((text, None), |(rest, digest)| (rest, Some(digest)));
-        let tagged = rest.rsplit_once(':').filter(|(_, tag)| !tag.contains('/'));
-        let (repository, tag) = tagged.map_or((rest, None), |(repository, tag)| (repository, Some(tag)));
+        let (rest, digest) = match text.split_once('@') {
+            Some((rest, digest)) => (rest, Some(digest)),
+            None => (text, None),
+        };
+        // A colon before a slash belongs to the registry's port.
+        let (repository, tag) = match rest.rsplit_once(':') {
+            Some((repository, tag)) if !tag.contains('/') => (repository, Some(tag)),
+            _ => (rest, None),
+        };
         let is_registry = |first: &str| {
             first == "localhost" || first.contains(|c: char| c.is_ascii_uppercase() || ".:".contains(c))
         };
-        let hosted = repository.split_once('/').filter(|(first, _)| is_registry(first));
-        let (registry, path) = hosted.map_or((None, repository), |(registry, path)| (Some(registry), path));
+        let (registry, path) = match repository.split_once('/') {
+            Some((first, path)) if is_registry(first) => (Some(first), path),
+            _ => (None, repository),
+        };
         Self { repository, registry, path, tag, digest }
     }
 

@@ -71,7 +71,7 @@ impl ImageReference {
 
     /// The complete name: `docker.io/library/nginx:latest`.
     pub fn canonical(&self) -> String {
-        self.with_marks(&self.repository())
+        self.with_tag_and_digest(&self.repository())
     }
 
     /// The name with only the digest, as images store it: `docker.io/library/nginx@sha256:...`.
@@ -79,7 +79,7 @@ impl ImageReference {
         self.digest.as_ref().map(|digest| format!("{}@{digest}", self.repository()))
     }
 
-    fn with_marks(&self, name: &str) -> String {
+    fn with_tag_and_digest(&self, name: &str) -> String {
         let tag = self.tag.as_ref().map(|tag| format!(":{tag}")).unwrap_or_default();
         let digest = self.digest.as_ref().map(|digest| format!("@{digest}")).unwrap_or_default();
         format!("{name}{tag}{digest}")
@@ -94,7 +94,7 @@ impl fmt::Display for ImageReference {
             return out.write_str(&self.canonical());
         }
         let short = self.path.strip_prefix(ImageName::OFFICIAL).filter(|rest| !rest.contains('/'));
-        out.write_str(&self.with_marks(short.unwrap_or(&self.path)))
+        out.write_str(&self.with_tag_and_digest(short.unwrap_or(&self.path)))
     }
 }
 
@@ -123,10 +123,12 @@ fn read(text: &str) -> Result<ImageReference, &'static str> {
     }
     let name = ImageName::split(text);
     let digest = name.digest.map(read_digest).transpose()?;
-    let tag = name.tag.map(read_tag).transpose()?;
+    let mut tag = name.tag.map(read_tag).transpose()?;
     check_domain(name.full_registry())?;
     check_path(name.path)?;
-    let tag = tag.or_else(|| digest.is_none().then(|| ImageName::DEFAULT_TAG.to_owned()));
+    if tag.is_none() && digest.is_none() {
+        tag = Some(ImageName::DEFAULT_TAG.to_owned());
+    }
     Ok(ImageReference { domain: name.full_registry().to_owned(), path: name.full_path(), tag, digest })
 }
 
@@ -158,10 +160,11 @@ fn check_path(path: &str) -> Result<(), &'static str> {
     if path.len() > PATH_MAX_BYTES {
         return Err("the repository name must not be longer than 255 characters");
     }
-    let sign = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
+    let is_letter_or_digit = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
     let part_is_good = |part: &str| {
-        let edges = part.bytes().next().is_some_and(sign) && part.bytes().last().is_some_and(sign);
-        edges && part.bytes().all(|byte| sign(byte) || b"._-".contains(&byte))
+        let edges = part.bytes().next().is_some_and(is_letter_or_digit)
+            && part.bytes().last().is_some_and(is_letter_or_digit);
+        edges && part.bytes().all(|byte| is_letter_or_digit(byte) || b"._-".contains(&byte))
     };
     if path.split('/').all(part_is_good) {
         return Ok(());
@@ -173,11 +176,11 @@ fn check_path(path: &str) -> Result<(), &'static str> {
 }
 
 fn read_tag(tag: &str) -> Result<String, &'static str> {
-    let sign = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
     if tag.is_empty() {
         return Err("the tag after ':' is missing");
     }
-    if tag.len() > TAG_MAX_BYTES || tag.starts_with(['.', '-']) || !tag.bytes().all(sign) {
+    if tag.len() > TAG_MAX_BYTES || tag.starts_with(['.', '-']) || !tag.bytes().all(is_allowed) {
         return Err(
             "a tag consists of up to 128 letters, digits, '.', '_' and '-', and does not start with '.' or '-'",
         );

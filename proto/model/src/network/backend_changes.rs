@@ -47,7 +47,9 @@ impl KnownServices {
             self.0.clear();
         }
         self.0.extend(table.services.iter().map(|service| (service.id, service.clone())));
-        table.services_gone.iter().for_each(|id| drop(self.0.remove(id)));
+        for id in &table.services_gone {
+            self.0.remove(id);
+        }
         for BackendChanges { service, changed, mut gone } in changes {
             let known = self.0.get_mut(&service).ok_or(service)?;
             gone.extend(changed.iter().map(|backend| backend.task));

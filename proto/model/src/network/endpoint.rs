@@ -99,8 +99,9 @@ impl Subnet {
 
     /// Whether it begins outside the ranges of private networks, those of carriers and VPNs (RFC 6598) included.
     pub fn is_public(self) -> bool {
-        let (shared, own) = (Self { address: Ipv4Addr::new(100, 64, 0, 0), prefix_bits: 10 }, self.address);
-        !(own.is_private() || own.is_loopback() || own.is_link_local() || shared.contains(own))
+        let shared = Self { address: Ipv4Addr::new(100, 64, 0, 0), prefix_bits: 10 };
+        let first = self.address;
+        !(first.is_private() || first.is_loopback() || first.is_link_local() || shared.contains(first))
     }
 
     /// The netmask.

@@ -86,10 +86,11 @@ fn merge_list<T, K: Ord + Copy>(
     put: Vec<T>,
     gone: &[K],
 ) -> (Vec<T>, Vec<K>) {
-    let (mut before, mut added) = (Vec::new(), Vec::new());
+    let mut before = Vec::new();
+    let mut added = Vec::new();
     for item in put {
         match list.binary_search_by_key(&key(&item), key) {
-            Ok(at) => before.extend(list.get_mut(at).map(|place| std::mem::replace(place, item))),
+            Ok(at) => before.push(std::mem::replace(&mut list[at], item)),
             Err(at) => {
                 added.push(key(&item));
                 list.insert(at, item);

@@ -26,8 +26,8 @@ impl Subnet6 {
     /// The swarm's own prefix. It contains 40 random bits of the cluster's id, so no other swarm is likely to
     /// have the same.
     pub fn of_swarm(cluster: ClusterId) -> Self {
-        let own = cluster.value() & 0xff_ffff_ffff;
-        Self { address: Ipv6Addr::from_bits((0xfd << 120) | (own << 80)), prefix_bits: SWARM_PREFIX_BITS }
+        let random = cluster.value() & 0xff_ffff_ffff;
+        Self { address: Ipv6Addr::from_bits((0xfd << 120) | (random << 80)), prefix_bits: SWARM_PREFIX_BITS }
     }
 
     /// The default subnet for a network, below the swarm's prefix. It embeds the network's IPv4 subnet and is
@@ -83,7 +83,10 @@ impl Subnet6 {
 
     /// The IPv4 address from which [`Self::derive`] made this one; none for other addresses.
     pub fn origin(self, subnet: Subnet, address: Ipv6Addr) -> Option<Ipv4Addr> {
-        let part = u32::try_from(address.to_bits() & !self.mask()).ok().filter(|_| self.contains(address))?;
+        if !self.contains(address) {
+            return None;
+        }
+        let part = u32::try_from(address.to_bits() & !self.mask()).ok()?;
         let fits = part & subnet.mask() == 0;
         fits.then(|| Ipv4Addr::from_bits((subnet.address.to_bits() & subnet.mask()) | part))
     }

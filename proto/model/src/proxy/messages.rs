@@ -101,7 +101,7 @@ pub struct RouteProblem {
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct RouteTraffic {
     pub route: String,
-    /// That of the backends; none for the proxy's own answers, or for a sum.
+    /// The version of the backends; none for the proxy's own answers, or for a sum.
     pub version: Option<u64>,
     pub traffic: Traffic,
 }

@@ -33,7 +33,9 @@ impl Traffic {
         self.abandoned = self.abandoned.saturating_add(more.abandoned);
         self.latency_sum_micros = self.latency_sum_micros.saturating_add(more.latency_sum_micros);
         self.latency.resize(Self::BOUNDS_MICROS.len() + 1, 0);
-        self.latency.iter_mut().zip(&more.latency).for_each(|(sum, count)| *sum = sum.saturating_add(*count));
+        for (sum, count) in self.latency.iter_mut().zip(&more.latency) {
+            *sum = sum.saturating_add(*count);
+        }
     }
 
     /// What was counted after `earlier`. If a counter has fallen, counting has begun again.
@@ -79,12 +81,15 @@ impl Traffic {
     /// The first bound within which this percentage of the responses began; none without responses.
     pub fn percentile(&self, percent: u8) -> Option<Duration> {
         let all = u128::from(self.slower_than(Duration::ZERO));
+        if all == 0 {
+            return None;
+        }
         let mut bounds = Self::BOUNDS_MICROS.map(Duration::from_micros).into_iter();
         let is_enough = |bound: &Duration| {
             (all - u128::from(self.slower_than(*bound))) * 100 >= all * u128::from(percent)
         };
         let last = bounds.next_back();
-        bounds.find(is_enough).or(last).filter(|_| all > 0)
+        bounds.find(is_enough).or(last)
     }
 }
 
@@ -99,7 +104,10 @@ impl fmt::Display for Traffic {
                 write!(out, ", {:.1}% {what}", self.percent(count))?;
             }
         }
-        self.percentile(95).map_or(Ok(()), |time| write!(out, ", p95 {time:?}"))
+        if let Some(time) = self.percentile(95) {
+            write!(out, ", p95 {time:?}")?;
+        }
+        Ok(())
     }
 }
 

@@ -26,7 +26,8 @@ impl std::fmt::Debug for RouteUser<'_> {
 /// # Errors
 /// The number of the first wrong line, but nothing that is in it.
 pub fn route_users(text: &str) -> Result<Vec<RouteUser<'_>>, String> {
-    let (mut users, mut names) = (Vec::new(), BTreeSet::new());
+    let mut users = Vec::new();
+    let mut names = BTreeSet::new();
     let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1..);
     for (line, number) in lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#')) {
         let wrong = |what: &str| format!("line {number} {what}: write it with `htpasswd -nB USER`");
@@ -55,10 +56,13 @@ pub fn route_users(text: &str) -> Result<Vec<RouteUser<'_>>, String> {
     }
 }
 
-/// None unless it begins like Apache's MD5 or SHA-1.
+/// Whether one of Apache's MD5 or SHA-1 hashes has the right length. None if it begins like neither.
 fn is_older_hash_whole(hash: &str) -> Option<bool> {
-    let md5 = |rest: &str| rest.split_once('$').is_some_and(|(salt, sum)| salt.len() <= 8 && sum.len() == 22);
-    hash.strip_prefix("$apr1$").map(md5).or_else(|| Some(hash.strip_prefix("{SHA}")?.len() == 28))
+    if let Some(md5) = hash.strip_prefix("$apr1$") {
+        return Some(md5.split_once('$').is_some_and(|(salt, sum)| salt.len() <= 8 && sum.len() == 22));
+    }
+    let sha1 = hash.strip_prefix("{SHA}")?;
+    Some(sha1.len() == 28)
 }
 
 /// A hash is `$2y$`, two digits, `$`, and 53 characters of salt and digest.
@@ -66,5 +70,5 @@ fn bcrypt_cost(hash: &str) -> Option<u32> {
     let (cost, rest) = hash.get(4..)?.split_once('$')?;
     let is_whole =
         rest.len() == 53 && rest.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"./".contains(&byte));
-    cost.parse().ok().filter(|_| cost.len() == 2 && is_whole)
+    if cost.len() == 2 && is_whole { cost.parse().ok() } else { None }
 }

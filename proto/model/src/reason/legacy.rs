@@ -40,14 +40,20 @@ impl FromLegacyText for TaskMessage {
 impl FromLegacyText for TaskError {
     fn from_legacy_text(text: String) -> Self {
         let text = Redactable::from_legacy_text(text);
-        let known = of_process(&text).or_else(|| of_scheduler(&text));
-        known
-            .or_else(|| of_node(&text).filter(|_| text.output_at().is_none()))
-            .unwrap_or(Self::Other { text })
+        if let Some(error) = parse_process_error(&text).or_else(|| parse_scheduler_error(&text)) {
+            return error;
+        }
+        // The errors of a node hold plain text, from which a program's output could not be redacted.
+        if text.output_at().is_none()
+            && let Some(error) = parse_node_error(&text)
+        {
+            return error;
+        }
+        Self::Other { text }
     }
 }
 
-fn of_process(text: &str) -> Option<TaskError> {
+fn parse_process_error(text: &str) -> Option<TaskError> {
     let text = text.strip_prefix("task: ")?;
     let (code, rest) = match text.strip_prefix("non-zero exit (").and_then(|rest| rest.split_once(')')) {
         Some((code, "")) => return Some(TaskError::NonZeroExit { code: code.parse().ok()? }),
@@ -59,7 +65,7 @@ fn of_process(text: &str) -> Option<TaskError> {
     Some(TaskError::Unhealthy { code, output })
 }
 
-fn of_scheduler(text: &str) -> Option<TaskError> {
+fn parse_scheduler_error(text: &str) -> Option<TaskError> {
     if let Some(rest) = text.strip_prefix("waiting for service ") {
         let (service, goal) = rest.split_once(" to ")?;
         return Some(TaskError::WaitingForDependency {
@@ -77,13 +83,13 @@ fn of_scheduler(text: &str) -> Option<TaskError> {
     })
 }
 
-fn of_node(text: &str) -> Option<TaskError> {
-    match text {
-        _ if text.starts_with("No such image") => Some(TaskError::Image { detail: text.into() }),
-        _ if text.contains("bind source path does not exist") => {
-            Some(TaskError::BindSourceMissing { detail: text.into() })
-        }
-        _ => None,
+fn parse_node_error(text: &str) -> Option<TaskError> {
+    if text.starts_with("No such image") {
+        Some(TaskError::Image { detail: text.into() })
+    } else if text.contains("bind source path does not exist") {
+        Some(TaskError::BindSourceMissing { detail: text.into() })
+    } else {
+        None
     }
 }
 

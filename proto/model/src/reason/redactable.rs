@@ -26,17 +26,17 @@ impl Redactable {
 
     /// The wording of a reason.
     pub fn of(reason: &impl Reason) -> Self {
-        let (text, mut without) = (reason.to_string(), reason.clone());
-        without.replace_output("");
-        let shared = || {
-            let without = without.to_string();
-            text.chars()
-                .zip(without.chars())
-                .take_while(|(one, other)| one == other)
-                .map(|it| it.0.len_utf8())
-                .sum()
-        };
-        Self { output_at: (without != *reason).then(shared), text }
+        let text = reason.to_string();
+        let mut redacted = reason.clone();
+        redacted.replace_output("");
+        if redacted == *reason {
+            return Self { text, output_at: None };
+        }
+        // The output begins where the wordings with and without it first differ.
+        let redacted = redacted.to_string();
+        let common = text.chars().zip(redacted.chars()).take_while(|(one, other)| one == other);
+        let output_at = common.map(|(character, _)| character.len_utf8()).sum();
+        Self { text, output_at: Some(output_at) }
     }
 
     /// The offset of the output in bytes.

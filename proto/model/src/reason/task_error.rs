@@ -142,6 +142,7 @@ reasons! {
 impl TaskError {
     /// The error without the facts that change all the time. Tasks with the same cause wait for the same thing.
     pub fn cause(&self) -> impl Eq + Hash + '_ {
+        // `Result` only serves to hold either of two types.
         match self {
             Self::NoSuitableNode { filters, .. } => Err(filters),
             other => Ok(other),
@@ -192,12 +193,14 @@ fn place_again(owner: &str) -> String {
     format!("'skep service update --force {owner}' places both again")
 }
 
+/// Advice for a task whose volumes are on two nodes.
 fn reunite(volume: &str, from: &str, to: &str, movable: bool) -> String {
-    match movable {
-        true => format!("run \"skep volume move --from {from} {volume} {to}\""),
-        false => format!(
+    if movable {
+        format!("run \"skep volume move --from {from} {volume} {to}\"")
+    } else {
+        format!(
             "to go on without the data of the second, run \"skep volume rm --force --node {from} {volume}\""
-        ),
+        )
     }
 }
 

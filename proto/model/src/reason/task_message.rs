@@ -24,9 +24,9 @@ reasons! {
     Orphaned = "orphaned" => ("orphaned");
 
     /// `total` is 0 until the image's size is known.
-    Pulling { image: String, bytes: u64, total: u64 } = "pulling" => ("pulling {image}{}", share(*bytes, *total));
+    Pulling { image: String, bytes: u64, total: u64 } = "pulling" => ("pulling {image}{}", progress(*bytes, *total));
     Fetching { image: String, bytes: u64, total: u64 } = "fetching"
-        => ("getting {image} from other nodes{}", share(*bytes, *total));
+        => ("getting {image} from other nodes{}", progress(*bytes, *total));
     PullBackoff { image: String, error: String } = "pull-backoff" => ("waiting to pull {image} again: {error}");
     WaitingForVolume { task: TaskId, volume: String } = "waiting-for-volume"
         => ("waiting for task {task} to stop, which writes to volume {volume}");
@@ -53,7 +53,8 @@ impl TaskMessageKind {
     }
 }
 
-fn share(bytes: u64, total: u64) -> String {
-    let [done, all] = [bytes, total].map(|bytes| bytes.div_ceil(1_000_000));
+fn progress(bytes: u64, total: u64) -> String {
+    let done = bytes.div_ceil(1_000_000);
+    let all = total.div_ceil(1_000_000);
     if total == 0 { String::new() } else { format!(": {done} of {all} MB") }
 }

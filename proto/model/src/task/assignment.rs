@@ -48,7 +48,7 @@ pub struct TaskAssignment {
     pub waits_for_health: bool,
     /// Set while its release is not proven: the node reports when the task has been running for this long.
     pub monitor: Option<Duration>,
-    /// That of its stack.
+    /// The quota of its stack.
     pub quota: Option<Box<crate::Quota>>,
 }
 

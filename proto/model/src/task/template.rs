@@ -93,6 +93,7 @@ pub fn check_task_template(text: &str, labels: &Labels, budget: &Budget) -> Resu
     template::expand_within(text, &known, budget).map(drop)
 }
 
+/// The value of a term that asks for one or all of the service's labels; none for any other term.
 pub(crate) fn label(labels: &Labels, term: &Term<'_>) -> Option<String> {
     match term {
         // The format in which Go prints a map.

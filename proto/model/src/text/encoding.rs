@@ -27,22 +27,22 @@ impl std::error::Error for NotText {}
 /// # Errors
 /// The first byte that is no text.
 pub fn decode(bytes: Vec<u8>) -> Result<String, NotText> {
-    let text = characters(bytes)?;
+    let text = decode_by_mark(bytes)?;
     let old_mac = text.contains('\r') && !text.contains('\n');
     Ok(if old_mac { text.replace('\r', "\n") } else { text })
 }
 
-fn characters(bytes: Vec<u8>) -> Result<String, NotText> {
-    let wide = |unit: fn([u8; 2]) -> u16| {
+fn decode_by_mark(bytes: Vec<u8>) -> Result<String, NotText> {
+    let decode_utf16 = |unit: fn([u8; 2]) -> u16| {
         let units = bytes.get(2..).unwrap_or_default().chunks(2);
-        // A lone last byte is no character.
+        // A lone last byte becomes half a surrogate pair, which the decoder refuses.
         let units = units.map(|pair| pair.try_into().map_or(0xd800, unit));
         char::decode_utf16(units).collect::<Result<String, _>>()
     };
     let read = match bytes.as_slice() {
-        [0xff, 0xfe, ..] => wide(u16::from_le_bytes),
-        [0xfe, 0xff, ..] => wide(u16::from_be_bytes),
-        _ => return narrow(bytes),
+        [0xff, 0xfe, ..] => decode_utf16(u16::from_le_bytes),
+        [0xfe, 0xff, ..] => decode_utf16(u16::from_be_bytes),
+        _ => return decode_utf8(bytes),
     };
     read.map_err(|_| {
         let reason = "the file starts as UTF-16 but is damaged: save it as UTF-8".to_owned();
@@ -50,7 +50,7 @@ fn characters(bytes: Vec<u8>) -> Result<String, NotText> {
     })
 }
 
-fn narrow(mut bytes: Vec<u8>) -> Result<String, NotText> {
+fn decode_utf8(mut bytes: Vec<u8>) -> Result<String, NotText> {
     if bytes.starts_with(&[0xef, 0xbb, 0xbf]) {
         bytes.drain(..3);
     }

@@ -89,12 +89,13 @@ impl Pattern {
         let mut chars = path.chars().peekable();
         while let Some(c) = chars.next() {
             match c {
-                '*' if recursive && chars.next_if_eq(&'*').is_some() => deep(&mut chars, &mut tokens),
+                '*' if recursive && chars.next_if_eq(&'*').is_some() => {
+                    read_double_star(&mut chars, &mut tokens)
+                }
                 '*' => tokens.push(Token::Star),
                 '?' => tokens.push(Token::Any),
-                '[' => {
-                    tokens.push(class(&mut chars).ok_or_else(|| fail("a [ has no proper class after it"))?)
-                }
+                '[' => tokens
+                    .push(read_class(&mut chars).ok_or_else(|| fail("a [ has no proper class after it"))?),
                 '\\' => {
                     tokens.push(Token::Char(chars.next().ok_or_else(|| fail("nothing follows the last \\"))?))
                 }
@@ -195,8 +196,9 @@ impl Places {
         if self.marks.len() <= place {
             self.marks.resize(place + 1, false);
         }
-        let new = self.marks.get_mut(place).is_some_and(|mark| !std::mem::replace(mark, true));
+        let new = !self.marks[place];
         if new {
+            self.marks[place] = true;
             self.list.push(place);
         }
         new
@@ -216,7 +218,7 @@ impl Places {
 }
 
 /// Reads what follows `**`.
-fn deep(chars: &mut Peekable<Chars<'_>>, tokens: &mut Vec<Token>) {
+fn read_double_star(chars: &mut Peekable<Chars<'_>>, tokens: &mut Vec<Token>) {
     let dir = chars.next_if_eq(&'/').is_some();
     let plain = chars.clone().all(|c| !matches!(c, '*' | '?' | '[' | '\\'));
     // `**.log` at the start takes every name that ends so, as users of `.dockerignore` expect.
@@ -232,18 +234,18 @@ fn in_class(ranges: &[(char, char)], c: char) -> bool {
 }
 
 /// Reads a class after its `[`.
-fn class(chars: &mut Peekable<Chars<'_>>) -> Option<Token> {
+fn read_class(chars: &mut Peekable<Chars<'_>>) -> Option<Token> {
     let negated = chars.next_if_eq(&'^').is_some();
     let mut ranges = Vec::new();
     while ranges.is_empty() || chars.next_if_eq(&']').is_none() {
-        let low = member(chars)?;
-        let high = if chars.next_if_eq(&'-').is_some() { member(chars)? } else { low };
+        let low = read_class_member(chars)?;
+        let high = if chars.next_if_eq(&'-').is_some() { read_class_member(chars)? } else { low };
         ranges.push((low, high));
     }
     Some(Token::Class { negated, ranges })
 }
 
-fn member(chars: &mut Peekable<Chars<'_>>) -> Option<char> {
+fn read_class_member(chars: &mut Peekable<Chars<'_>>) -> Option<char> {
     match chars.next()? {
         '-' | ']' => None,
         '\\' => chars.next(),

@@ -92,7 +92,8 @@ pub fn expand_within(
     value: &dyn Fn(&Term<'_>) -> Option<String>,
     budget: &Budget,
 ) -> Result<String, TemplateError> {
-    let (mut out, mut rest) = (String::with_capacity(text.len()), text);
+    let mut out = String::with_capacity(text.len());
+    let mut rest = text;
     let mut choices: Vec<Choice> = Vec::new();
     let looked_up = |term: &Term<'_>| {
         let found = value(term).ok_or_else(|| TemplateError::Unknown(term.to_string()))?;
@@ -115,8 +116,13 @@ pub fn expand_within(
             out.push_str(if trims_before { before.trim_end() } else { before });
         }
         if !choose(action.trim(), &mut choices, &looked_up)? {
-            let found = quoted(action.trim()).map_or_else(|| looked_up(&parse(action.trim())?), Ok)?;
-            out.push_str(if shown { &found } else { "" });
+            let found = match quoted(action.trim()) {
+                Some(literal) => literal,
+                None => looked_up(&parse(action.trim())?)?,
+            };
+            if shown {
+                out.push_str(&found);
+            }
         }
         check_length(&out)?;
         rest = if trims_after { after.trim_start() } else { after };
@@ -153,8 +159,9 @@ type LookUp<'a> = &'a dyn Fn(&Term<'_>) -> Result<String, TemplateError>;
 /// Processes an action that belongs to an `if`. Returns false if the action is something else.
 fn choose(action: &str, choices: &mut Vec<Choice>, value: LookUp<'_>) -> Result<bool, TemplateError> {
     if let Some(condition) = action.strip_prefix("if ") {
-        let (holds, outer) = (holds(condition.trim(), value)?, is_shown(choices));
-        choices.push(Choice { shown: holds && outer, done: holds || !outer, last: false });
+        let holds = holds(condition.trim(), value)?;
+        let outer_shown = is_shown(choices);
+        choices.push(Choice { shown: holds && outer_shown, done: holds || !outer_shown, last: false });
         return Ok(true);
     }
     if action == "end" {
@@ -219,11 +226,17 @@ fn parse(action: &str) -> Result<Term<'_>, TemplateError> {
     }
     if first == "index" {
         let (map, key) = rest.split_once(char::is_whitespace).ok_or_else(wrong)?;
-        let key = quoted(key.trim()).filter(|_| is_field(map)).ok_or_else(wrong)?;
+        if !is_field(map) {
+            return Err(wrong());
+        }
+        let key = quoted(key.trim()).ok_or_else(wrong)?;
         return Ok(Term::Entry { map, key });
     }
-    let named = !first.is_empty() && first.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
-    let argument = quoted(rest).filter(|_| named).ok_or_else(wrong)?;
+    let is_function = !first.is_empty() && first.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    if !is_function {
+        return Err(wrong());
+    }
+    let argument = quoted(rest).ok_or_else(wrong)?;
     Ok(Term::Call { function: first, argument })
 }
 
@@ -238,7 +251,8 @@ fn quoted(word: &str) -> Option<String> {
         return raw.strip_suffix('`').filter(|inner| !inner.contains('`')).map(str::to_owned);
     }
     let inner = word.strip_prefix('"')?.strip_suffix('"')?;
-    let (mut out, mut characters) = (String::new(), inner.chars());
+    let mut out = String::new();
+    let mut characters = inner.chars();
     while let Some(character) = characters.next() {
         out.push(match character {
             '"' => return None,

@@ -16,7 +16,8 @@ pub fn go_duration(nanos: u64) -> String {
         };
         return format!("{}{name}", decimal(nanos, unit));
     }
-    let (hours, minutes) = (whole.as_secs() / 3600, whole.as_secs() / 60 % 60);
+    let hours = whole.as_secs() / 3600;
+    let minutes = whole.as_secs() / 60 % 60;
     let seconds = decimal(nanos - (hours * 3600 + minutes * 60) * 1_000_000_000, 1_000_000_000);
     match (hours, minutes) {
         (0, 0) => format!("{seconds}s"),
@@ -30,18 +31,30 @@ pub fn compact_duration(length: Duration) -> String {
     if length < Duration::from_secs(1) {
         return if length.is_zero() { "0s".into() } else { format!("{length:?}") };
     }
-    let (whole, rest) = (length.as_secs(), Duration::new(length.as_secs() % 60, length.subsec_nanos()));
-    let large = [(whole / 3600, 'h'), (whole / 60 % 60, 'm')].into_iter().filter(|part| part.0 > 0);
-    let seconds = (!rest.is_zero()).then(|| format!("{}s", rest.as_secs_f64()));
-    large.map(|(amount, unit)| format!("{amount}{unit}")).chain(seconds).collect()
+    let hours = length.as_secs() / 3600;
+    let minutes = length.as_secs() / 60 % 60;
+    let seconds = Duration::new(length.as_secs() % 60, length.subsec_nanos());
+    let mut text = String::new();
+    if hours > 0 {
+        text += &format!("{hours}h");
+    }
+    if minutes > 0 {
+        text += &format!("{minutes}m");
+    }
+    if !seconds.is_zero() {
+        text += &format!("{}s", seconds.as_secs_f64());
+    }
+    text
 }
 
 /// Formats nanoseconds as a whole number of seconds, milliseconds or nanoseconds: `90s`, `1500ms`.
 pub fn single_unit_duration(nanos: i64) -> String {
-    match nanos {
-        _ if nanos % 1_000_000_000 == 0 => format!("{}s", nanos / 1_000_000_000),
-        _ if nanos % 1_000_000 == 0 => format!("{}ms", nanos / 1_000_000),
-        _ => format!("{nanos}ns"),
+    if nanos % 1_000_000_000 == 0 {
+        format!("{}s", nanos / 1_000_000_000)
+    } else if nanos % 1_000_000 == 0 {
+        format!("{}ms", nanos / 1_000_000)
+    } else {
+        format!("{nanos}ns")
     }
 }
 

@@ -32,9 +32,13 @@ pub fn memory_size(bytes: u64) -> String {
 
 /// Formats bytes for a stack file, with the largest unit that gives a whole number: `64M`.
 pub fn exact_size(bytes: impl Into<i128>) -> String {
-    let (bytes, units) = (bytes.into(), [(30, 'G'), (20, 'M'), (10, 'K')]);
-    let unit = units.into_iter().find(|(bits, _)| bytes != 0 && bytes.trailing_zeros() >= *bits);
-    unit.map_or_else(|| bytes.to_string(), |(bits, unit)| format!("{}{unit}", bytes >> bits))
+    let bytes: i128 = bytes.into();
+    for (bits, unit) in [(30, 'G'), (20, 'M'), (10, 'K')] {
+        if bytes != 0 && bytes.trailing_zeros() >= bits {
+            return format!("{}{unit}", bytes >> bits);
+        }
+    }
+    bytes.to_string()
 }
 
 #[expect(clippy::cast_precision_loss, reason = "three or four digits are shown")]
