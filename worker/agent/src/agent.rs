@@ -117,6 +117,7 @@ async fn resume(shared: &TaskContext, tasks: &mut Tasks) -> Result<(), StorageEr
             Err(error) => tracing::error!(%error, "the last known network configuration cannot be restored"),
         }
     }
+    // Tasks that have to stop come first, so that those that start know of them.
     stored.tasks.sort_by_key(|(assignment, _)| assignment.desired <= skep_model::TaskState::Complete);
     for (assignment, ended) in stored.tasks {
         tasks.assign(assignment, ended);
@@ -172,7 +173,7 @@ async fn keep_session(
     }
 }
 
-/// Runs sessions with one manager until it fails. A session that ends for this node's own sake is no reason to try another
+/// Runs sessions with one manager until it fails. A change of this node's description is no reason to try another
 /// manager: that one may be down, and the node would miss its heartbeats while it waits.
 async fn stay_with(shared: &TaskContext, manager: Arc<dyn Manager>, tasks: &mut Tasks) -> SessionError {
     loop {

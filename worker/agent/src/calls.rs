@@ -14,12 +14,13 @@ const PIECES_QUEUED: usize = 16;
 /// Answers a call in a task of its own. The line between executor and manager closes when either of them
 /// ends.
 pub(crate) fn serve(shared: &TaskContext, manager: &Arc<dyn Manager>, asked: RelayedCall) {
-    let (own, there) = Duplex::new(PIECES_QUEUED);
-    let (manager, executor) = (Arc::clone(manager), Arc::clone(&shared.executor));
+    let (executor_end, manager_end) = Duplex::new(PIECES_QUEUED);
+    let manager = Arc::clone(manager);
+    let executor = Arc::clone(&shared.executor);
     let answer = async move {
         let RelayedCall { id, call } = asked;
-        let serving = executor.serve(call, own);
-        let (answered, ()) = futures::join!(manager.answer(id, there), serving);
+        let serving = executor.serve(call, executor_end);
+        let (answered, ()) = futures::join!(manager.answer(id, manager_end), serving);
         if let Err(error) = answered {
             tracing::debug!(call = %id, %error, "a user's call was interrupted");
         }

@@ -21,6 +21,13 @@ struct Questions {
     silent_since: Option<Duration>,
 }
 
+impl Questions {
+    fn answer_up_to(&mut self, number: u64) {
+        self.answered = number;
+        self.silent_since = None;
+    }
+}
+
 impl Contact {
     pub(crate) fn new() -> Self {
         Self(Latest::new(Questions::default()))
@@ -28,16 +35,19 @@ impl Contact {
 
     /// Returns the uptime since which managers have not answered, and a future that ends when they do.
     pub(crate) fn ask(&self, uptime: Duration) -> (Duration, impl Future<Output = ()> + Send + use<>) {
-        let (questions, mut own, mut silent_since) = (self.0.clone(), 0, uptime);
+        let questions = self.0.clone();
+        let mut number = 0;
+        let mut silent_since = uptime;
         questions.update(|questions| {
             questions.asked += 1;
-            (own, silent_since) = (questions.asked, *questions.silent_since.get_or_insert(uptime));
+            number = questions.asked;
+            silent_since = *questions.silent_since.get_or_insert(uptime);
         });
-        (silent_since, async move { questions.until(|questions| questions.answered >= own).await })
+        (silent_since, async move { questions.until(|questions| questions.answered >= number).await })
     }
 
     /// Sends an empty report whenever there are open questions, until the session fails.
-    pub(crate) async fn keep(
+    pub(crate) async fn keep_asking(
         &self,
         manager: &dyn Manager,
         session: SessionId,
@@ -48,12 +58,12 @@ impl Contact {
             if let Err(error) = manager.report(session, outbox.endpoints_version(), &[]).await {
                 return error;
             }
-            self.0.update(|questions| (questions.answered, questions.silent_since) = (asked, None));
+            self.0.update(|questions| questions.answer_up_to(asked));
         }
     }
 
     /// A refusal is an answer too: the node was removed, or this host is a copy of it.
     pub(crate) fn refused(&self) {
-        self.0.update(|questions| (questions.answered, questions.silent_since) = (questions.asked, None));
+        self.0.update(|questions| questions.answer_up_to(questions.asked));
     }
 }

@@ -16,19 +16,20 @@ pub(crate) async fn diagnose(
     session: SessionId,
     asked_before: u64,
 ) -> SessionError {
-    let (mut asked, mut seen) = (asked_before, 0);
+    let mut checkup_version = asked_before;
+    let mut paths_version = 0;
     loop {
         let sent = tokio::select! {
             biased;
-            (version, checkup) = shared.checkup.changed(asked) => {
-                asked = version;
+            (version, checkup) = shared.checkup.changed(checkup_version) => {
+                checkup_version = version;
                 match checkup {
-                    Some(checkup) => check(shared, manager, session, &checkup).await,
+                    Some(checkup) => answer_checkup(shared, manager, session, &checkup).await,
                     None => Ok(()),
                 }
             }
-            (version, paths) = shared.executor.next_paths(seen) => {
-                seen = version;
+            (version, paths) = shared.executor.next_paths(paths_version) => {
+                paths_version = version;
                 let report = NodeReport { clock: shared.env.now(), paths, ..NodeReport::default() };
                 manager.diagnose(session, 0, &report).await
             }
@@ -42,7 +43,7 @@ pub(crate) async fn diagnose(
     }
 }
 
-async fn check(
+async fn answer_checkup(
     shared: &TaskContext,
     manager: &dyn Manager,
     session: SessionId,

@@ -14,7 +14,7 @@ pub(crate) struct Lease<'a> {
     shared: &'a TaskContext,
     manager: &'a dyn Manager,
     session: SessionId,
-    /// The tasks that need it, as far as this session has named them.
+    /// The tasks that need the lease, as far as this session has named them.
     tasks: Latest<BTreeSet<TaskId>>,
 }
 
@@ -23,7 +23,8 @@ impl<'a> Lease<'a> {
         Self { shared, manager, session, tasks: Latest::new(BTreeSet::new()) }
     }
 
-    /// Notes the tasks of an update. The first one with a lease gets it before it starts.
+    /// Notes which tasks of an update need the lease. For the first such task the lease is renewed at once, so
+    /// that it is valid when the task starts.
     pub(crate) async fn follow(&self, update: &SessionUpdate) -> Result<(), SessionError> {
         let new: Vec<TaskId> =
             update.assign.iter().filter(|task| task.spec.is_leased()).map(|task| task.id).collect();
@@ -38,8 +39,8 @@ impl<'a> Lease<'a> {
         if was_needed { Ok(()) } else { self.renew().await }
     }
 
-    /// Renews it until the session fails.
-    pub(crate) async fn keep(&self) -> SessionError {
+    /// Renews the lease until the session fails.
+    pub(crate) async fn keep_renewing(&self) -> SessionError {
         loop {
             self.tasks.until(|tasks| !tasks.is_empty()).await;
             self.shared.env.sleep(deadlines::TASK_LEASE_RENEWED).await;
@@ -49,7 +50,7 @@ impl<'a> Lease<'a> {
         }
     }
 
-    /// The lease counts from the question, because the answer may have been under way for long.
+    /// The lease counts from when the heartbeat was sent, because the answer may have been under way for long.
     async fn renew(&self) -> Result<(), SessionError> {
         let TaskContext { env, executor, outbox, .. } = self.shared;
         let asked = env.uptime();

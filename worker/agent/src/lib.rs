@@ -11,6 +11,10 @@
 //! local_restarts.rs, contact.rs            restarts of tasks while no manager answers
 //! reporter.rs                              the newest status of each task, until managers have it
 //! records.rs, table_writer.rs, storage.rs  assignments and endpoint tables on disk
+//! lease.rs                                 the lease of tasks that fail over automatically
+//! writers.rs                               makes a task wait for the last writer of its volumes
+//! volume_orders.rs                         orders to copy, save and restore volumes
+//! ranges.rs                                reports the host's addresses and routes
 //! restart_notice.rs                        tells the leader that the daemon will be back
 //! calls.rs                                 users' calls to this node
 //! diagnosis.rs                             measurements for `skep doctor`

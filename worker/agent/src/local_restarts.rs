@@ -46,20 +46,24 @@ impl LocalRestarts {
         let delay = policy.delay.max(DELAY_MIN);
         // As with managers, the delays do not use the window up.
         let delays = delay.saturating_mul(u32::try_from(policy.attempts_max).unwrap_or(u32::MAX));
-        let counts = |at: &&Duration| {
+        let is_in_window = |at: &&Duration| {
             policy.window.is_zero() || uptime.saturating_sub(**at) < policy.window.saturating_add(delays)
         };
-        let attempts = self.attempts.iter().filter(counts).count() as u64;
+        let attempts = self.attempts.iter().filter(is_in_window).count() as u64;
         (policy.attempts_max == 0 || attempts < policy.attempts_max).then_some(delay)
     }
 
+    /// Counts a restart. One after a shutdown of the host uses up none of the policy's attempts.
     pub(crate) fn note(&mut self, end: &TaskStatus, uptime: Duration) {
         self.count = self.count.saturating_add(1);
-        self.attempts.extend((!was_killed_with_host(end)).then_some(uptime));
+        if !was_killed_with_host(end) {
+            self.attempts.push(uptime);
+        }
         self.attempts.drain(..self.attempts.len().saturating_sub(ATTEMPTS_REMEMBERED));
     }
 
-    /// Whether another node may write its data by now. Operators switch a host off before they fail its volumes over.
+    /// Whether another node may write the task's data by now. Operators switch a host off before they fail its
+    /// volumes over, so a process that this agent has seen alive was not failed over by hand.
     fn may_have_failed_over(&self, task: &TaskAssignment) -> bool {
         let has_copies = task.spec.volume_policies.iter().any(|policy| policy.copies > 0);
         task.spec.is_leased() || (has_copies && !self.has_seen_process)

@@ -25,13 +25,16 @@ pub(crate) async fn report_ranges(
     greeted: Option<HostRanges>,
 ) -> SessionError {
     let Some(mut reported) = greeted else { return std::future::pending().await };
-    let (mut recent, mut pause) = (RecentRanges(VecDeque::from([reported.clone()])), PERIOD);
+    let mut recent = RecentRanges(VecDeque::from([reported.clone()]));
+    let mut pause = PERIOD;
     loop {
         shared.env.sleep(pause).await;
         let began = shared.env.uptime();
         let seen = shared.executor.ranges().await;
         pause = (shared.env.uptime().saturating_sub(began) * PAUSE_FACTOR).clamp(PERIOD, PERIOD_LONGEST);
-        if let Some(ranges) = seen.map(|seen| recent.with(seen)).filter(|ranges| *ranges != reported) {
+        let Some(seen) = seen else { continue };
+        let ranges = recent.with(seen);
+        if ranges != reported {
             match manager.ranges(session, &ranges).await {
                 Ok(()) => reported = ranges,
                 Err(error) => tracing::debug!(%error, "the manager did not take this node's routes"),

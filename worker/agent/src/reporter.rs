@@ -7,7 +7,7 @@ use skep_model::{TaskId, TaskReport, TaskState, TaskStatus};
 use skep_runtime::{Env, Latest};
 
 /// How long a report waits for tasks that are on their way to `Running`.
-const PASSING: Duration = Duration::from_millis(20);
+const WAIT_FOR_STARTS: Duration = Duration::from_millis(20);
 
 /// Statuses that managers do not have yet. Only the latest one per task is kept, so a slow manager gets fewer
 /// reports, not outdated ones.
@@ -36,7 +36,7 @@ pub(crate) struct Batch {
 }
 
 /// Whether the task is on its way to run.
-fn is_passing(status: &TaskStatus) -> bool {
+fn is_starting(status: &TaskStatus) -> bool {
     status.state < TaskState::Running
 }
 
@@ -48,8 +48,10 @@ impl Outbox {
     /// Adds a new status of a task, replacing an older one.
     pub(crate) fn put(&self, task: TaskId, status: TaskStatus) {
         self.waiting.update(|waiting| {
-            let has_lasted =
-                status.container.as_ref().is_some_and(|it| it.monitored_ms > Some(0) || it.may_take_over);
+            let has_lasted = status
+                .container
+                .as_ref()
+                .is_some_and(|container| container.monitored_ms > Some(0) || container.may_take_over);
             self.proofs.update(|proofs| {
                 proofs.remove(&task);
                 if has_lasted && status.state == TaskState::Running {
@@ -94,11 +96,11 @@ impl Outbox {
     /// them, so that tasks that start together are reported together, and once.
     pub(crate) async fn next(&self, env: &Env) -> Batch {
         self.waiting.until(|waiting| !waiting.statuses.is_empty() || waiting.endpoints_awaited).await;
-        let lasts = |waiting: &PendingReports| {
-            waiting.endpoints_awaited || !waiting.statuses.values().any(is_passing)
+        let is_due = |waiting: &PendingReports| {
+            waiting.endpoints_awaited || !waiting.statuses.values().any(is_starting)
         };
         // After that time, the states so far are reported.
-        let _ = env.timeout(PASSING, self.waiting.until(lasts)).await;
+        let _ = env.timeout(WAIT_FOR_STARTS, self.waiting.until(is_due)).await;
         let waiting = self.waiting.get();
         let reports = waiting.statuses.into_iter().map(|(task, status)| TaskReport { task, status });
         Batch { reports: reports.collect(), endpoints_version: waiting.endpoints_version }

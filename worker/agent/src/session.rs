@@ -27,31 +27,38 @@ use crate::volume_orders;
 /// Time between attempts to write to a disk that refused a write.
 const DISK_RETRY: Duration = Duration::from_secs(3);
 
-/// The first update of a session, the stream of further ones, and the ranges that the greeting named.
-type Opened = (SessionUpdate, Updates, Option<HostRanges>);
+/// A session that has just been opened.
+struct Opened {
+    first: SessionUpdate,
+    /// The updates after the first.
+    updates: Updates,
+    /// The ranges that the greeting named.
+    ranges: Option<HostRanges>,
+}
 
 /// Runs a session until it ends, and returns the reason.
 pub(crate) async fn run(shared: &TaskContext, manager: Arc<dyn Manager>, tasks: &mut Tasks) -> SessionError {
-    let asked = shared.checkup.get_versioned().0;
+    let last_checkup = shared.checkup.get_versioned().0;
     match open_in_turn(shared, &*manager, tasks.kept_running().await).await {
         Err(error) => error,
-        Ok((first, updates, ranges)) => {
+        Ok(Opened { first, updates, ranges }) => {
             let session = first.session;
             tracing::info!(session = %session.id, "session opened");
             shared.outbox.new_session();
-            let heartbeats = beat(shared.env.clone(), Arc::clone(&manager), shared.outbox.clone(), &first);
+            let heartbeats =
+                send_heartbeats(shared.env.clone(), Arc::clone(&manager), shared.outbox.clone(), &first);
             // Heartbeats get a thread of their own, so that no other work on the node can delay them.
             let heartbeats = shared.env.spawn_apart("heartbeat", heartbeats);
             let lease = Lease::new(shared, &*manager, session.id);
             tokio::select! {
                 biased;
-                error = follow(shared, &manager, &lease, tasks, first, updates) => error,
-                error = lease.keep() => error,
-                error = shared.contact.keep(&*manager, session.id, &shared.outbox) => error,
-                error = volume_orders::report(shared, &*manager) => error,
-                error = report(&shared.env, &*manager, session.id, &shared.outbox) => error,
+                error = follow_updates(shared, &manager, &lease, tasks, first, updates) => error,
+                error = lease.keep_renewing() => error,
+                error = shared.contact.keep_asking(&*manager, session.id, &shared.outbox) => error,
+                error = volume_orders::send_reports(shared, &*manager) => error,
+                error = send_reports(&shared.env, &*manager, session.id, &shared.outbox) => error,
                 error = tell_clock(&*manager, session.id, shared.env.now()) => error,
-                error = diagnose(shared, &*manager, session.id, asked) => error,
+                error = diagnose(shared, &*manager, session.id, last_checkup) => error,
                 error = report_ranges(shared, &*manager, session.id, ranges) => error,
                 () = shared.executor.description_changed() => SessionError::DescriptionChanged,
                 error = heartbeats.join() => error.unwrap_or_else(|lost| SessionError::Unreachable(lost.to_string())),
@@ -88,7 +95,7 @@ async fn open(
         let greeting = Greeting { description, clock: shared.env.now(), leaving, running_tasks };
         let mut updates = manager.session(greeting).await?;
         let first = updates.next().await.unwrap_or_else(|| Err(unreachable(&"the stream ended at once")))?;
-        Ok((first, updates, ranges))
+        Ok(Opened { first, updates, ranges })
     };
     shared.env.timeout(deadlines::SESSION_OPENED, first).await.map_err(|late| unreachable(&late))?
 }
@@ -101,7 +108,8 @@ async fn tell_clock(manager: &dyn Manager, session: SessionId, clock: Timestamp)
     std::future::pending().await
 }
 
-async fn follow(
+/// Applies the manager's updates one after the other, until the session fails.
+async fn follow_updates(
     shared: &TaskContext,
     manager: &Arc<dyn Manager>,
     lease: &Lease<'_>,
@@ -109,14 +117,17 @@ async fn follow(
     first: SessionUpdate,
     mut updates: Updates,
 ) -> SessionError {
-    let (mut update, mut services) = (first, KnownServices::default());
+    let mut update = first;
+    let mut services = KnownServices::default();
     loop {
         if let Some(table) = &mut update.endpoints
             && let Err(id) = services.complete(table, std::mem::take(&mut update.backends))
         {
             return SessionError::Unreachable(format!("it sent changes to the unknown service {id}"));
         }
-        update.calls.drain(..).for_each(|call| calls::serve(shared, manager, call));
+        for call in update.calls.drain(..) {
+            calls::serve(shared, manager, call);
+        }
         if let Err(error) = lease.follow(&update).await {
             return error;
         }
@@ -186,9 +197,10 @@ async fn apply(
     // Tasks that have to stop come first, so that those that start know of them.
     update.assign.sort_by_key(|assignment| assignment.desired <= TaskState::Complete);
     for assignment in update.assign {
-        let new = !tasks.has(assignment.id);
-        let refused =
-            stored.as_ref().err().filter(|_| new).and_then(|error| refusal(shared, &assignment, error));
+        let refused = match &stored {
+            Err(error) if !tasks.has(assignment.id) => refusal(shared, &assignment, error),
+            _ => None,
+        };
         tasks.assign(assignment, refused);
     }
     if update.complete {
@@ -201,7 +213,10 @@ async fn apply(
 /// Rejects a new task whose assignment could not be written to disk, so that managers place it on another
 /// node. A task that is to stop needs no disk space and is accepted.
 fn refusal(shared: &TaskContext, assignment: &TaskAssignment, error: &StorageError) -> Option<TaskStatus> {
-    (assignment.desired <= TaskState::Complete).then(|| TaskStatus {
+    if assignment.desired > TaskState::Complete {
+        return None;
+    }
+    Some(TaskStatus {
         state: TaskState::Rejected,
         at: shared.env.now(),
         message: TaskMessage::Preparing,
@@ -210,7 +225,7 @@ fn refusal(shared: &TaskContext, assignment: &TaskAssignment, error: &StorageErr
     })
 }
 
-async fn report(env: &Env, manager: &dyn Manager, session: SessionId, outbox: &Outbox) -> SessionError {
+async fn send_reports(env: &Env, manager: &dyn Manager, session: SessionId, outbox: &Outbox) -> SessionError {
     loop {
         let batch = outbox.next(env).await;
         match manager.report(session, batch.endpoints_version, &batch.reports).await {
@@ -237,7 +252,8 @@ async fn beat_until_error(
     }
 }
 
-fn beat(
+/// Sends heartbeats until one fails, over a connection of their own if the manager offers one.
+fn send_heartbeats(
     env: Env,
     manager: Arc<dyn Manager>,
     outbox: Outbox,

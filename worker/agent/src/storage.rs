@@ -38,13 +38,17 @@ pub trait TaskStorage: Send + Sync {
 }
 
 #[cfg(any(test, feature = "testing"))]
-type StoredTasks = std::collections::BTreeMap<TaskId, (TaskAssignment, Option<TaskStatus>)>;
+#[derive(Debug, Default)]
+struct MemoryState {
+    tasks: std::collections::BTreeMap<TaskId, (TaskAssignment, Option<TaskStatus>)>,
+    endpoints: Option<EndpointTable>,
+}
 
 /// A storage in memory, for tests.
 #[cfg(any(test, feature = "testing"))]
 #[derive(Debug, Default)]
 pub struct MemoryStorage {
-    state: std::sync::Mutex<(StoredTasks, Option<EndpointTable>)>,
+    state: std::sync::Mutex<MemoryState>,
     full: std::sync::atomic::AtomicBool,
 }
 
@@ -61,7 +65,7 @@ impl MemoryStorage {
 impl TaskStorage for MemoryStorage {
     async fn load(&self) -> Result<StoredState, StorageError> {
         let state = self.state.lock().map_err(|error| StorageError(error.to_string().into()))?;
-        Ok(StoredState { tasks: state.0.values().cloned().collect(), endpoints: state.1.clone() })
+        Ok(StoredState { tasks: state.tasks.values().cloned().collect(), endpoints: state.endpoints.clone() })
     }
 
     async fn update(
@@ -75,22 +79,22 @@ impl TaskStorage for MemoryStorage {
         }
         let mut state = self.state.lock().map_err(|error| StorageError(error.to_string().into()))?;
         for assignment in assigned {
-            let ended = state.0.remove(&assignment.id).and_then(|(_, ended)| ended);
-            state.0.insert(assignment.id, (assignment.clone(), ended));
+            let ended = state.tasks.remove(&assignment.id).and_then(|(_, ended)| ended);
+            state.tasks.insert(assignment.id, (assignment.clone(), ended));
         }
         for task in forgotten {
-            state.0.remove(task);
+            state.tasks.remove(task);
         }
         if let Some(table) = endpoints {
-            state.1.get_or_insert_default().merge(table.clone());
+            state.endpoints.get_or_insert_default().merge(table.clone());
         }
         Ok(())
     }
 
     async fn put_ended(&self, task: TaskId, status: &TaskStatus) -> Result<(), StorageError> {
         let mut state = self.state.lock().map_err(|error| StorageError(error.to_string().into()))?;
-        if let Some(entry) = state.0.get_mut(&task) {
-            entry.1 = Some(status.clone());
+        if let Some((_, ended)) = state.tasks.get_mut(&task) {
+            *ended = Some(status.clone());
         }
         Ok(())
     }

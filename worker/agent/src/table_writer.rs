@@ -41,7 +41,7 @@ impl TableWriter {
 
     /// Writes queued tables, forever.
     pub(crate) async fn write(self, env: Env, storage: Arc<dyn TaskStorage>) {
-        let mut has_failed = false;
+        let mut failed_before = false;
         loop {
             self.waiting.until(|waiting| waiting.table.is_some()).await;
             let mut taken = None;
@@ -55,20 +55,22 @@ impl TableWriter {
             self.waiting.update(|waiting| {
                 waiting.writing = false;
                 if failed {
-                    // It is older than what has arrived since.
+                    // Queue the table again, with whatever has arrived since on top of it.
                     let newer = waiting.table.replace(table);
-                    if let (Some(table), Some(newer)) = (&mut waiting.table, newer) {
+                    if let Some(table) = &mut waiting.table
+                        && let Some(newer) = newer
+                    {
                         table.absorb(newer);
                     }
                 }
             });
-            let is_repeated = std::mem::replace(&mut has_failed, failed);
             if let Err(error) = written {
-                if !is_repeated {
+                if !failed_before {
                     tracing::error!(%error, "the endpoint table could not be written to disk; trying again");
                 }
                 env.sleep(RETRY).await;
             }
+            failed_before = failed;
         }
     }
 

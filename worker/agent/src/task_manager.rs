@@ -27,8 +27,16 @@ pub(crate) struct TaskManager {
     status: TaskStatus,
     removed: bool,
     restarts: LocalRestarts,
-    /// Since which uptime, and for how long, the task has to run to prove its release. None once that is reported.
-    monitored: Option<(Duration, Duration)>,
+    /// None if the task need not prove its release, or has reported that it did.
+    monitored: Option<MonitorTime>,
+}
+
+/// The time for which a task has to run to prove its release.
+#[derive(Clone, Copy, Default)]
+struct MonitorTime {
+    /// The uptime at which the task started.
+    since: Duration,
+    length: Duration,
 }
 
 impl TaskManager {
@@ -67,15 +75,16 @@ impl TaskManager {
             let step = next_step(self.status.state, assignment.desired);
             let done = tokio::select! {
                 biased;
-                done = self.take(step, assignment.desired) => Some(done),
+                done = self.take_step(step, assignment.desired) => Some(done),
                 () = stop_wanted(&latest, seen, step) => None,
             };
             match done {
                 Some(Ok(Some(status))) => {
                     backoff.reset();
-                    match self.restart_locally(&status).await {
-                        true => self.status = self.next(TaskState::Ready, TaskMessage::Prepared),
-                        false => self.set(status).await,
+                    if self.restart_locally(&status).await {
+                        self.status = self.new_status(TaskState::Ready, TaskMessage::Prepared);
+                    } else {
+                        self.set_status(status).await;
                     }
                 }
                 // Nothing to do until the assignment changes.
@@ -87,11 +96,12 @@ impl TaskManager {
                     }
                 }
                 Some(Err(error)) => {
-                    self.note_temporary(&error);
+                    self.report_temporary_error(&error);
                     let wait = backoff.next_wait(self.shared.env.random());
                     let changed = self.assignment.changed(seen);
                     drop(self.shared.env.timeout(wait, changed).await);
                 }
+                // The step was interrupted, because the task has to stop.
                 None => {}
             }
         }
@@ -99,9 +109,12 @@ impl TaskManager {
 
     /// Prepares the task again if it has ended, its policy restarts it, and no manager answers. The end is neither stored
     /// nor reported before that is settled, so no manager knows of an end that a restart takes back.
+    /// Returns whether the task was prepared again.
     async fn restart_locally(&mut self, end: &TaskStatus) -> bool {
-        let (latest, env) = (self.assignment.clone(), self.shared.env.clone());
-        let ((seen, task), now) = (latest.get_versioned(), env.uptime());
+        let latest = self.assignment.clone();
+        let env = self.shared.env.clone();
+        let (seen, task) = latest.get_versioned();
+        let now = env.uptime();
         let Some(delay) = self.restarts.delay(&task, end, now) else { return false };
         let (silent_since, answered) = self.shared.contact.ask(now);
         let mut has_managers = std::pin::pin!(async {
@@ -112,7 +125,9 @@ impl TaskManager {
             }
         });
         let mut wait = delay.max((silent_since + deadlines::LOCAL_RESTART).saturating_sub(now));
-        let (service, slot, ended) = (&task.spec.name, task.slot, end.error_text());
+        let service = &task.spec.name;
+        let slot = task.slot;
+        let ended = end.error_text();
         let mut is_logged = false;
         while env.timeout(wait, has_managers.as_mut()).await.is_err() {
             match self.controller.prepare_again().await {
@@ -121,25 +136,26 @@ impl TaskManager {
                     self.restarts.note(end, env.uptime());
                     return true;
                 }
-                Err(error) if !std::mem::replace(&mut is_logged, true) => {
+                Err(error) if !is_logged => {
+                    is_logged = true;
                     tracing::error!(service, slot, %ended, %error, "no manager answers, and this node cannot restart the task");
                 }
                 Err(_) => {}
             }
-            // What it lacks may still come, such as room on the disk.
+            // What the task lacks may still come, such as room on the disk.
             wait = RETRY_LONGEST;
         }
         false
     }
 
     /// Performs a step. Returns the new status, or none if there was nothing to do.
-    async fn take(
+    async fn take_step(
         &mut self,
         step: TaskAction,
         desired: TaskState,
     ) -> Result<Option<TaskStatus>, ControllerError> {
         match step {
-            TaskAction::Accept => Ok(Some(self.next(TaskState::Accepted, TaskMessage::Accepted))),
+            TaskAction::Accept => Ok(Some(self.new_status(TaskState::Accepted, TaskMessage::Accepted))),
             TaskAction::Prepare => self.prepare().await.map(Some),
             TaskAction::Start => self.start().await.map(Some),
             TaskAction::Watch => self.watch().await.map(Some),
@@ -151,33 +167,36 @@ impl TaskManager {
 
     async fn prepare(&mut self) -> Result<TaskStatus, ControllerError> {
         if self.status.state < TaskState::Preparing {
-            let preparing = self.next(TaskState::Preparing, TaskMessage::Preparing);
-            self.set(preparing).await;
+            let preparing = self.new_status(TaskState::Preparing, TaskMessage::Preparing);
+            self.set_status(preparing).await;
         }
         let controller = Arc::clone(&self.controller);
         match self.with_progress(controller.prepare()).await {
-            Ok(()) => Ok(self.next(TaskState::Ready, TaskMessage::Prepared)),
+            Ok(()) => Ok(self.new_status(TaskState::Ready, TaskMessage::Prepared)),
             Err(error) if error.is_temporary() => Err(error),
-            Err(error) => Ok(self.failed(TaskState::Rejected, TaskMessage::Preparing, &error).await),
+            Err(error) => {
+                Ok(self.status_after_error(TaskState::Rejected, TaskMessage::Preparing, &error).await)
+            }
         }
     }
 
-    /// Awaits a call of the controller, and reports its progress to managers.
+    /// Awaits a call of the controller. Meanwhile it reports the call's progress to managers, and when the task
+    /// has run long enough to take over from its predecessor or to prove its release.
     async fn with_progress<T>(&mut self, mut call: BoxFuture<'_, T>) -> T {
         let controller = Arc::clone(&self.controller);
         // Version 1 is the initial state, which has no message. Any other is left from an earlier call.
         let mut seen = controller.progress(1).now_or_never().map_or(1, |(version, _)| version);
         loop {
             let env = self.shared.env.clone();
-            let (since, monitor) = self.monitored.unwrap_or_default();
-            let time = self.pending_handover().map_or(monitor, |handover| handover.min(monitor));
+            let MonitorTime { since, length: monitor } = self.monitored.unwrap_or_default();
+            let report_after = self.pending_handover().map_or(monitor, |handover| handover.min(monitor));
             let is_monitored = self.monitored.is_some() && self.status.state == TaskState::Running;
             let (version, message) = tokio::select! {
                 biased;
                 done = &mut call => return done,
                 changed = controller.progress(seen) => changed,
-                () = env.sleep(since.saturating_add(time).saturating_sub(env.uptime())), if is_monitored => {
-                    self.report_running_time(time, monitor).await;
+                () = env.sleep(since.saturating_add(report_after).saturating_sub(env.uptime())), if is_monitored => {
+                    self.report_running_time(report_after, monitor).await;
                     continue;
                 }
             };
@@ -190,13 +209,14 @@ impl TaskManager {
                 self.status.container = controller
                     .status()
                     .await
-                    .map(|it| Box::new(ContainerStatus { monitored_ms, may_take_over, ..it }));
+                    .map(|current| Box::new(ContainerStatus { monitored_ms, may_take_over, ..current }));
             }
             self.shared.outbox.put(self.assignment.get().id, self.status.clone());
         }
     }
 
-    /// After what running time the task's predecessor may stop. None if that does not wait, or the time has been reported.
+    /// How long the task must run before its predecessor may stop. None if predecessors stop first, or if that
+    /// time has been reported.
     fn pending_handover(&self) -> Option<Duration> {
         if self.status.container.as_ref()?.may_take_over {
             return None;
@@ -226,8 +246,8 @@ impl TaskManager {
     async fn start(&mut self) -> Result<TaskStatus, ControllerError> {
         if self.status.state < TaskState::Starting {
             self.until_volumes_are_free().await;
-            let starting = self.next(TaskState::Starting, TaskMessage::Starting);
-            self.set(starting).await;
+            let starting = self.new_status(TaskState::Starting, TaskMessage::Starting);
+            self.set_status(starting).await;
         }
         let controller = Arc::clone(&self.controller);
         match self.with_progress(controller.start()).await {
@@ -240,18 +260,20 @@ impl TaskManager {
                 self.restarts.has_seen_process |=
                     container.as_ref().is_some_and(|container| container.pid.is_some());
                 let monitor = self.assignment.read(|task| task.monitor);
-                self.monitored = monitor.map(|time| (self.shared.env.uptime(), time));
+                self.monitored =
+                    monitor.map(|length| MonitorTime { since: self.shared.env.uptime(), length });
                 if let Some(container) = &mut container {
+                    // Zero says that the task is monitored, and has not run long enough yet.
                     container.monitored_ms = monitor.map(|_| 0);
                 }
                 let message = match self.restarts.count {
                     0 => TaskMessage::Started,
                     times => TaskMessage::RestartedLocally { times },
                 };
-                Ok(TaskStatus { container, ..self.next(TaskState::Running, message) })
+                Ok(TaskStatus { container, ..self.new_status(TaskState::Running, message) })
             }
             Err(error) if error.is_temporary() => Err(error),
-            Err(error) => Ok(self.failed(TaskState::Failed, TaskMessage::Starting, &error).await),
+            Err(error) => Ok(self.status_after_error(TaskState::Failed, TaskMessage::Starting, &error).await),
         }
     }
 
@@ -271,8 +293,8 @@ impl TaskManager {
     async fn until_volumes_are_free(&self) {
         let task = self.assignment.get();
         // After a restart of the daemon, the container may be running already.
-        if !crate::writers::written(&task).is_empty()
-            && self.controller.status().await.is_none_or(|it| it.pid.is_none())
+        if !crate::writers::written_volumes(&task).is_empty()
+            && self.controller.status().await.is_none_or(|container| container.pid.is_none())
         {
             let report = |message| TaskStatus { message, ..self.status.clone() };
             self.shared.stopping.until_free(&task, |why| self.shared.outbox.put(task.id, report(why))).await;
@@ -288,7 +310,7 @@ impl TaskManager {
             self.remove().await?;
         }
         let container = container.map(|container| Box::new(ContainerStatus { pid: None, ..container }));
-        Ok(TaskStatus { container, ..self.next(TaskState::Shutdown, TaskMessage::Shutdown) })
+        Ok(TaskStatus { container, ..self.new_status(TaskState::Shutdown, TaskMessage::Shutdown) })
     }
 
     async fn remove(&mut self) -> Result<(), ControllerError> {
@@ -299,37 +321,47 @@ impl TaskManager {
         Ok(())
     }
 
-    fn next(&self, state: TaskState, message: TaskMessage) -> TaskStatus {
+    fn new_status(&self, state: TaskState, message: TaskMessage) -> TaskStatus {
         TaskStatus { state, at: self.shared.env.now(), message, ..TaskStatus::default() }
     }
 
     async fn watch(&mut self) -> Result<TaskStatus, ControllerError> {
         let controller = Arc::clone(&self.controller);
         match self.with_progress(controller.wait()).await {
-            Ok(container) => Ok(self.ended(container).await),
+            Ok(container) => Ok(self.status_after_exit(container).await),
             Err(error) if error.is_temporary() => Err(error),
-            Err(error) => Ok(self.failed(TaskState::Failed, TaskMessage::Started, &error).await),
+            Err(error) => Ok(self.status_after_error(TaskState::Failed, TaskMessage::Started, &error).await),
         }
     }
 
-    async fn ended(&self, container: ContainerStatus) -> TaskStatus {
+    async fn status_after_exit(&self, container: ContainerStatus) -> TaskStatus {
         let code = container.exit_code.unwrap_or_default();
-        let error = match container.oom_killed {
-            true => Some(TaskError::OutOfMemory { code }),
-            false if container.killed_with_host => Some(TaskError::KilledWithHost),
-            false => (code != 0).then_some(TaskError::NonZeroExit { code }),
+        let error = if container.oom_killed {
+            Some(TaskError::OutOfMemory { code })
+        } else if container.killed_with_host {
+            Some(TaskError::KilledWithHost)
+        } else if code != 0 {
+            Some(TaskError::NonZeroExit { code })
+        } else {
+            None
         };
         let status = match error {
-            None => self.next(TaskState::Complete, TaskMessage::Finished),
-            Some(error) => {
-                TaskStatus { error: Some(error.into()), ..self.next(TaskState::Failed, TaskMessage::Started) }
-            }
+            None => self.new_status(TaskState::Complete, TaskMessage::Finished),
+            Some(error) => TaskStatus {
+                error: Some(error.into()),
+                ..self.new_status(TaskState::Failed, TaskMessage::Started)
+            },
         };
         let container = Some(Box::new(self.with_tail(container, status.state).await));
         TaskStatus { container, ..status }
     }
 
-    async fn failed(&self, state: TaskState, message: TaskMessage, error: &ControllerError) -> TaskStatus {
+    async fn status_after_error(
+        &self,
+        state: TaskState,
+        message: TaskMessage,
+        error: &ControllerError,
+    ) -> TaskStatus {
         let mut container = self.controller.status().await;
         if let ControllerError::Failed { exit_code: Some(code), .. } = error {
             container.get_or_insert_default().exit_code = Some(*code);
@@ -338,7 +370,11 @@ impl TaskManager {
             Some(container) => Some(Box::new(self.with_tail(container, state).await)),
             None => None,
         };
-        TaskStatus { error: Some(error.reason().clone().into()), container, ..self.next(state, message) }
+        TaskStatus {
+            error: Some(error.reason().clone().into()),
+            container,
+            ..self.new_status(state, message)
+        }
     }
 
     /// Adds the last lines of output if the task failed.
@@ -350,21 +386,26 @@ impl TaskManager {
     }
 
     /// Reports why a step takes long. The task stays in its state.
-    fn note_temporary(&mut self, error: &ControllerError) {
+    fn report_temporary_error(&mut self, error: &ControllerError) {
         let task = self.assignment.get().id;
         tracing::warn!(%task, %error, state = %self.status.state, "a step of the task failed and will be tried again");
         self.status.error = Some(error.reason().clone().into());
         self.shared.outbox.put(task, self.status.clone());
     }
 
-    async fn set(&mut self, mut status: TaskStatus) {
+    /// Adopts a status and reports it to managers. A final status is written to disk first.
+    async fn set_status(&mut self, mut status: TaskStatus) {
         // This report may replace one with the running time that managers have not received.
-        if let (Some(new), Some(old)) = (&mut status.container, &self.status.container) {
+        if let Some(new) = &mut status.container
+            && let Some(old) = &self.status.container
+        {
             new.monitored_ms = new.monitored_ms.or(old.monitored_ms);
         }
         let task = self.assignment.get().id;
         tracing::debug!(%task, state = %status.state, error = %status.error_text(), "task");
-        if let Some(error) = status.error.as_deref().filter(|_| status.state == TaskState::Failed) {
+        if status.state == TaskState::Failed
+            && let Some(error) = status.error.as_deref()
+        {
             let service = self.assignment.read(|assignment| assignment.spec.name.clone());
             tracing::warn!(%task, %service, error = %error.brief(), "a task has failed");
         }

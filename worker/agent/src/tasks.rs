@@ -14,9 +14,16 @@ use crate::task_manager::TaskManager;
 pub(crate) struct Tasks {
     shared: TaskContext,
     pub(crate) records: AssignmentWriter,
-    running: BTreeMap<TaskId, (Latest<TaskAssignment>, Task<()>)>,
+    running: BTreeMap<TaskId, ManagedTask>,
     /// Whether a manager has sent all assignments since the agent started. Those from the disk may predate a reboot.
     is_confirmed: bool,
+}
+
+struct ManagedTask {
+    /// Passes changes of the assignment to the task manager.
+    assignment: Latest<TaskAssignment>,
+    /// Runs the task manager until it is dropped.
+    driver: Task<()>,
 }
 
 impl Tasks {
@@ -33,13 +40,18 @@ impl Tasks {
     /// The tasks that an earlier session has left running. Those with a lease may have lost it since.
     pub(crate) async fn kept_running(&self) -> Vec<TaskId> {
         let mut kept = Vec::new();
-        for (latest, _) in self.running.values() {
-            let task = latest.get();
+        for managed in self.running.values() {
+            let task = managed.assignment.get();
             if task.desired != TaskState::Running || task.spec.is_leased() {
                 continue;
             }
             if self.is_confirmed
-                || self.shared.executor.controller(&task).await.is_ok_and(|it| it.is_running())
+                || self
+                    .shared
+                    .executor
+                    .controller(&task)
+                    .await
+                    .is_ok_and(|controller| controller.is_running())
             {
                 kept.push(task.id);
             }
@@ -58,47 +70,51 @@ impl Tasks {
 
     /// Starts managing a task, or passes the changed assignment to its task manager.
     pub(crate) fn assign(&mut self, assignment: TaskAssignment, ended: Option<TaskStatus>) {
-        let note = |assignment: &TaskAssignment| {
+        let note_if_stopping = |assignment: &TaskAssignment| {
             if assignment.desired > TaskState::Complete {
                 self.shared.stopping.add(assignment);
             }
         };
-        if let Some((latest, _)) = self.running.get(&assignment.id) {
-            if latest.get() != assignment {
-                note(&assignment);
-                latest.set(assignment);
+        if let Some(managed) = self.running.get(&assignment.id) {
+            if managed.assignment.get() != assignment {
+                note_if_stopping(&assignment);
+                managed.assignment.set(assignment);
             }
             return;
         }
-        note(&assignment);
+        note_if_stopping(&assignment);
         let id = assignment.id;
         let latest = Latest::new(assignment);
-        let (shared, own) = (self.shared.clone(), latest.clone());
+        let shared = self.shared.clone();
+        let followed = latest.clone();
         let driver = self.shared.env.spawn("task", async move {
             let stopping = shared.stopping.clone();
-            match TaskManager::new(shared, own, ended).await {
+            match TaskManager::new(shared, followed, ended).await {
                 Ok(manager) => manager.run().await,
                 Err(error) => tracing::error!(task = %id, %error, "the task cannot be managed"),
             }
             stopping.remove(id);
         });
-        self.running.insert(id, (latest, driver));
+        self.running.insert(id, ManagedTask { assignment: latest, driver });
     }
 
     /// Stops managing tasks that managers have deleted, and removes their containers.
     pub(crate) fn forget(&mut self, forgotten: impl IntoIterator<Item = TaskId>) {
         for id in forgotten {
             self.shared.outbox.forget(id);
-            let Some((latest, driver)) = self.running.remove(&id) else { continue };
+            let Some(ManagedTask { assignment, driver }) = self.running.remove(&id) else { continue };
             drop(driver);
-            self.shared.stopping.add(&latest.get());
+            self.shared.stopping.add(&assignment.get());
             let shared = self.shared.clone();
-            self.shared.env.spawn("forget", async move { remove(&shared, &latest.get()).await }).detach();
+            self.shared
+                .env
+                .spawn("forget", async move { remove_container(&shared, &assignment.get()).await })
+                .detach();
         }
     }
 }
 
-async fn remove(shared: &TaskContext, assignment: &TaskAssignment) {
+async fn remove_container(shared: &TaskContext, assignment: &TaskAssignment) {
     let removed = async {
         let controller = shared.executor.controller(assignment).await?;
         controller.shutdown().await?;

@@ -17,7 +17,8 @@ use crate::task_context::{OrderReports, TaskContext};
 pub(crate) async fn follow(shared: &TaskContext, worker: Option<Arc<dyn VolumeWorker>>) {
     let Some(worker) = worker else { return std::future::pending().await };
     let working = async {
-        let (mut known, mut running) = ((0, None), BTreeMap::<u64, Task<()>>::new());
+        let mut known = KnownDuties::default();
+        let mut running = BTreeMap::<u64, Task<()>>::new();
         loop {
             let orders = next_duties(shared, &mut known).await.orders;
             let is_open = |id: &u64| orders.iter().any(|order| order.id == *id);
@@ -34,7 +35,7 @@ pub(crate) async fn follow(shared: &TaskContext, worker: Option<Arc<dyn VolumeWo
     };
     // Apart from the orders, because it can take long to remove a copy.
     let keeping = async {
-        let mut known = (0, None);
+        let mut known = KnownDuties::default();
         loop {
             worker.keep(&next_duties(shared, &mut known).await).await;
         }
@@ -42,13 +43,23 @@ pub(crate) async fn follow(shared: &TaskContext, worker: Option<Arc<dyn VolumeWo
     futures::future::join::<_, _>(working, keeping).await.0
 }
 
-/// Waits for other duties than the `known` ones, which have the version of the view that they are from.
-async fn next_duties(shared: &TaskContext, known: &mut (u64, Option<VolumeDuties>)) -> VolumeDuties {
+#[derive(Default)]
+struct KnownDuties {
+    /// The version of the last view of the swarm that was looked at.
+    version: u64,
+    duties: Option<VolumeDuties>,
+}
+
+/// Waits for duties that differ from the `known` ones, and remembers them there.
+async fn next_duties(shared: &TaskContext, known: &mut KnownDuties) -> VolumeDuties {
     loop {
-        let (seen, view) = shared.swarm.changed(known.0).await;
-        known.0 = seen;
-        if let Some(duties) = view.and_then(|view| view.volumes).filter(|new| known.1.as_ref() != Some(new)) {
-            return known.1.insert(duties).clone();
+        let (version, view) = shared.swarm.changed(known.version).await;
+        known.version = version;
+        if let Some(duties) = view.and_then(|view| view.volumes)
+            && known.duties.as_ref() != Some(&duties)
+        {
+            known.duties = Some(duties.clone());
+            return duties;
         }
     }
 }
@@ -65,11 +76,13 @@ async fn carry_out(worker: Arc<dyn VolumeWorker>, order: VolumeOrder, reports: O
 }
 
 /// Sends each report once in a session. Returns when that fails.
-pub(crate) async fn report(shared: &TaskContext, manager: &dyn Manager) -> SessionError {
-    let ((mut seen, mut reports), mut sent) = (shared.orders.get_versioned(), BTreeMap::new());
+pub(crate) async fn send_reports(shared: &TaskContext, manager: &dyn Manager) -> SessionError {
+    let (mut seen, mut reports) = shared.orders.get_versioned();
+    let mut sent = BTreeMap::new();
     loop {
-        for (id, own) in reports.iter().filter(|(id, own)| sent.get(*id) != Some(*own)) {
-            if let Err(error) = manager.report_order(own.0, *id, &own.1).await {
+        let unsent = reports.iter().filter(|(order, entry)| sent.get(*order) != Some(*entry));
+        for (order, (group, report)) in unsent {
+            if let Err(error) = manager.report_order(*group, *order, report).await {
                 return error;
             }
         }

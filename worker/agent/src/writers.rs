@@ -13,8 +13,10 @@ use skep_runtime::Latest;
 #[derive(Clone, Debug)]
 pub(crate) struct Stopping(Latest<Arc<BTreeMap<TaskId, Vec<String>>>>);
 
-pub(crate) fn written(task: &TaskAssignment) -> Vec<String> {
-    let anonymous = task.data.volumes.iter().filter(|it| !it.target.is_empty()).map(|it| it.name.clone());
+/// The names of the volumes that the task may write, including the anonymous ones of its slot.
+pub(crate) fn written_volumes(task: &TaskAssignment) -> Vec<String> {
+    let anonymous =
+        task.data.volumes.iter().filter(|volume| !volume.target.is_empty()).map(|volume| volume.name.clone());
     let mut names =
         Vec::from_iter(task.spec.written_volumes(task.service, task.slot).into_iter().chain(anonymous));
     // Managers do not name the anonymous volumes of a global service, so one name stands for them all.
@@ -31,8 +33,8 @@ impl Stopping {
 
     /// Notes that the task has to stop.
     pub(crate) fn add(&self, task: &TaskAssignment) {
-        if !written(task).is_empty() {
-            self.0.update(|all| drop(Arc::make_mut(all).insert(task.id, written(task))));
+        if !written_volumes(task).is_empty() {
+            self.0.update(|all| drop(Arc::make_mut(all).insert(task.id, written_volumes(task))));
         }
     }
 
@@ -43,19 +45,18 @@ impl Stopping {
         }
     }
 
-    /// Waits until no stopping task writes one of this task's volumes. Tells `waits` of each that it waits for.
-    pub(crate) async fn until_free(&self, task: &TaskAssignment, mut waits: impl FnMut(TaskMessage)) {
-        let own = written(task);
+    /// Waits until no stopping task writes one of this task's volumes. Calls `report` with each reason to wait.
+    pub(crate) async fn until_free(&self, task: &TaskAssignment, mut report: impl FnMut(TaskMessage)) {
+        let needed = written_volumes(task);
         loop {
-            let (seen, all) = self.0.get_versioned();
-            let shared = |(id, theirs): (&TaskId, &Vec<String>)| {
-                Some((*id, own.iter().find(|name| theirs.contains(name))?))
-            };
-            let Some((other, volume)) = all.iter().filter(|other| *other.0 != task.id).find_map(shared)
-            else {
-                return;
-            };
-            waits(TaskMessage::WaitingForVolume { task: other, volume: volume.clone() });
+            let (seen, stopping) = self.0.get_versioned();
+            let mut others = stopping.iter().filter(|(id, _)| **id != task.id);
+            let conflict = others.find_map(|(other, written)| {
+                let volume = needed.iter().find(|name| written.contains(name))?;
+                Some(TaskMessage::WaitingForVolume { task: *other, volume: volume.clone() })
+            });
+            let Some(message) = conflict else { return };
+            report(message);
             self.0.changed(seen).await;
         }
     }
