@@ -66,7 +66,10 @@ impl ControlApi {
             if alerting.receivers.is_empty() {
                 alerting.history = AlertHistory::default();
             }
-            removed.map(drop).ok_or_else(|| ControlError::NotFound(format!("receiver {name} not found")))
+            match removed {
+                Some(_) => Ok(()),
+                None => Err(ControlError::NotFound(format!("receiver {name} not found"))),
+            }
         })
         .await
     }
@@ -102,16 +105,22 @@ impl ControlApi {
         .await
     }
 
+    /// Applies `change` to the swarm's alert settings, which are created on first use.
     async fn change_alerting<T: Send>(
         &self,
         change: impl Fn(&View, &mut Alerting) -> Result<T, ControlError> + Send + Sync,
     ) -> Result<T, ControlError> {
         let decide = |view: &View| {
             let cluster = view.cluster().filter(|cluster| cluster.format >= Cluster::FORMAT_ALERTS);
-            let too_old =
-                || ControlError::Precondition("alerts need a newer version of Skep on all managers".into());
-            let (id, known) = (cluster.ok_or_else(too_old)?.id, view.alerting());
-            let mut next = known.map_or_else(|| Alerting::new(id), |known| Alerting::clone(known));
+            let Some(cluster) = cluster else {
+                let text = "alerts need a newer version of Skep on all managers";
+                return Err(ControlError::Precondition(text.into()));
+            };
+            let known = view.alerting();
+            let mut next = match known {
+                Some(known) => Alerting::clone(known),
+                None => Alerting::new(cluster.id),
+            };
             let outcome = change(view, &mut next)?;
             let changes = match known {
                 Some(known) if **known == next => Vec::new(),
@@ -124,14 +133,15 @@ impl ControlApi {
     }
 }
 
-/// A misspelt name would silence nothing.
+/// Whether the swarm has anything that the silence applies to. A misspelt name would silence nothing.
 fn covers_anything(view: &View, silence: &Silence) -> bool {
     let nodes = view.nodes().map(|node| &node.description.hostname);
     let services = view.services().map(|service| &service.spec.name);
     let routes = view.services().flat_map(|service| &service.spec.routes).map(|route| &route.host);
     let volumes = view.volume_groups().flat_map(|group| &group.volumes).map(|volume| &volume.name);
     let targets = view.backup_targets().map(|target| &target.name);
-    let receivers = view.alerting().into_iter().flat_map(|it| &it.receivers).map(|receiver| &receiver.name);
+    let receivers =
+        view.alerting().into_iter().flat_map(|alerting| &alerting.receivers).map(|receiver| &receiver.name);
     let mut places = nodes.chain(services).chain(routes).chain(volumes).chain(targets).chain(receivers);
     silence.covers("swarm") || places.any(|place| silence.covers(place))
 }

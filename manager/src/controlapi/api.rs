@@ -34,11 +34,11 @@ impl ControlApi {
         self.writer.unchecked.view()
     }
 
-    /// What the caller may see of it.
+    /// The part of the state that the caller may see.
     pub fn visible(&self) -> View {
-        match self.writer.call.as_ref().filter(|call| !call.caller.rights.is_root()) {
-            Some(call) => visible(&self.view(), &call.caller.rights),
-            None => self.view(),
+        match &self.writer.call {
+            Some(call) if !call.caller.rights.is_root() => visible(&self.view(), &call.caller.rights),
+            _ => self.view(),
         }
     }
 

@@ -15,7 +15,7 @@ impl ControlApi {
             .change(|view| {
                 check_backup_target(view, &target)?;
                 let change = match view.backup_target(&target.name) {
-                    Some(known) if known.key != target.key => return Err(taken(known)),
+                    Some(known) if known.key != target.key => return Err(name_taken(known)),
                     Some(known) => {
                         let mut swarm = known.swarm.clone();
                         swarm.requested = self.env.now().as_nanos().to_string();
@@ -46,13 +46,15 @@ impl ControlApi {
         self.writer
             .change(|view| {
                 let target = find_backup_target(view, name)?;
-                let is_it = |name: &str| view.backup_target(name).is_some_and(|own| own.id == target.id);
+                let names_target =
+                    |name: &str| view.backup_target(name).is_some_and(|named| named.id == target.id);
                 let mut policies = view.services().flat_map(|service| {
                     service.spec.volume_policies.iter().map(move |policy| (&service.spec.name, policy))
                 });
-                let user =
-                    policies.find(|(_, policy)| policy.backup.as_ref().is_some_and(|own| is_it(&own.target)));
-                if let Some((service, policy)) = user.filter(|_| !force) {
+                let user = policies.find(|(_, policy)| {
+                    policy.backup.as_ref().is_some_and(|backup| names_target(&backup.target))
+                });
+                if !force && let Some((service, policy)) = user {
                     let (kind, user) = if policy.is_for_all_data() {
                         ("service", service)
                     } else {
@@ -171,7 +173,7 @@ pub fn check_backup_target(view: &View, target: &BackupTarget) -> Result<(), Con
     }
 }
 
-fn taken(known: &BackupTarget) -> ControlError {
+fn name_taken(known: &BackupTarget) -> ControlError {
     ControlError::Precondition(format!(
         "the backup target {} is {}: choose another name with --name",
         known.name, known.url

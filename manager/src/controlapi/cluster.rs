@@ -41,8 +41,11 @@ impl ControlApi {
     ) -> Result<(), ControlError> {
         validate_cluster(&spec)?;
         let random = self.env.random();
-        let secrets = || (u128::from_le_bytes(random.bytes()), u128::from_le_bytes(random.bytes()));
-        let (secrets, root_secrets, now) = (secrets(), secrets(), self.env.now());
+        // One secret for the workers' join token, and one for the managers'.
+        let draw_secrets = || (u128::from_le_bytes(random.bytes()), u128::from_le_bytes(random.bytes()));
+        let secrets = draw_secrets();
+        let root_secrets = draw_secrets();
+        let now = self.env.now();
         let new_key = KeyEncryptionKey::new(random.bytes()).unlock_key();
         self.writer
             .change(|view| {
@@ -52,10 +55,11 @@ impl ControlApi {
                     return Err(ControlError::OutOfSequence);
                 }
                 if spec.acme_dns != cluster.spec.acme_dns {
-                    view.routed_services()
-                        .try_for_each(|it| super::route::check_wildcards(&spec, &it.spec))?;
+                    for service in view.routed_services() {
+                        super::route::check_wildcards(&spec, &service.spec)?;
+                    }
                 }
-                let join_tokens = rotated(cluster, &rotation, secrets)?;
+                let join_tokens = next_join_tokens(cluster, &rotation, secrets)?;
                 let wanted = wanted_root(cluster, &spec, rotation.root.as_ref(), now)?;
                 let unlock_key = unlock_key(cluster, &spec, &rotation, &new_key);
                 let next = Cluster { spec: spec.clone(), join_tokens, unlock_key, ..Cluster::clone(cluster) };
@@ -69,8 +73,12 @@ impl ControlApi {
                 let is_rotated = |role| {
                     if role == NodeRole::Worker { rotation.worker_token } else { rotation.manager_token }
                 };
-                let limited = view.credentials().filter(|it| it.kind.joins_as().is_some_and(is_rotated));
-                changes.extend(limited.map(|it| super::credential::removal(it)));
+                // Rotating a role's join token also revokes the limited join tokens of that role.
+                for credential in view.credentials() {
+                    if credential.kind.joins_as().is_some_and(is_rotated) {
+                        changes.push(super::credential::removal(credential));
+                    }
+                }
                 Ok((Transaction { changes }, ()))
             })
             .await
@@ -85,23 +93,26 @@ impl ControlApi {
 /// The unlock key for these settings: none, a new one, or the current one.
 fn unlock_key(cluster: &Cluster, spec: &ClusterSpec, rotation: &Rotation, new: &UnlockKey) -> UnlockKey {
     let old = &cluster.unlock_key;
-    match spec.autolock {
-        false => UnlockKey::default(),
-        true if rotation.unlock_key || old.0.is_empty() => new.clone(),
-        true => old.clone(),
+    if !spec.autolock {
+        UnlockKey::default()
+    } else if rotation.unlock_key || old.0.is_empty() {
+        new.clone()
+    } else {
+        old.clone()
     }
 }
 
-fn rotated(
+/// The swarm's join tokens, with new ones in place of those that `rotation` names.
+fn next_join_tokens(
     cluster: &Cluster,
     rotation: &Rotation,
-    secrets: (u128, u128),
+    (worker_secret, manager_secret): (u128, u128),
 ) -> Result<JoinTokens, ControlError> {
     let old = cluster.join_tokens.clone();
     if !rotation.worker_token && !rotation.manager_token {
         return Ok(old);
     }
-    let new = join_tokens(&cluster.root_ca.certificate_pem, secrets.0, secrets.1)?;
+    let new = join_tokens(&cluster.root_ca.certificate_pem, worker_secret, manager_secret)?;
     Ok(JoinTokens {
         worker: if rotation.worker_token { new.worker } else { old.worker },
         manager: if rotation.manager_token { new.manager } else { old.manager },

@@ -71,18 +71,20 @@ impl ControlApi {
         content: Option<Content>,
     ) -> Result<(), ControlError> {
         validate_content_spec(&spec)?;
-        content.as_ref().map_or(Ok(()), check_size::<I>)?;
+        if let Some(content) = &content {
+            check_size::<I>(content)?;
+        }
         let now = self.env.now();
         self.writer
             .change(|view| {
-                let held = read::<I>(view, reference, version)?;
-                if (&spec.name, spec.templated) != (&held.spec.name, held.spec.templated) {
+                let held = find_unchanged::<I>(view, reference, version)?;
+                if spec.name != held.spec.name || spec.templated != held.spec.templated {
                     return Err(ControlError::Precondition("only updates to Labels are allowed".into()));
                 }
                 let next = ContentObject { spec: spec.clone(), ..held.clone() };
                 let new = content.as_ref().filter(|new| held.content(held.latest()) != Some(*new));
                 let next = match new {
-                    Some(content) => rotated(view, &next, content.clone(), now),
+                    Some(content) => with_new_version(view, &next, content.clone(), now),
                     None => next,
                 };
                 Ok((Transaction { changes: vec![Change::Update(I::object(next))] }, ()))
@@ -106,19 +108,20 @@ impl ControlApi {
         let now = self.env.now();
         self.writer
             .change(|view| {
-                let held = read::<I>(view, reference, version)?;
-                let new = |secret: &skep_model::SecretReference| {
-                    Some(&content).filter(|_| secret.id.map(ContentKind::key) == Some(held.id.key()))
+                let held = find_unchanged::<I>(view, reference, version)?;
+                let new_content = |secret: &skep_model::SecretReference| {
+                    let is_rotated = secret.id.map(ContentKind::key) == Some(held.id.key());
+                    is_rotated.then_some(&content)
                 };
                 if I::KIND == Kind::Secret {
                     for service in view.routed_services() {
                         for spec in [&service.spec].into_iter().chain(service.spec_before()) {
-                            super::route::check_secrets(spec, new)?;
-                            super::route::refuse_invalid_certificates(spec, new, now)?;
+                            super::route::check_secrets(spec, new_content)?;
+                            super::route::refuse_invalid_certificates(spec, new_content, now)?;
                         }
                     }
                 }
-                Ok(rotation(view, held, &content, steps, now))
+                Ok(plan_rotation(view, held, &content, steps, now))
             })
             .await
     }
@@ -133,7 +136,9 @@ impl ControlApi {
                 let held = I::find(view, reference)?;
                 let users = users(view, held.id);
                 if !users.is_empty() {
-                    let (kind, name, users) = (I::KIND.word(), &held.spec.name, users.join(", "));
+                    let kind = I::KIND.word();
+                    let name = &held.spec.name;
+                    let users = users.join(", ");
                     let text = format!("{kind} '{name}' is in use by the following service(s): {users}");
                     return Err(ControlError::Precondition(text));
                 }
@@ -150,8 +155,8 @@ pub(super) fn new_content<I>(id: I, spec: ContentSpec, content: Content, now: Ti
     ContentObject { id, meta: Meta::default(), spec, versions: vec![first], purged: Vec::new() }
 }
 
-/// An operator's change of the content.
-fn rotation<I: ContentKind>(
+/// The changes by which an operator replaces the content, and updates the services that use it.
+fn plan_rotation<I: ContentKind>(
     view: &View,
     held: &ContentObject<I>,
     content: &Content,
@@ -159,32 +164,40 @@ fn rotation<I: ContentKind>(
     now: Timestamp,
 ) -> (Transaction, ContentRotated) {
     let is_new = held.content(held.latest()) != Some(content);
-    let mut next = if is_new { rotated(view, held, content.clone(), now) } else { held.clone() };
-    next.versions.last_mut().into_iter().for_each(|last| last.rotated = records_proof(view));
+    let mut next = if is_new { with_new_version(view, held, content.clone(), now) } else { held.clone() };
+    if let Some(latest) = next.versions.last_mut() {
+        latest.rotated = records_proof(view);
+    }
     let mut done = ContentRotated { version: next.latest(), ..ContentRotated::default() };
-    done.warnings.extend(owning_file(view, held));
+    done.warnings.extend(stack_file_warning(view, held));
     let mut scratch = Scratch::new(view.clone());
     scratch.apply([Change::Update(I::object(next))]);
     let view = scratch.view();
-    let repoint = |spec: &ServiceSpec| repointed(spec, held.id, done.version);
+    let repoint = |spec: &ServiceSpec| with_content_version(spec, held.id, done.version);
     for service in view.services() {
         let wanted = repoint(&service.spec);
-        // After a failed rotation, or beside a release that has dropped it, only an older release has the old content.
-        let is_served = || {
-            let older = view.service_releases(service.id).filter(|it| service.may_stand_in(it.spec_version));
-            older.map(|it| &it.spec).chain(service.spec_before()).any(|spec| repoint(spec).is_some())
+        // After a failed rotation, or if the wanted release no longer uses the secret, only an older release
+        // has the old content.
+        let older_release_uses_it = || {
+            let older = view
+                .service_releases(service.id)
+                .filter(|release| service.may_stand_in(release.spec_version));
+            older
+                .map(|release| &release.spec)
+                .chain(service.spec_before())
+                .any(|spec| repoint(spec).is_some())
         };
         let edit = |spec: &mut ServiceSpec| {
             if let Some(new) = repoint(spec) {
                 *spec = new;
             }
         };
-        let next = match wanted {
-            _ if I::KIND == Kind::Secret && (wanted.is_some() || is_served()) => {
-                Transition::rotate(&view, service, &edit, steps, now)
-            }
-            Some(spec) => Transition::to(&view, service, spec, now),
-            None => continue,
+        let next = if I::KIND == Kind::Secret && (wanted.is_some() || older_release_uses_it()) {
+            Transition::rotate(&view, service, &edit, steps, now)
+        } else if let Some(spec) = wanted {
+            Transition::to(&view, service, spec, now)
+        } else {
+            continue;
         };
         done.services.push(service.spec.name.clone());
         scratch.apply(next.changes());
@@ -193,47 +206,52 @@ fn rotation<I: ContentKind>(
 }
 
 /// A warning if the next deployment of its stack will set the content again.
-fn owning_file<I: ContentKind>(view: &View, held: &ContentObject<I>) -> Option<String> {
+fn stack_file_warning<I: ContentKind>(view: &View, held: &ContentObject<I>) -> Option<String> {
     let stack = &view.stack_named(held.spec.labels.get(skep_model::STACK_LABEL)?)?.spec;
     let declared = if I::KIND == Kind::Secret { &stack.secrets } else { &stack.configs };
-    declared.iter().any(|own| own.spec.name == held.spec.name).then(|| {
-        format!("{} {} comes from a file of stack {}: change that too, or the next deployment brings the old content back", I::KIND.word(), held.spec.name, stack.name)
-    })
+    if !declared.iter().any(|content| content.spec.name == held.spec.name) {
+        return None;
+    }
+    Some(format!(
+        "{} {} comes from a file of stack {}: change that too, or the next deployment brings the old content back",
+        I::KIND.word(),
+        held.spec.name,
+        stack.name
+    ))
 }
 
-/// The changes by which a deployment replaces the content of a secret or config, and updates those of `services` that use it.
-pub(super) fn replaced<I: ContentKind>(
+/// The changes by which a deployment replaces the content of a secret or config. Of the services that use
+/// it, only those that `should_update` selects get the new version.
+pub(super) fn replace_content<I: ContentKind>(
     view: &View,
     held: &ContentObject<I>,
     content: Content,
     now: Timestamp,
-    services: impl Fn(&Service) -> bool,
+    should_update: impl Fn(&Service) -> bool,
 ) -> Vec<Change> {
-    let updates = view.services().filter(|service| service.pruned.is_none() && services(service)).filter_map(
-        |service| {
-            Some(
-                Transition::to(view, service, repointed(&service.spec, held.id, held.latest() + 1)?, now)
-                    .changes(),
-            )
-        },
-    );
-    [Change::Update(I::object(rotated(view, held, content, now)))]
-        .into_iter()
-        .chain(updates.flatten())
-        .collect()
+    let mut changes = vec![Change::Update(I::object(with_new_version(view, held, content, now)))];
+    for service in view.services() {
+        if service.pruned.is_none()
+            && should_update(service)
+            && let Some(spec) = with_content_version(&service.spec, held.id, held.latest() + 1)
+        {
+            changes.extend(Transition::to(view, service, spec, now).changes());
+        }
+    }
+    changes
 }
 
 /// Adds a new version of the content, and drops old versions that nothing refers to.
-fn rotated<I: ContentKind>(
+fn with_new_version<I: ContentKind>(
     view: &View,
     held: &ContentObject<I>,
     content: Content,
     now: Timestamp,
 ) -> ContentObject<I> {
-    let named = named_contents(view);
+    let referenced = referenced_versions(view);
     let needed = |version: &ContentVersion| {
         [held.latest(), held.last_rotation()].contains(&version.number)
-            || named.contains(&held.id.version(version.number))
+            || referenced.contains(&held.id.version(version.number))
     };
     let mut versions: Vec<_> = held.versions.iter().filter(|version| needed(version)).cloned().collect();
     versions.push(ContentVersion { number: held.latest() + 1, created_at: now, content, rotated: false });
@@ -255,13 +273,15 @@ pub(super) fn check_size<I: ContentKind>(content: &Content) -> Result<(), Contro
     if (limits::CONTENT_BYTES_MIN..=I::BYTES_MAX).contains(&bytes) {
         return Ok(());
     }
-    let (kind, bound) = (I::KIND.word(), I::BYTES_MAX + 1);
+    let kind = I::KIND.word();
+    let bound = I::BYTES_MAX + 1;
     let reason =
         format!("{kind} data must be larger than 0 and less than {bound} bytes; this is {bytes} bytes");
     Err(Invalid::new("data", reason).into())
 }
 
-fn read<'a, I: ContentKind>(
+/// Finds the secret or config, and checks that nobody has changed it since `version` was read.
+fn find_unchanged<'a, I: ContentKind>(
     view: &'a View,
     reference: &str,
     version: Option<u64>,
@@ -292,7 +312,8 @@ fn resolve<I: ContentKind>(view: &View, spec: &mut ServiceSpec) -> Result<(), Co
             reference.version = held.latest();
         }
         if held.content(reference.version).is_none() {
-            let (name, version) = (&held.spec.name, reference.version);
+            let name = &held.spec.name;
+            let version = reference.version;
             let text = format!(
                 "{kind} '{name}' no longer has version {version}; the current one is {}",
                 held.latest()
@@ -308,13 +329,13 @@ fn resolve<I: ContentKind>(view: &View, spec: &mut ServiceSpec) -> Result<(), Co
 /// The names of the services that use a secret or config, sorted.
 fn users<I: ContentKind>(view: &View, id: I) -> Vec<&str> {
     let uses = |spec: &ServiceSpec| I::references(spec).any(|reference| reference.id == Some(id));
-    let using = view.references().filter(|it| it.is_in_use() && uses(it.spec));
-    using.map(|it| it.spec.name.as_str()).collect::<BTreeSet<_>>().into_iter().collect()
+    let using = view.references().filter(|reference| reference.is_in_use() && uses(reference.spec));
+    using.map(|reference| reference.spec.name.as_str()).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// The spec with this version of the content; none if it does not use it or already has
 /// that version.
-fn repointed<I: ContentKind>(spec: &ServiceSpec, id: I, number: u64) -> Option<ServiceSpec> {
+fn with_content_version<I: ContentKind>(spec: &ServiceSpec, id: I, number: u64) -> Option<ServiceSpec> {
     let mut spec = spec.clone();
     let mut changed = false;
     for reference in I::references_mut(&mut spec) {
@@ -327,6 +348,6 @@ fn repointed<I: ContentKind>(spec: &ServiceSpec, id: I, number: u64) -> Option<S
 }
 
 /// All content versions that services, their previous specs or tasks refer to.
-pub(super) fn named_contents(view: &View) -> BTreeSet<ContentKey> {
-    view.references().flat_map(|it| it.spec.contents()).collect()
+pub(super) fn referenced_versions(view: &View) -> BTreeSet<ContentKey> {
+    view.references().flat_map(|reference| reference.spec.contents()).collect()
 }

@@ -16,12 +16,13 @@ use subtle::ConstantTimeEq;
 use super::{ControlApi, ControlError};
 use crate::access::of_change;
 
-/// How long one that has expired is still listed, and named in the refusal.
+/// How long an expired credential is still listed, and named in the refusal.
 const KEPT_EXPIRED: Duration = Duration::from_hours(30 * 24);
 /// Time between two records of the use of one credential. Each is a write.
 const USE_RECORDED_EVERY: Duration = Duration::from_mins(10);
-/// Maximum number of addresses that a user may put into a token, and the length of each.
-const ADDRESSES_MAX: (usize, usize) = (16, 260);
+/// Maximum number of addresses that a user may put into a token.
+const ADDRESSES_MAX: usize = 16;
+const ADDRESS_BYTES_MAX: usize = 260;
 
 /// A request for a user or token.
 #[derive(Clone, Debug)]
@@ -46,13 +47,15 @@ impl ControlApi {
         request: CredentialRequest,
     ) -> Result<(Credential, String), ControlError> {
         let random = self.env.random();
-        let (id, secret, now) = (CredentialId::new(random.id()), random.bytes::<32>(), self.env.now());
-        let name = if request.name.is_empty() { made_up(&request, id) } else { request.name.clone() };
+        let id = CredentialId::new(random.id());
+        let secret = random.bytes::<32>();
+        let now = self.env.now();
+        let name = if request.name.is_empty() { make_up_name(&request, id) } else { request.name.clone() };
         validate(&self.view(), &request, &name)?;
         let created_by = self.writer.call.as_ref().map(|call| call.caller.name.clone()).unwrap_or_default();
         self.writer
             .change(|view| {
-                let (text, hash) = reveal(view, &request, id, secret)?;
+                let (text, hash) = text_and_hash(view, &request, id, secret)?;
                 let mut changes = self.make_room(view, &name, now)?;
                 let credential = Credential {
                     id,
@@ -73,15 +76,15 @@ impl ControlApi {
             .await
     }
 
-    /// Checks that there can be one more with this name, and returns the removals of those that have expired.
+    /// Checks that a credential with this name can be added, and returns the removals of expired ones.
     fn make_room(&self, view: &View, name: &str, now: Timestamp) -> Result<Vec<Change>, ControlError> {
-        let is_over = |it: &Credential| {
-            let goes_at_once = it.name == name || it.kind.joins_as().is_some();
-            it.end().is_some_and(|end| end <= now && (goes_at_once || now.since(end) > KEPT_EXPIRED))
+        let can_be_dropped = |credential: &Credential| {
+            let goes_at_once = credential.name == name || credential.kind.joins_as().is_some();
+            credential.end().is_some_and(|end| end <= now && (goes_at_once || now.since(end) > KEPT_EXPIRED))
         };
-        let (over, kept): (Vec<_>, Vec<_>) =
-            view.credentials().partition(|it| is_over(it) && self.manages(it));
-        if let Some(known) = kept.iter().find(|it| it.name == name) {
+        let (dropped, kept): (Vec<_>, Vec<_>) =
+            view.credentials().partition(|credential| can_be_dropped(credential) && self.manages(credential));
+        if let Some(known) = kept.iter().find(|credential| credential.name == name) {
             let word = known.kind.word();
             return Err(ControlError::Precondition(format!(
                 "{word} {name} already exists: choose another name, or run \"skep {word} rm {name}\" first"
@@ -93,10 +96,10 @@ impl ControlApi {
                 limits::CREDENTIALS_MAX
             )));
         }
-        Ok(over.into_iter().map(|it| removal(it)).collect())
+        Ok(dropped.into_iter().map(|credential| removal(credential)).collect())
     }
 
-    /// Whether the caller may list and remove it.
+    /// Whether the caller may list and remove the credential.
     pub fn manages(&self, credential: &Credential) -> bool {
         let Some(call) = &self.writer.call else { return true };
         let rights = &call.caller.rights;
@@ -109,12 +112,17 @@ impl ControlApi {
     /// If there is none with this name.
     pub async fn remove_credential(&self, word: &str, name: &str) -> Result<(), ControlError> {
         self.writer
-            .change(|view| match view.credentials().find(|it| it.name == name) {
+            .change(|view| match view.credentials().find(|credential| credential.name == name) {
                 Some(known) if known.kind.word() == word => {
-                    let is_open =
-                        |it: &Credential| it.is_invitation() && it.created_by == name && self.manages(it);
-                    let gone = view.credentials().filter(|it| it.id == known.id || is_open(it));
-                    Ok((Transaction { changes: gone.map(|it| removal(it)).collect() }, ()))
+                    let is_open_invitation = |credential: &Credential| {
+                        credential.is_invitation()
+                            && credential.created_by == name
+                            && self.manages(credential)
+                    };
+                    let gone = view
+                        .credentials()
+                        .filter(|credential| credential.id == known.id || is_open_invitation(credential));
+                    Ok((Transaction { changes: gone.map(|credential| removal(credential)).collect() }, ()))
                 }
                 Some(other) => Err(ControlError::NotFound(format!(
                     "no such {word}: {name}. To remove the {0} of that name, run \"skep {0} rm {name}\"",
@@ -132,10 +140,14 @@ impl ControlApi {
     pub async fn record_use(&self, id: CredentialId) -> Result<(), ControlError> {
         let now = self.env.now();
         let change = |view: &View| {
-            let known = view.credential(id).filter(|_| view.has_format(Cluster::FORMAT_IDENTITY))?;
-            let is_due = known.used_at.is_none_or(|at| now.since(at) >= USE_RECORDED_EVERY);
-            is_due
-                .then(|| Change::Update(Credential { used_at: Some(now), ..Credential::clone(known) }.into()))
+            if !view.has_format(Cluster::FORMAT_IDENTITY) {
+                return None;
+            }
+            let known = view.credential(id)?;
+            if known.used_at.is_some_and(|at| now.since(at) < USE_RECORDED_EVERY) {
+                return None;
+            }
+            Some(Change::Update(Credential { used_at: Some(now), ..Credential::clone(known) }.into()))
         };
         if change(&self.view()).is_none() {
             return Ok(());
@@ -151,7 +163,8 @@ impl ControlApi {
     /// # Errors
     /// If the invitation has been used or removed.
     pub async fn accept_invitation(&self, proof: &Proof) -> Result<(), ControlError> {
-        let (now, random) = (self.env.now(), self.env.random().number());
+        let now = self.env.now();
+        let random = self.env.random().number();
         self.writer
             .unchecked
             .change(|view| match (proven(view, proof), &proof.public_key) {
@@ -162,9 +175,10 @@ impl ControlApi {
                         ..Credential::clone(known)
                     };
                     let mut changes = vec![Change::Update(user.into())];
-                    let entry =
-                        self.writer.call.as_ref().map(|call| of_change(view, call, &changes, now, random));
-                    changes.extend(entry.map(|entry| Change::Create(entry.into())));
+                    if let Some(call) = &self.writer.call {
+                        let audit_entry = of_change(view, call, &changes, now, random);
+                        changes.push(Change::Create(audit_entry.into()));
+                    }
                     Ok((Transaction { changes }, ()))
                 }
                 (Some(_), _) => Ok((Transaction::default(), ())),
@@ -193,8 +207,8 @@ pub(super) fn removal(credential: &Credential) -> Change {
     Change::Remove { key: ObjectKey::Credential(credential.id), version: credential.meta.version }
 }
 
-/// The text for the user, and the hash for the store.
-fn reveal(
+/// The token or invitation as text for the user, and its hash for the store.
+fn text_and_hash(
     view: &View,
     request: &CredentialRequest,
     id: CredentialId,
@@ -219,11 +233,11 @@ fn reveal(
     Ok((access.reveal(), access.secret_hash()))
 }
 
-fn made_up(request: &CredentialRequest, id: CredentialId) -> String {
-    let start = request
-        .kind
-        .joins_as()
-        .map_or_else(|| request.rights.role.to_string(), |role| format!("join-{role}"));
+fn make_up_name(request: &CredentialRequest, id: CredentialId) -> String {
+    let start = match request.kind.joins_as() {
+        Some(role) => format!("join-{role}"),
+        None => request.rights.role.to_string(),
+    };
     format!("{start}-{}", id.to_string().chars().rev().take(6).collect::<String>())
 }
 
@@ -243,25 +257,26 @@ fn validate(view: &View, request: &CredentialRequest, name: &str) -> Result<(), 
         )
     })?;
     request.rights.validate()?;
-    let is_address = |text: &String| {
-        let is_host = |host: &str| {
-            !host.is_empty() && host.chars().all(|c| c.is_ascii_alphanumeric() || ".-_:[]".contains(c))
-        };
-        text.len() <= ADDRESSES_MAX.1
-            && text
-                .rsplit_once(':')
-                .is_some_and(|(host, port)| is_host(host) && matches!(port.parse::<u16>(), Ok(1..)))
-    };
-    let is_join = request.kind.joins_as().is_some();
-    let wrong = [
-        (request.valid_for == Some(Duration::ZERO), "expires", "it must be longer than 0"),
-        (request.uses == Some(0), "uses", "it must be at least 1"),
-        (request.uses.is_some() && !is_join, "uses", "only a join token has a number of uses"),
-        (
-            request.addresses.len() > ADDRESSES_MAX.0 || !request.addresses.iter().all(is_address),
-            "address",
-            "use HOST or HOST:PORT, without a scheme; a token holds at most 16 addresses",
-        ),
-    ];
-    wrong.into_iter().find(|it| it.0).map_or(Ok(()), |(_, field, reason)| Err(Invalid::new(field, reason)))
+    if request.valid_for == Some(Duration::ZERO) {
+        return Err(Invalid::new("expires", "it must be longer than 0"));
+    }
+    if request.uses == Some(0) {
+        return Err(Invalid::new("uses", "it must be at least 1"));
+    }
+    if request.uses.is_some() && request.kind.joins_as().is_none() {
+        return Err(Invalid::new("uses", "only a join token has a number of uses"));
+    }
+    if request.addresses.len() > ADDRESSES_MAX
+        || !request.addresses.iter().all(|address| is_host_and_port(address))
+    {
+        let reason = "use HOST or HOST:PORT, without a scheme; a token holds at most 16 addresses";
+        return Err(Invalid::new("address", reason));
+    }
+    Ok(())
+}
+
+fn is_host_and_port(address: &str) -> bool {
+    let Some((host, port)) = address.rsplit_once(':') else { return false };
+    let is_host = !host.is_empty() && host.chars().all(|c| c.is_ascii_alphanumeric() || ".-_:[]".contains(c));
+    address.len() <= ADDRESS_BYTES_MAX && is_host && matches!(port.parse::<u16>(), Ok(1..))
 }

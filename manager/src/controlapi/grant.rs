@@ -16,6 +16,7 @@ impl ControlApi {
         add: &[Grant],
         remove: &[Grant],
     ) -> Result<(), ControlError> {
+        // A pattern is valid if a name that matches it is.
         let example = stack.strip_suffix('*').map(|start| format!("{start}x"));
         validate_stack_name(example.as_deref().unwrap_or(stack))?;
         if example.is_some() && add.iter().any(|grant| *grant != Grant::disposable()) {
@@ -26,15 +27,16 @@ impl ControlApi {
         add.iter().try_for_each(Grant::validate)?;
         self.writer
             .change(|view| {
-                let (known, mut access) = (view.stack_access(stack), view.access_of(stack));
+                let known = view.stack_access(stack);
+                let mut access = view.access_of(stack);
                 if let Some(grant) = remove.iter().find(|grant| access.grants.binary_search(grant).is_err()) {
                     return Err(ControlError::NotFound(format!(
                         "stack {stack} has no grant {grant}: \"skep stack allow {stack}\" lists them"
                     )));
                 }
-                let mut new = add.iter().filter(|grant| access.grants.binary_search(grant).is_err());
-                new.try_for_each(|grant| check_reservation(view, stack, grant))
-                    .map_err(ControlError::Precondition)?;
+                for new in add.iter().filter(|grant| access.grants.binary_search(grant).is_err()) {
+                    check_reservation(view, stack, new).map_err(ControlError::Precondition)?;
+                }
                 access.grants.retain(|grant| !remove.contains(grant));
                 access.grants.extend_from_slice(add);
                 access.grants.sort();
@@ -46,16 +48,18 @@ impl ControlApi {
                     )
                     .into());
                 }
-                let change = match known {
-                    None => (!access.grants.is_empty()).then(|| Change::Create(access.into())),
-                    Some(known) => (**known != access).then(|| Change::Update(access.into())),
+                let changes = match known {
+                    None if !access.grants.is_empty() => vec![Change::Create(access.into())],
+                    Some(known) if **known != access => vec![Change::Update(access.into())],
+                    _ => Vec::new(),
                 };
-                Ok((Transaction { changes: change.into_iter().collect() }, ()))
+                Ok((Transaction { changes }, ()))
             })
             .await
     }
 
-    /// Replaces the quota of its stacks, or removes it if it has no limits. Running containers stay as they are.
+    /// Sets the quota of the stacks that `quota` names; one without limits removes it. Running containers stay
+    /// as they are.
     ///
     /// # Errors
     /// If it is invalid, or there are too many.
@@ -67,7 +71,9 @@ impl ControlApi {
                 let known = view.cluster().ok_or_else(missing)?;
                 let mut cluster = Cluster::clone(known);
                 cluster.quotas.retain(|other| other.stacks != quota.stacks);
-                cluster.quotas.extend((!quota.is_unlimited()).then(|| quota.clone()));
+                if !quota.is_unlimited() {
+                    cluster.quotas.push(quota.clone());
+                }
                 cluster.quotas.sort_by(|one, other| one.stacks.cmp(&other.stacks));
                 if cluster.quotas.len() > limits::QUOTAS_MAX {
                     return Err(Invalid::new(
@@ -76,8 +82,10 @@ impl ControlApi {
                     )
                     .into());
                 }
-                let change = (cluster.quotas != known.quotas).then(|| Change::Update(cluster.into()));
-                Ok((Transaction { changes: Vec::from_iter(change) }, ()))
+                if cluster.quotas == known.quotas {
+                    return Ok((Transaction::default(), ()));
+                }
+                Ok((Transaction { changes: vec![Change::Update(cluster.into())] }, ()))
             })
             .await
     }

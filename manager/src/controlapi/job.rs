@@ -24,23 +24,28 @@ impl ControlApi {
                     return Err(ControlError::Precondition(format!("job {name} is scaled to 0: first run skep service scale {name}=1")));
                 }
                 let mut runs = service.runs.as_deref().cloned().unwrap_or_default();
-                current_run(view, service).into_iter().for_each(|run| runs.add(run));
-                let stops = view.service_tasks(service.id).any(|task| {
+                if let Some(run) = current_run(view, service) {
+                    runs.add(run);
+                }
+                let has_live_task = view.service_tasks(service.id).any(|task| {
                     let is_there = task.node.and_then(|node| view.node(node)).is_some_and(|node| node.may_be_there());
                     is_there && task.is_given() && !task.status.state.is_ended()
                 });
-                if let Some(run) = runs.last_run().filter(|run| run.result == RunResult::Running || stops) {
+                if let Some(run) = runs.last_run()
+                    && (run.result == RunResult::Running || has_live_task)
+                {
                     let text = format!("run {} of job {name} has not ended: wait for it, or end it with skep job stop {name}", run.run);
                     return Err(ControlError::Precondition(text));
                 }
+                // Iterations count from 0 and runs from 1, and this is the run after the current one.
                 let run = service.job.map_or(1, |job| job.iteration + 2);
                 Ok((Transaction { changes: started(view, service, runs, Timestamp::NEVER, now) }, run))
             })
             .await
     }
 
-    /// Stops the `pre_start` step of a service, or else the run of a job that is at work. That has then failed. Returns the run's
-    /// number; 0 for a step.
+    /// Stops the `pre_start` step of a service, or else the current run of a job. The step or run counts as
+    /// failed. Returns the run's number; 0 for a step.
     ///
     /// # Errors
     /// If the service does not exist or has no run.
@@ -52,18 +57,22 @@ impl ControlApi {
                 if let Some(changes) = cancelled_step(view, service, now) {
                     return Ok((Transaction { changes }, 0));
                 }
-                if let Some(changes) = Some(cancelled_tasks(view, service, now)).filter(|it| !it.is_empty()) {
+                // The current run may wait for tasks of the run before it. Then those are stopped instead.
+                let changes = cancelled_tasks(view, service, now);
+                if !changes.is_empty() {
                     return Ok((Transaction { changes }, service.job.map_or(1, |job| job.iteration)));
                 }
                 let mut runs = service.runs.clone().unwrap_or_default();
-                current_run(view, service).into_iter().for_each(|run| runs.add(run));
-                let none = || {
+                if let Some(run) = current_run(view, service) {
+                    runs.add(run);
+                }
+                let no_run = || {
                     ControlError::Precondition(format!(
                         "service {} has no run in progress",
                         service.spec.name
                     ))
                 };
-                let run = runs.running().ok_or_else(none)?.run;
+                let run = runs.running().ok_or_else(no_run)?.run;
                 runs.end_run(RunResult::Failed, "it was stopped by hand".into(), now);
                 let next = Service { runs: Some(runs), ..Service::clone(service) };
                 Ok((Transaction { changes: vec![Change::Update(next.into())] }, run))

@@ -34,6 +34,7 @@ mod route;
 mod service;
 mod stack;
 mod stack_contents;
+mod stack_deploy;
 mod stack_order;
 mod stack_rollback;
 #[cfg(test)]

@@ -22,7 +22,7 @@ impl ControlApi {
         self.writer
             .change(|view| {
                 let Some(known) = view.network_named(&spec.name) else {
-                    check_place(view, &spec)?;
+                    check_subnets(view, &spec)?;
                     let created = Change::Create(Network::new(id, spec.clone()).into());
                     return Ok((Transaction { changes: vec![created] }, id));
                 };
@@ -30,9 +30,9 @@ impl ControlApi {
                     return Err(ControlError::NameTaken { kind: Kind::Network, name: spec.name.clone() });
                 }
                 if known.spec != spec {
-                    return Err(ControlError::Precondition(still_leaving(&spec.name)));
+                    return Err(ControlError::Precondition(still_leaving_message(&spec.name)));
                 }
-                Ok((Transaction { changes: vec![kept(known)] }, known.id))
+                Ok((Transaction { changes: vec![cancel_removal(known)] }, known.id))
             })
             .await
     }
@@ -55,7 +55,7 @@ impl ControlApi {
                     let text = format!("network {} is in use by {user}", network.spec.name);
                     return Err(ControlError::Precondition(text));
                 }
-                Ok((Transaction { changes: vec![leaving(view, network)] }, ()))
+                Ok((Transaction { changes: vec![remove_now_or_later(view, network)] }, ()))
             })
             .await
     }
@@ -71,19 +71,22 @@ impl ControlApi {
     ) -> Result<Vec<String>, ControlError> {
         self.writer
             .change(|view| {
-                let own = |network: &Network| {
+                let is_exempt = |network: &Network| {
                     network.spec.ingress || network.removing || network.spec.labels.contains_key(STACK_LABEL)
                 };
-                let is_needed =
-                    |network| view.references().any(|it| it.is_needed() && is_attached(it.spec, network));
+                let is_needed = |network| {
+                    view.references()
+                        .any(|reference| reference.is_needed() && is_attached(reference.spec, network))
+                };
                 let unused = view.networks().filter(|network| {
-                    !own(network)
+                    !is_exempt(network)
                         && wanted(network)
                         && !is_needed(network)
                         && user_of(view, network).is_none()
                 });
-                let (names, changes) =
-                    unused.map(|network| (network.spec.name.clone(), leaving(view, network))).unzip();
+                let (names, changes) = unused
+                    .map(|network| (network.spec.name.clone(), remove_now_or_later(view, network)))
+                    .unzip();
                 Ok((Transaction { changes }, names))
             })
             .await
@@ -94,7 +97,7 @@ impl ControlApi {
 ///
 /// # Errors
 /// If they overlap another network or the swarm's own prefix.
-pub(super) fn check_place(view: &View, spec: &NetworkSpec) -> Result<(), ControlError> {
+pub(super) fn check_subnets(view: &View, spec: &NetworkSpec) -> Result<(), ControlError> {
     validate_no_overlap(spec, view.networks().map(|network| &**network))?;
     match view.cluster() {
         Some(cluster) => Ok(validate_ipv6_in_swarm(spec, cluster.id, cluster.spec.subnet_prefix_bits)?),
@@ -120,7 +123,7 @@ pub fn is_leaving(view: &View, network: &Network) -> bool {
 }
 
 /// The message that a network cannot be created yet.
-pub(super) fn still_leaving(name: &str) -> String {
+pub(super) fn still_leaving_message(name: &str) -> String {
     format!(
         "network {name} is still being removed, and the new one has different settings: try again when the last tasks on it \
          have ended (skep ps)"
@@ -129,7 +132,9 @@ pub(super) fn still_leaving(name: &str) -> String {
 
 /// What prevents a network from being removed, for messages. Stopping tasks do not count.
 fn user_of(view: &View, network: &Network) -> Option<String> {
-    if let Some(user) = view.references().find(|it| it.is_in_use() && is_attached(it.spec, network)) {
+    if let Some(user) =
+        view.references().find(|reference| reference.is_in_use() && is_attached(reference.spec, network))
+    {
         let whose = if user.hold == Hold::Current { "service" } else { "tasks of service" };
         return Some(format!("{whose} {}", user.spec.name));
     }
@@ -139,7 +144,7 @@ fn user_of(view: &View, network: &Network) -> Option<String> {
 }
 
 fn is_attached(spec: &ServiceSpec, network: &Network) -> bool {
-    spec.task.networks.iter().any(|place| match &place.target {
+    spec.task.networks.iter().any(|joined| match &joined.target {
         NetworkTarget::Id(id) => *id == network.id,
         NetworkTarget::Name(name) => *name == network.spec.name,
     })
@@ -152,20 +157,20 @@ fn tasks_on<'a>(view: &'a View, network: &'a Network) -> impl Iterator<Item = &'
 }
 
 /// The change that removes a network, either now or when its last task has ended.
-fn leaving(view: &View, network: &Network) -> Change {
-    if tasks_on(view, network).next().is_some() { given_up(network) } else { removed(network) }
+fn remove_now_or_later(view: &View, network: &Network) -> Change {
+    if tasks_on(view, network).next().is_some() { remove_later(network) } else { remove_now(network) }
 }
 
-fn removed(network: &Network) -> Change {
+fn remove_now(network: &Network) -> Change {
     Change::Remove { key: ObjectKey::Network(network.id), version: network.meta.version }
 }
 
 /// The change that keeps a network which was about to be removed.
-pub(super) fn kept(network: &Network) -> Change {
+pub(super) fn cancel_removal(network: &Network) -> Change {
     Change::Update(Network { removing: false, ..network.clone() }.into())
 }
 
 /// The change that marks a network to be removed when its last task has ended.
-pub(super) fn given_up(network: &Network) -> Change {
+pub(super) fn remove_later(network: &Network) -> Change {
     Change::Update(Network { removing: true, ..network.clone() }.into())
 }

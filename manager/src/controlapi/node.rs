@@ -43,8 +43,8 @@ impl ControlApi {
                 if spec.role != node.spec.role {
                     next.spec.labels.remove(Node::PROMOTABLE_LABEL);
                 }
-                next.status.given_up = gives_up(&node.status, &node.spec, &spec)
-                    && view.cluster().is_some_and(|own| own.records_volumes());
+                next.status.given_up = drains_down_node(&node.status, &node.spec, &spec)
+                    && view.cluster().is_some_and(|cluster| cluster.records_volumes());
                 Ok((Transaction { changes: vec![Change::Update(next.into())] }, ()))
             })
             .await
@@ -106,11 +106,11 @@ impl ControlApi {
     }
 }
 
-/// Whether this spec drains a node that is down, or did so. To repeat the spec of a drained node changes nothing, because
-/// tools such as Ansible do that during maintenance.
-fn gives_up(status: &NodeStatus, before: &NodeSpec, spec: &NodeSpec) -> bool {
-    let is_said = status.given_up || before.availability != Availability::Drain;
-    is_said && spec.availability == Availability::Drain && status.state == NodeState::Down
+/// Whether this spec drains a node that is down, or an earlier one did. Repeating the spec of a node that was
+/// drained while it was up does not count, because tools such as Ansible do that during maintenance.
+fn drains_down_node(status: &NodeStatus, before: &NodeSpec, spec: &NodeSpec) -> bool {
+    let is_deliberate = status.given_up || before.availability != Availability::Drain;
+    is_deliberate && spec.availability == Availability::Drain && status.state == NodeState::Down
 }
 
 #[cfg(test)]
@@ -121,8 +121,8 @@ mod tests {
     fn only_the_drain_of_a_node_that_is_down_gives_up_its_volumes() {
         let drain = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
         let (active, is) = (NodeSpec::default(), |state| NodeStatus { state, ..NodeStatus::default() });
-        assert!(gives_up(&is(NodeState::Down), &active, &drain));
-        assert!(!gives_up(&is(NodeState::Ready), &active, &drain));
-        assert!(!gives_up(&is(NodeState::Down), &drain, &drain));
+        assert!(drains_down_node(&is(NodeState::Down), &active, &drain));
+        assert!(!drains_down_node(&is(NodeState::Ready), &active, &drain));
+        assert!(!drains_down_node(&is(NodeState::Down), &drain, &drain));
     }
 }

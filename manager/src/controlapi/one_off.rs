@@ -28,13 +28,14 @@ impl ControlApi {
         self.writer.change(create).await
     }
 
-    /// Starts a command whose client has attached. Rights were checked, and the audit log written, for that.
+    /// Starts a command whose client has attached. The call to attach has checked the rights and written the
+    /// audit entry, so this write needs neither.
     ///
     /// # Errors
     /// If it no longer waits.
     pub async fn start_one_off(&self, task: TaskId) -> Result<(), ControlError> {
         let start = |view: &View| {
-            let found = find(view, task)?;
+            let found = find_one_off(view, task)?;
             if found.desired != TaskState::Ready {
                 return Err(ControlError::Precondition(format!("task {task} no longer waits for a client")));
             }
@@ -51,14 +52,15 @@ impl ControlApi {
     pub async fn stop_one_off(&self, task: TaskId) -> Result<(), ControlError> {
         let now = self.env.now();
         let stop = |view: &View| {
-            let changes = Vec::from_iter(one_offs::stopped(find(view, task)?, now, &StopReason::ByHand));
+            let changes =
+                Vec::from_iter(one_offs::stopped(find_one_off(view, task)?, now, &StopReason::ByHand));
             Ok((Transaction { changes }, ()))
         };
         self.writer.change(stop).await
     }
 }
 
-fn find(view: &View, task: TaskId) -> Result<&Arc<Task>, ControlError> {
+fn find_one_off(view: &View, task: TaskId) -> Result<&Arc<Task>, ControlError> {
     let found = view.task(task).filter(|found| view.is_one_off(found.service));
     found.ok_or_else(|| ControlError::Precondition(format!("task {task} is not a one-off command")))
 }

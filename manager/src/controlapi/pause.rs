@@ -7,7 +7,7 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::service::updated;
+use super::service::update_spec;
 use super::{ControlApi, ControlError};
 
 /// Whose updates are meant.
@@ -25,15 +25,12 @@ impl ControlApi {
     /// If none is in progress.
     pub async fn pause_updates(&self, updates: Updates<'_>) -> Result<Vec<String>, ControlError> {
         let pause = |service: &Service| {
-            service
-                .update
-                .as_ref()
-                .is_some_and(|update| update.state.is_running())
-                .then(|| held(service, true).into_iter().collect())
+            let is_running = service.update.as_ref().is_some_and(|update| update.state.is_running());
+            if is_running { Some(Vec::from_iter(set_update_held(service, true))) } else { None }
         };
         self.writer
             .change(|view| {
-                let (mut transaction, names) = each(view, updates, "in progress", pause)?;
+                let (mut transaction, names) = change_each_service(view, updates, "in progress", pause)?;
                 let stack = names.first().and_then(|name| view.service_named(name)?.spec.stack());
                 transaction.changes.extend(stack.and_then(|stack| without_time_limit(view, stack)));
                 Ok((transaction, names))
@@ -48,35 +45,47 @@ impl ControlApi {
     pub async fn resume_updates(&self, updates: Updates<'_>) -> Result<Vec<String>, ControlError> {
         let now = self.env.now();
         self.writer
-            .change(|view| each(view, updates, "that is paused", |service| resumed(view, service, now)))
+            .change(|view| {
+                change_each_service(view, updates, "that is paused", |service| {
+                    resume_update(view, service, now)
+                })
+            })
             .await
     }
 }
 
 /// The change that pauses or resumes an update in progress; none if it is so already.
-pub(super) fn held(service: &Service, held: bool) -> Option<Change> {
+pub(super) fn set_update_held(service: &Service, held: bool) -> Option<Change> {
     let update =
         service.update.as_deref().filter(|update| update.state.is_running() && update.held != held)?;
     let update = Some(Box::new(UpdateStatus { held, ..update.clone() }));
     Some(Change::Update(Service { update, ..service.clone() }.into()))
 }
 
-/// Whoever pauses a deployment decides how long it takes.
+/// The change that lifts the time limit of the stack's deployment in progress. Whoever pauses a deployment
+/// decides how long it takes.
 fn without_time_limit(view: &View, stack: &str) -> Option<Change> {
-    let open =
-        view.stack_revisions(stack).next_back().filter(|it| it.outcome == RevisionOutcome::InProgress)?;
-    let mut record = StackRevision::clone(open);
-    record.policy.timeout.take().map(|_| Change::Update(record.into()))
+    let last = view.stack_revisions(stack).next_back()?;
+    if last.outcome != RevisionOutcome::InProgress || last.policy.timeout.is_none() {
+        return None;
+    }
+    let mut record = StackRevision::clone(last);
+    record.policy.timeout = None;
+    Some(Change::Update(record.into()))
 }
 
-fn resumed(view: &View, service: &Service, now: Timestamp) -> Option<Vec<Change>> {
-    Some(updated(view, service, ServiceSpec::clone(&service.spec), now)).filter(|changes| !changes.is_empty())
+/// An update to the same spec continues a paused one. None if there is nothing to continue.
+fn resume_update(view: &View, service: &Service, now: Timestamp) -> Option<Vec<Change>> {
+    let changes = update_spec(view, service, ServiceSpec::clone(&service.spec), now);
+    if changes.is_empty() { None } else { Some(changes) }
 }
 
-fn each(
+/// Collects the changes for the selected services, and the names of those that `change` applies to. If it
+/// applies to none, the error says that there is no update in the `wanted_state`.
+fn change_each_service(
     view: &View,
     updates: Updates<'_>,
-    wanted: &str,
+    wanted_state: &str,
     change: impl Fn(&Service) -> Option<Vec<Change>>,
 ) -> Result<(Transaction, Vec<String>), ControlError> {
     let (what, services): (_, Vec<&Arc<Service>>) = match updates {
@@ -88,13 +97,17 @@ fn each(
             return Err(ControlError::NotFound(format!("nothing found in stack: {name}")));
         }
     };
-    let (mut names, changes): (Vec<String>, Vec<Vec<Change>>) = services
-        .into_iter()
-        .filter_map(|service| Some((service.spec.name.clone(), change(service)?)))
-        .unzip();
+    let mut names = Vec::new();
+    let mut changes = Vec::new();
+    for service in services {
+        if let Some(service_changes) = change(service) {
+            names.push(service.spec.name.clone());
+            changes.extend(service_changes);
+        }
+    }
     if names.is_empty() {
-        return Err(ControlError::Precondition(format!("{what} has no update {wanted}")));
+        return Err(ControlError::Precondition(format!("{what} has no update {wanted_state}")));
     }
     names.sort();
-    Ok((Transaction { changes: changes.concat() }, names))
+    Ok((Transaction { changes }, names))
 }

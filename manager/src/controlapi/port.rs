@@ -10,10 +10,12 @@ use super::route::{check_secrets, check_wildcards};
 /// its users.
 pub(super) fn check_ports(
     view: &View,
-    own: Option<ServiceId>,
+    service: Option<ServiceId>,
     spec: &ServiceSpec,
 ) -> Result<(), ControlError> {
-    skep_plan::taken_port(view, own, spec).map_or(Ok(()), |text| Err(ControlError::Precondition(text)))?;
+    if let Some(conflict) = skep_plan::taken_port(view, service, spec) {
+        return Err(ControlError::Precondition(conflict));
+    }
     if !spec.routes.is_empty()
         && let Some(cluster) = view.cluster()
     {

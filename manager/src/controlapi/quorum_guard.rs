@@ -8,7 +8,7 @@ use super::ControlError;
 /// Returns an error if, without this manager, the remaining reachable managers would not be a majority.
 pub(super) fn check(view: &View, leaving: NodeId) -> Result<(), ControlError> {
     let others: Vec<_> = managers(view).filter(|node| node.id != leaving).collect();
-    let ready = others.iter().filter(|node| not_ready(node).is_none()).count();
+    let ready = others.iter().filter(|node| why_not_ready(node).is_none()).count();
     if others.is_empty() {
         let text = "attempting to demote the last manager of the swarm".to_owned();
         return Err(ControlError::Harmful(text));
@@ -16,15 +16,15 @@ pub(super) fn check(view: &View, leaving: NodeId) -> Result<(), ControlError> {
     if ready * 2 > others.len() {
         return Ok(());
     }
-    let missing: Vec<String> = others.iter().filter_map(|node| not_ready(node)).collect();
+    let missing: Vec<String> = others.iter().filter_map(|node| why_not_ready(node)).collect();
     Err(ControlError::Harmful(format!(
         "can't remove member from the raft: this would result in a loss of quorum: {}",
-        of_missing(others.len(), &missing)
+        describe_missing(others.len(), &missing)
     )))
 }
 
 /// Says which of the managers that would be left are not ready.
-fn of_missing(left: usize, missing: &[String]) -> String {
+fn describe_missing(left: usize, missing: &[String]) -> String {
     let names = missing.join(", ");
     match (left, missing.len()) {
         (1, _) => {
@@ -58,12 +58,12 @@ pub(super) fn warning(view: &View, leaving: NodeId) -> Option<String> {
             "{head} Removing the last manager erases all current state of the swarm. Use `--force` to ignore this message."
         ));
     }
-    let ready = all.iter().filter(|node| node.id != leaving && not_ready(node).is_none()).count();
-    Some(format!("{head} {} Use `--force` to suppress this message.", of_leaving(ready, all.len() - 1)))
+    let ready = all.iter().filter(|node| node.id != leaving && why_not_ready(node).is_none()).count();
+    Some(format!("{head} {} Use `--force` to suppress this message.", describe_leaving(ready, all.len() - 1)))
 }
 
 /// Says what happens to the other managers, of which `ready` are ready, when this one leaves.
-fn of_leaving(ready: usize, others: usize) -> String {
+fn describe_leaving(ready: usize, others: usize) -> String {
     if ready * 2 > others {
         let remaining = match others {
             1 => "remaining manager keeps".to_owned(),
@@ -82,7 +82,7 @@ fn managers(view: &View) -> impl Iterator<Item = &std::sync::Arc<Node>> {
     view.managers().filter(|node| node.spec.role == NodeRole::Manager)
 }
 
-fn not_ready(node: &Node) -> Option<String> {
+fn why_not_ready(node: &Node) -> Option<String> {
     let name = &node.description.hostname;
     match node.status.state {
         NodeState::Ready => node.status.raft_unreachable.then(|| format!("{name} is unreachable")),
@@ -96,18 +96,19 @@ mod tests {
 
     #[test]
     fn one_manager_is_not_several() {
-        assert!(of_leaving(1, 2).starts_with("Leaving the swarm leaves 1 manager out of 2, "));
-        assert!(of_leaving(0, 2).starts_with("Leaving the swarm leaves 0 managers out of 2, "));
-        assert!(of_leaving(1, 1).ends_with("so that the remaining manager keeps working."));
-        assert!(of_leaving(2, 2).ends_with("so that the remaining managers (2) keep working."));
+        assert!(describe_leaving(1, 2).starts_with("Leaving the swarm leaves 1 manager out of 2, "));
+        assert!(describe_leaving(0, 2).starts_with("Leaving the swarm leaves 0 managers out of 2, "));
+        assert!(describe_leaving(1, 1).ends_with("so that the remaining manager keeps working."));
+        assert!(describe_leaving(2, 2).ends_with("so that the remaining managers (2) keep working."));
         let down = |names: &[&str]| names.iter().map(|name| format!("{name} is down")).collect::<Vec<_>>();
         assert!(
-            of_missing(1, &down(&["a"]))
+            describe_missing(1, &down(&["a"]))
                 .starts_with("the manager that would be left is not ready (a is down).")
         );
         assert!(
-            of_missing(2, &down(&["a"])).starts_with("of the 2 managers that would be left, 1 is not ready")
+            describe_missing(2, &down(&["a"]))
+                .starts_with("of the 2 managers that would be left, 1 is not ready")
         );
-        assert!(of_missing(3, &down(&["a", "b"])).ends_with("Bring them back or remove them first"));
+        assert!(describe_missing(3, &down(&["a", "b"])).ends_with("Bring them back or remove them first"));
     }
 }

@@ -16,9 +16,9 @@ impl ControlApi {
         self.writer
             .change(|view| {
                 let service = view.find_service(reference)?;
-                check(service, dry_run)?;
+                check_can_rebalance(service, dry_run)?;
                 let moves = moves(view, service, now);
-                let rebalance = moves.iter().map(|each| each.task).collect();
+                let rebalance = moves.iter().map(|planned| planned.task).collect();
                 let listed = Service { rebalance, ..Service::clone(service) };
                 let changes =
                     if dry_run || moves.is_empty() { vec![] } else { vec![Change::Update(listed.into())] };
@@ -28,7 +28,7 @@ impl ControlApi {
     }
 }
 
-fn check(service: &Service, dry_run: bool) -> Result<(), ControlError> {
+fn check_can_rebalance(service: &Service, dry_run: bool) -> Result<(), ControlError> {
     let name = &service.spec.name;
     if !matches!(service.spec.mode, ServiceMode::Replicated { .. }) {
         let text = format!(

@@ -48,7 +48,7 @@ pub(super) fn with_root(
     // Records of older versions have no issuer.
     cluster.root_ca.issuer = issuer_of(&cluster.root_ca.certificate_pem).map_err(refused)?;
     if root.issuer.public_key == cluster.root_ca.issuer.public_key {
-        return called_off(cluster, &root);
+        return cancel_rotation(cluster, &root);
     }
     let running = cluster.root_rotation.as_ref().map(|rotation| &rotation.root_ca.certificate_pem);
     if running != Some(&root.certificate_pem) {
@@ -58,7 +58,8 @@ pub(super) fn with_root(
     Ok(cluster)
 }
 
-fn called_off(cluster: Cluster, root: &RootCa) -> Result<Cluster, ControlError> {
+/// Handles a request for a root with the current root's key. That is only valid to cancel a rotation.
+fn cancel_rotation(cluster: Cluster, root: &RootCa) -> Result<Cluster, ControlError> {
     let same = root.certificate_pem.trim() == cluster.root_ca.certificate_pem.trim();
     let reason = match (&cluster.root_rotation, same) {
         (Some(_), true) => return Ok(Cluster { root_rotation: None, ..cluster }),

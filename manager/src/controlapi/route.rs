@@ -25,13 +25,14 @@ impl ControlApi {
     pub async fn pause_routes(&self, reference: &str, pause: bool) -> Result<Vec<String>, ControlError> {
         self.writer
             .change(|view| {
-                let routes = find(view, reference)?;
+                let routes = find_routes(view, reference)?;
                 // While a route moves to another service, both have it.
                 let mut owners = BTreeMap::new();
                 for route in &routes {
-                    for (owner, _) in
-                        view.routes_of(&route.host).into_iter().filter(|it| it.1.path == route.path)
-                    {
+                    for (owner, served) in view.routes_of(&route.host) {
+                        if served.path != route.path {
+                            continue;
+                        }
                         let next = owners.entry(owner.id).or_insert_with(|| Service::clone(owner));
                         next.paused_routes.retain(|name| *name != route.name());
                         if pause {
@@ -54,15 +55,13 @@ impl ControlApi {
         self.writer
             .change(|view| {
                 let name = certified_name(view, &host);
-                let known = view
-                    .certificate(name)
-                    .zip(issuer_for(view, name))
-                    .filter(|_| view.needs_certificate(&host));
-                let (known, server) = known.ok_or_else(|| {
-                    ControlError::NotFound(format!(
-                        "the swarm orders no certificate for '{host}': see skep route ls"
-                    ))
-                })?;
+                let (known, server) = match (view.certificate(name), issuer_for(view, name)) {
+                    (Some(known), Some(server)) if view.needs_certificate(&host) => (known, server),
+                    _ => {
+                        let text = format!("the swarm orders no certificate for '{host}': see skep route ls");
+                        return Err(ControlError::NotFound(text));
+                    }
+                };
                 let is_trusted = Rank::of(known) > Rank::Staging && known.expires_at > self.env.now();
                 if is_trusted && Rank::of_issuer(&server) == Rank::Staging {
                     return Err(ControlError::Precondition(format!(
@@ -115,34 +114,40 @@ pub(super) fn reject_canary(service: &Service) -> Option<Transaction> {
 }
 
 fn end_trial(service: &Service, verdict: CanaryState, why: &str) -> Option<Transaction> {
-    let mut update =
-        service.update.as_deref().filter(|update| update.is_trial())?.with_canary(verdict, why.into());
+    let trial = service.update.as_deref().filter(|update| update.is_trial())?;
+    let mut update = trial.with_canary(verdict, why.into());
     update.held = false;
     let next = Service { update: Some(Box::new(update)), ..service.clone() };
     Some(Transaction { changes: vec![Change::Update(next.into())] })
 }
 
-fn find<'v>(view: &'v View, reference: &str) -> Result<Vec<&'v Route>, ControlError> {
+/// The route with this URL, or else all routes of the service with this name or id.
+fn find_routes<'v>(view: &'v View, reference: &str) -> Result<Vec<&'v Route>, ControlError> {
     let wanted = Route::at(reference).unwrap_or_default();
     let by_url = view.routes_of(&wanted.host).into_iter().find(|(_, route)| route.path == wanted.path);
-    let by_service = || view.find_service(reference).ok().map(|service| service.routes().collect());
-    let found = by_url.map(|(_, route)| vec![route]).or_else(by_service);
-    let unknown = || {
-        ControlError::NotFound(format!(
-            "no such route, or service with routes: {reference}; see skep route ls"
-        ))
-    };
-    found.filter(|routes| !routes.is_empty()).ok_or_else(unknown)
+    if let Some((_, route)) = by_url {
+        return Ok(vec![route]);
+    }
+    if let Ok(service) = view.find_service(reference)
+        && service.routes().next().is_some()
+    {
+        return Ok(service.routes().collect());
+    }
+    Err(ControlError::NotFound(format!(
+        "no such route, or service with routes: {reference}; see skep route ls"
+    )))
 }
 
 /// Checks that a swarm with these settings can get the certificates of a spec's routes.
 pub(super) fn check_wildcards(settings: &ClusterSpec, spec: &ServiceSpec) -> Result<(), ControlError> {
     let mut ordered = spec.routes.iter().filter(|route| !route.plain && route.certificate.is_none());
-    ordered.find(|route| !settings.can_certify(&route.host)).map_or(Ok(()), |Route { host, .. }| {
-Err(ControlError::Precondition(format!(
-"service {} needs a wildcard certificate for {host}, which takes DNS-01: name its domain in skep swarm update --acme-dns, give the route a 'certificate', or list the names", spec.name
-)))
-})
+    let Some(Route { host, .. }) = ordered.find(|route| !settings.can_certify(&route.host)) else {
+        return Ok(());
+    };
+    Err(ControlError::Precondition(format!(
+        "service {} needs a wildcard certificate for {host}, which takes DNS-01: name its domain in skep swarm update --acme-dns, give the route a 'certificate', or list the names",
+        spec.name
+    )))
 }
 
 /// Refuses new content for a route's certificate that is not valid now. No rollback would bring the old one back.
@@ -155,7 +160,7 @@ pub(super) fn refuse_invalid_certificates<'c>(
         if let Some(secret) = &route.certificate
             && let Some(content) = new_content(secret)
             && let Ok(leaf) = web::read(&content.0)
-            && let Some(reason) = invalid_because(&leaf, now)
+            && let Some(reason) = why_invalid(&leaf, now)
         {
             return Err(ControlError::Precondition(format!(
                 "secret {} cannot be the certificate of {}: {reason}",
@@ -167,7 +172,7 @@ pub(super) fn refuse_invalid_certificates<'c>(
     Ok(())
 }
 
-fn invalid_because(leaf: &web::Leaf, now: Timestamp) -> Option<&'static str> {
+fn why_invalid(leaf: &web::Leaf, now: Timestamp) -> Option<&'static str> {
     if leaf.expires_at <= now {
         Some("it has expired")
     } else if leaf.valid_from > now.plus(ISSUER_CLOCK_AHEAD_MAX) {
@@ -183,26 +188,31 @@ pub(super) fn check_secrets<'c>(
     content: impl Fn(&SecretReference) -> Option<&'c Content>,
 ) -> Result<(), ControlError> {
     for route in &spec.routes {
-        let check = |secret: &Option<SecretReference>,
-                     what: &str,
-                     check: &dyn Fn(&[u8]) -> Result<(), String>| {
-            let Some((secret, content)) = secret.as_ref().and_then(|secret| Some((secret, content(secret)?)))
-            else {
-                return Ok(());
-            };
-            let wrong =
-                |reason| format!("secret {} cannot be the {what} of {}: {reason}", secret.name, route.url());
-            check(&content.0).map_err(|reason| ControlError::Precondition(wrong(reason)))
+        let unfit = |secret: &SecretReference, what: &str, reason: String| {
+            let text = format!("secret {} cannot be the {what} of {}: {reason}", secret.name, route.url());
+            ControlError::Precondition(text)
         };
-        check(&route.basic_auth, "basic_auth", &|text| {
-            route_users(&String::from_utf8_lossy(text)).map(drop)
-        })?;
-        check(&route.certificate, "certificate", &|bundle| match web::read(bundle)?.names {
-            names if names.iter().any(|name| host_matches(name, &route.host)) => Ok(()),
-            names => Err(format!("its subjectAltName has other DNS names: [{}]", names.join(", "))),
-        })?;
+        if let Some(secret) = &route.basic_auth
+            && let Some(users) = content(secret)
+        {
+            route_users(&String::from_utf8_lossy(&users.0))
+                .map_err(|reason| unfit(secret, "basic_auth", reason))?;
+        }
+        if let Some(secret) = &route.certificate
+            && let Some(bundle) = content(secret)
+        {
+            check_certifies(bundle, &route.host).map_err(|reason| unfit(secret, "certificate", reason))?;
+        }
     }
     Ok(())
+}
+
+fn check_certifies(bundle: &Content, host: &str) -> Result<(), String> {
+    let names = web::read(&bundle.0)?.names;
+    if names.iter().any(|name| host_matches(name, host)) {
+        return Ok(());
+    }
+    Err(format!("its subjectAltName has other DNS names: [{}]", names.join(", ")))
 }
 
 #[cfg(test)]

@@ -42,16 +42,18 @@ impl ControlApi {
     ) -> Result<ServiceId, ControlError> {
         let ServiceRequest { spec, logins } = request.into();
         let mut spec = spec.normalized();
-        let nameless = spec.name.is_empty().then(|| self.env.random().id());
-        if let Some(random) = nameless {
+        let name_seed = spec.name.is_empty().then(|| self.env.random().id());
+        if let Some(random) = name_seed {
+            // Any name does for validation. A free one is chosen in the transaction.
             spec.name = free_name(random, |_| false);
         }
         validate_service(&spec)?;
-        let (id, now) = (ServiceId::new(self.env.random().id()), self.env.now());
+        let id = ServiceId::new(self.env.random().id());
+        let now = self.env.now();
         self.writer
             .change(|view| {
                 let mut spec = spec.clone();
-                if let Some(random) = nameless {
+                if let Some(random) = name_seed {
                     spec.name = free_name(random, |name| view.service_named(name).is_some());
                 }
                 if view.service_named(&spec.name).is_some() {
@@ -59,7 +61,7 @@ impl ControlApi {
                 }
                 let spec = resolve_names(view, spec)?;
                 check_ports(view, None, &spec)?;
-                Ok((Transaction { changes: created_with_login(view, id, spec, &logins, now) }, ()))
+                Ok((Transaction { changes: create_with_login(view, id, spec, &logins, now) }, ()))
             })
             .await?;
         Ok(id)
@@ -77,11 +79,12 @@ impl ControlApi {
         request: impl Into<ServiceRequest>,
     ) -> Result<(), ControlError> {
         let ServiceRequest { spec, logins } = request.into();
-        let (spec, now) = (spec.normalized(), self.env.now());
+        let spec = spec.normalized();
+        let now = self.env.now();
         validate_service(&spec)?;
         self.writer
             .change(|view| {
-                let service = read(view, reference, version)?;
+                let service = find_unchanged(view, reference, version)?;
                 if spec.name != service.spec.name {
                     return Err(ControlError::Unsupported("renaming services is not supported".into()));
                 }
@@ -91,6 +94,7 @@ impl ControlApi {
                     // Otherwise another spelling would replace all tasks.
                     spec.task.container.image.clone_from(&service.spec.task.container.image);
                 }
+                // A caller without the role `deploy` has read the spec with its sensitive values hidden.
                 let operator =
                     self.writer.call.as_ref().filter(|call| call.caller.rights.role < Role::Deploy);
                 if let Some(call) = operator {
@@ -101,8 +105,8 @@ impl ControlApi {
                 }
                 check_ports(view, Some(service.id), &spec)?;
                 let changes = match operator {
-                    Some(_) => updated(view, service, spec, now),
-                    None => updated_with_login(view, service, spec, &logins, now),
+                    Some(_) => update_spec(view, service, spec, now),
+                    None => update_spec_and_login(view, service, spec, &logins, now),
                 };
                 Ok((Transaction { changes }, ()))
             })
@@ -133,14 +137,17 @@ impl ControlApi {
             .change(|view| {
                 let service = view.find_service(reference)?;
                 let next = Transition::restart(view, service, now);
-                match service.failed_steps().filter(|steps| steps.holds_tasks && next.service().proven == 0) {
-                    None => Ok((Transaction { changes: next.changes() }, ())),
-                    Some(steps) => Err(ControlError::Precondition(format!(
+                if let Some(steps) = service.failed_steps()
+                    && steps.holds_tasks
+                    && next.service().proven == 0
+                {
+                    return Err(ControlError::Precondition(format!(
                         "service {} cannot be restarted, because its {}. Deploy it again to retry that",
                         service.spec.name,
                         steps.summary()
-                    ))),
+                    )));
                 }
+                Ok((Transaction { changes: next.changes() }, ()))
             })
             .await
     }
@@ -160,9 +167,10 @@ impl ControlApi {
         let now = self.env.now();
         self.writer
             .change(|view| {
-                let service = read(view, reference, version)?;
-                if let Some(call) =
-                    self.writer.call.as_ref().filter(|call| call.caller.rights.role < Role::Deploy)
+                let service = find_unchanged(view, reference, version)?;
+                // The only rollback that needs no right to deploy is the rejection of a canary.
+                if let Some(call) = &self.writer.call
+                    && call.caller.rights.role < Role::Deploy
                 {
                     if let Some(rejected) = super::route::reject_canary(service) {
                         return Ok((rejected, Vec::new()));
@@ -225,7 +233,7 @@ impl ControlApi {
                 let spec = ServiceSpec { mode, ..ServiceSpec::clone(&service.spec) };
                 validate_service(&spec)?;
                 let changes =
-                    if spec == *service.spec { Vec::new() } else { updated(view, service, spec, now) };
+                    if spec == *service.spec { Vec::new() } else { update_spec(view, service, spec, now) };
                 Ok((Transaction { changes }, ()))
             })
             .await
@@ -239,7 +247,7 @@ impl ControlApi {
         self.writer
             .change(|view| {
                 let service = view.find_service(reference)?;
-                Ok((Transaction { changes: vec![removed(service)] }, service.id))
+                Ok((Transaction { changes: vec![removal(service)] }, service.id))
             })
             .await
     }
@@ -295,7 +303,8 @@ fn refuse_network_twice(view: &View, spec: &ServiceSpec) -> Result<(), ControlEr
     let Some(network) = networks.find(|id| !seen.insert(*id)).and_then(|id| view.network(id)) else {
         return Ok(());
     };
-    let (service, network) = (&spec.name, &network.spec.name);
+    let service = &spec.name;
+    let network = &network.spec.name;
     Err(ControlError::Precondition(format!(
         "service '{service}' names network '{network}' twice: name it once"
     )))
@@ -303,7 +312,11 @@ fn refuse_network_twice(view: &View, spec: &ServiceSpec) -> Result<(), ControlEr
 
 /// Finds the service and checks that no user has changed it since it was read. Changes by managers do not
 /// count.
-fn read<'a>(view: &'a View, reference: &str, version: Option<u64>) -> Result<&'a Arc<Service>, ControlError> {
+fn find_unchanged<'a>(
+    view: &'a View,
+    reference: &str,
+    version: Option<u64>,
+) -> Result<&'a Arc<Service>, ControlError> {
     let service = view.find_service(reference)?;
     match version {
         Some(version) if !service.meta.is_current(version) => Err(ControlError::OutOfSequence),
@@ -313,7 +326,8 @@ fn read<'a>(view: &'a View, reference: &str, version: Option<u64>) -> Result<&'a
 
 /// Checks that the mode of the service stays the same.
 pub(super) fn check_mode(service: &Service, spec: &ServiceSpec) -> Result<(), ControlError> {
-    let (before, after) = (service.spec.mode.word(), spec.mode.word());
+    let before = service.spec.mode.word();
+    let after = spec.mode.word();
     if before == after {
         return Ok(());
     }
@@ -339,7 +353,7 @@ fn scaled(mode: ServiceMode, replicas: u64) -> Result<ServiceMode, ControlError>
 }
 
 /// The changes that create a service and its first release.
-fn created_with_login(
+fn create_with_login(
     view: &View,
     id: ServiceId,
     spec: ServiceSpec,
@@ -354,17 +368,17 @@ fn created_with_login(
 
 /// The changes that give a service a new spec. None if the spec stays the same, unless there is a paused
 /// update, which then continues, or a failed `pre_start` step, which runs again.
-pub(super) fn updated(view: &View, service: &Service, spec: ServiceSpec, now: Timestamp) -> Vec<Change> {
+pub(super) fn update_spec(view: &View, service: &Service, spec: ServiceSpec, now: Timestamp) -> Vec<Change> {
     let paused = service.update.as_ref().is_some_and(|update| update.state.is_paused());
     if spec == *service.spec && !paused && service.failed_steps().is_none() {
-        return super::pause::held(service, false).into_iter().collect();
+        return super::pause::set_update_held(service, false).into_iter().collect();
     }
     Transition::to(view, service, spec, now).changes()
 }
 
-/// The same, but also stores registry logins. A new login alone does not restart tasks;
+/// Like [`update_spec`], but also stores registry logins. A new login alone does not restart tasks;
 /// it is used for the next pull.
-fn updated_with_login(
+fn update_spec_and_login(
     view: &View,
     service: &Service,
     spec: ServiceSpec,
@@ -373,16 +387,14 @@ fn updated_with_login(
 ) -> Vec<Change> {
     let registry_login = logins.stored_for_update(view, service, &spec);
     if registry_login == service.registry_login {
-        return updated(view, service, spec, now);
+        return update_spec(view, service, spec, now);
     }
     let service = Service { registry_login, ..service.clone() };
-    match updated(view, &service, spec, now) {
-        changes if changes.is_empty() => vec![Change::Update(service.into())],
-        changes => changes,
-    }
+    let changes = update_spec(view, &service, spec, now);
+    if changes.is_empty() { vec![Change::Update(service.into())] } else { changes }
 }
 
 /// The change that removes a service.
-pub(super) fn removed(service: &Service) -> Change {
+pub(super) fn removal(service: &Service) -> Change {
     Change::Remove { key: ObjectKey::Service(service.id), version: service.meta.version }
 }

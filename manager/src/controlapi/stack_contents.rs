@@ -8,7 +8,7 @@ use skep_model::{
 };
 use skep_store::{Scratch, View};
 
-use super::content::{named_contents, new_content, replaced};
+use super::content::{new_content, referenced_versions, replace_content};
 use super::content_kind::ContentKind;
 
 /// The result of a deployment for a stack's secrets or configs. All names are full names.
@@ -23,13 +23,13 @@ pub struct ContentsDeployed {
 }
 
 /// Creates a stack's secrets or configs, or updates their content. Of the services that use them, only those
-/// selected by `others` are updated here.
+/// selected by `should_update` are updated here.
 pub(super) fn deploy_contents<I: ContentKind>(
     scratch: &mut Scratch,
     ids: &[I],
     wanted: &[StackContent],
     now: Timestamp,
-    others: impl Fn(&Service) -> bool,
+    should_update: impl Fn(&Service) -> bool,
 ) -> ContentsDeployed {
     let mut done = ContentsDeployed::default();
     for (id, StackContent { spec, content }) in ids.iter().zip(wanted) {
@@ -46,24 +46,26 @@ pub(super) fn deploy_contents<I: ContentKind>(
             scratch.apply([Change::Update(I::object(next))]);
         } else {
             done.updated.push(spec.name.clone());
-            scratch.apply(replaced(&view, &next, content.clone(), now, &others));
+            scratch.apply(replace_content(&view, &next, content.clone(), now, &should_update));
         }
     }
     done
 }
 
-/// Removes those that the stack's files no longer name, unless a service needs them, possibly for a rollback.
+/// Removes the secrets or configs that the stack's files no longer name, unless a service needs them,
+/// possibly for a rollback. Returns their names.
 pub(super) fn prune_contents<I: ContentKind>(
     scratch: &mut Scratch,
     stack: &str,
     wanted: &[StackContent],
 ) -> Vec<String> {
     let view = scratch.view();
-    let named = named_contents(&view);
-    let (mut names, mut changes) = (Vec::new(), Vec::new());
+    let referenced = referenced_versions(&view);
+    let mut names = Vec::new();
+    let mut changes = Vec::new();
     for held in of_stack::<I>(&view, stack) {
         let kept = wanted.iter().any(|content| content.spec.name == held.spec.name);
-        if !kept && !is_named(held, &named) {
+        if !kept && !is_referenced(held, &referenced) {
             names.push(held.spec.name.clone());
             changes.push(removal(held));
         }
@@ -72,30 +74,44 @@ pub(super) fn prune_contents<I: ContentKind>(
     names
 }
 
-/// Those that go with a stack, with the changes that remove them. What its file calls external stays, and so does what a
-/// service outside it uses.
+/// The names of the secrets or configs that are removed with a stack, and the changes that remove them. Those
+/// that its file calls external stay, and so do those that a service outside the stack uses.
 pub(super) fn unused_contents<I: ContentKind>(view: &View, stack: &str) -> (Vec<String>, Vec<Change>) {
     if view.is_removed_stack(stack) {
         return Default::default();
     }
-    let external = view.stack_named(stack).map(|own| externals(view, &own.spec)).unwrap_or_default();
+    let external = view.stack_named(stack).map(|stored| externals(view, &stored.spec)).unwrap_or_default();
     let is_outside = |spec: &ServiceSpec| spec.labels.get(STACK_LABEL).map(String::as_str) != Some(stack);
-    let outside = view.references().filter(|it| it.is_needed() && is_outside(it.spec));
-    let named: BTreeSet<ContentKey> = outside.flat_map(|it| it.spec.contents()).collect();
+    let outside = view.references().filter(|reference| reference.is_needed() && is_outside(reference.spec));
+    let referenced: BTreeSet<ContentKey> = outside.flat_map(|reference| reference.spec.contents()).collect();
     of_stack::<I>(view, stack)
-        .filter(|held| !is_named(held, &named) && !external.contains(&held.id.key()))
+        .filter(|held| !is_referenced(held, &referenced) && !external.contains(&held.id.key()))
         .map(|held| (held.spec.name.clone(), removal(held)))
         .unzip()
 }
 
 /// The secrets and configs that the services of a file use, but that it does not create.
 fn externals(view: &View, file: &StackSpec) -> BTreeSet<ObjectKey> {
-    let lacks = |own: &[StackContent], name: &str| own.iter().all(|it| it.spec.name != name);
-    let containers = || file.services.iter().map(|service| &service.task.container);
-    let secrets = containers().flat_map(|it| &it.secrets).filter(|it| lacks(&file.secrets, &it.name));
-    let configs = containers().flat_map(|it| &it.configs).filter(|it| lacks(&file.configs, &it.name));
-    let secrets = secrets.filter_map(|it| Some(view.secret_named(&it.name)?.id.key()));
-    secrets.chain(configs.filter_map(|it| Some(view.config_named(&it.name)?.id.key()))).collect()
+    let declares =
+        |contents: &[StackContent], name: &str| contents.iter().any(|content| content.spec.name == name);
+    let mut keys = BTreeSet::new();
+    for service in &file.services {
+        for reference in &service.task.container.secrets {
+            if !declares(&file.secrets, &reference.name)
+                && let Some(secret) = view.secret_named(&reference.name)
+            {
+                keys.insert(secret.id.key());
+            }
+        }
+        for reference in &service.task.container.configs {
+            if !declares(&file.configs, &reference.name)
+                && let Some(config) = view.config_named(&reference.name)
+            {
+                keys.insert(config.id.key());
+            }
+        }
+    }
+    keys
 }
 
 /// The stack's spec as it is recorded. Contents are left out, because they are stored only in the secrets and
@@ -109,13 +125,13 @@ pub(super) fn without_data(spec: &StackSpec) -> StackSpec {
 }
 
 fn of_stack<'a, I: ContentKind>(view: &'a View, stack: &str) -> impl Iterator<Item = &'a ContentObject<I>> {
-    let own =
+    let is_in_stack =
         move |held: &&ContentObject<I>| held.spec.labels.get(STACK_LABEL).map(String::as_str) == Some(stack);
-    I::all(view).map(|held| &**held).filter(own)
+    I::all(view).map(|held| &**held).filter(is_in_stack)
 }
 
-fn is_named<I: ContentKind>(held: &ContentObject<I>, named: &BTreeSet<ContentKey>) -> bool {
-    held.versions.iter().any(|version| named.contains(&held.id.version(version.number)))
+fn is_referenced<I: ContentKind>(held: &ContentObject<I>, referenced: &BTreeSet<ContentKey>) -> bool {
+    held.versions.iter().any(|version| referenced.contains(&held.id.version(version.number)))
 }
 
 fn removal<I: ContentKind>(held: &ContentObject<I>) -> Change {

@@ -87,7 +87,7 @@ async fn pruning_removes_what_no_file_names() {
     next.services[0].task.container.image = "web:3".into();
     let view = api.view();
     let id: SecretId = view.secret_named("app_key").unwrap().id;
-    let named = named_contents(&view);
+    let named = referenced_versions(&view);
     let gone = api.deploy_stack(next, true).await.unwrap().secrets.removed;
     assert_eq!(gone.is_empty(), named.contains(&id.version(1)));
 }

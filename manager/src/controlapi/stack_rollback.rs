@@ -28,9 +28,10 @@ pub struct RevisionRequest {
 pub struct StackRolledBack {
     /// The new revision; the current one if nothing had to change.
     pub revision: u64,
+    /// The earlier revision that the stack returns to.
     pub restores: u64,
     pub warnings: Vec<String>,
-    /// The state that it was decided on, and that afterwards.
+    /// The state before the rollback, and the state after it.
     pub views: (View, View),
 }
 
@@ -40,12 +41,14 @@ impl RevisionRequest {
             let reason = format!("a message has at most {} bytes", limits::REVISION_MESSAGE_BYTES_MAX);
             return Err(Invalid::new("message", reason).into());
         }
-        match self.if_revision.map(|planned| (planned, current_revision(view, stack))) {
-            Some((planned, now)) if planned != now => Err(ControlError::Precondition(format!(
-                "stack {stack} has changed since the plan: it is at revision {now}, not {planned}. Nothing was changed; plan again"
-            ))),
-            _ => Ok(()),
+        let Some(planned) = self.if_revision else { return Ok(()) };
+        let current = current_revision(view, stack);
+        if planned != current {
+            return Err(ControlError::Precondition(format!(
+                "stack {stack} has changed since the plan: it is at revision {current}, not {planned}. Nothing was changed; plan again"
+            )));
         }
+        Ok(())
     }
 }
 
@@ -61,7 +64,7 @@ impl ControlApi {
         request: &RevisionRequest,
     ) -> Result<StackRolledBack, ControlError> {
         let now = self.env.now();
-        self.writer.change(|view| decide(view, name, revision, request, now)).await
+        self.writer.change(|view| decide_rollback(view, name, revision, request, now)).await
     }
 
     /// What [`Self::rollback_stack`] would do to this view. Nothing is changed.
@@ -75,14 +78,15 @@ impl ControlApi {
         revision: Option<u64>,
         options: RollbackOptions,
     ) -> Result<StackRolledBack, ControlError> {
-        let (transaction, done) = decide(
+        let (transaction, done) = decide_rollback(
             view,
             name,
             revision,
             &RevisionRequest { options, ..RevisionRequest::default() },
             self.env.now(),
         )?;
-        self.writer.check_plan(view, &transaction).map(|()| done)
+        self.writer.check_plan(view, &transaction)?;
+        Ok(done)
     }
 }
 
@@ -98,19 +102,17 @@ pub fn find_revision<'v>(
     view.stack_revision(name, revision).ok_or_else(|| {
         let kept: Vec<String> =
             view.stack_revisions(name).map(|record| record.revision.to_string()).collect();
-        ControlError::NotFound(match (view.has_stack(name), kept.is_empty()) {
-            (false, _) => format!("nothing found in stack: {name}"),
-            (true, true) => {
-                format!("stack {name} has no history yet: it begins when all managers run this version")
-            }
-            (true, false) => {
-                format!("stack {name} has no revision {revision}; its history has: {}", kept.join(", "))
-            }
+        ControlError::NotFound(if !view.has_stack(name) {
+            format!("nothing found in stack: {name}")
+        } else if kept.is_empty() {
+            format!("stack {name} has no history yet: it begins when all managers run this version")
+        } else {
+            format!("stack {name} has no revision {revision}; its history has: {}", kept.join(", "))
         })
     })
 }
 
-fn decide(
+fn decide_rollback(
     view: &View,
     name: &str,
     revision: Option<u64>,
@@ -147,6 +149,7 @@ fn decide(
     Ok((Transaction { changes }, done))
 }
 
+/// The revision that a rollback returns to if the user names none.
 fn default_revision(
     view: &View,
     name: &str,
@@ -163,7 +166,7 @@ fn default_revision(
         // If only a rotation is left to undo, the refusal then names the flag for that.
         target = default_target(&view, name, RollbackOptions { restore_secrets: true, ..options });
     }
-    target.map(|it| it.revision).ok_or_else(|| {
+    target.map(|record| record.revision).ok_or_else(|| {
         ControlError::Precondition(format!(
             "stack {name} has no earlier revision that worked, apart from those that a rollback has left: choose one \
              by its number from skep stack history {name}"

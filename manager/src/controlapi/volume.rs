@@ -51,9 +51,10 @@ impl ControlApi {
     ) -> Result<(), ControlError> {
         let corrected = |known: &Arc<VolumeGroup>| {
             let mut group = VolumeGroup::clone(known);
-            let is_it =
-                |own: &&mut GroupVolume| own.backup.target == target && own.repository() == repository;
-            correct(&mut group.volumes.iter_mut().find(is_it)?.backup);
+            let is_in_repository = |volume: &&mut GroupVolume| {
+                volume.backup.target == target && volume.repository() == repository
+            };
+            correct(&mut group.volumes.iter_mut().find(is_in_repository)?.backup);
             Some(Change::Update(group.into()))
         };
         self.writer
@@ -74,16 +75,17 @@ pub fn find_volume(
     slot: Option<u32>,
     on: Option<NodeId>,
 ) -> Result<Option<NodeId>, ControlError> {
-    let found = places(view, name, slot, on);
+    let found = nodes_with_volume(view, name, slot, on);
     if found.len() <= 1 {
         return Ok(found.first().copied());
     }
     let hosts: Vec<&str> =
         found.iter().filter_map(|id| Some(&view.node(*id)?.description.hostname[..])).collect();
     let slots: BTreeSet<u32> = view.volumes_named(name, None).map(|record| record.slot).collect();
-    let advice = match slots.len() > 1 && slot.is_none() {
-        true => "choose the replica with --slot",
-        false => "choose the node with --from",
+    let advice = if slots.len() > 1 && slot.is_none() {
+        "choose the replica with --slot"
+    } else {
+        "choose the node with --from"
     };
     Err(ControlError::Ambiguous(format!(
         "several nodes have a volume {name} ({}): {advice}",
@@ -91,8 +93,9 @@ pub fn find_volume(
     )))
 }
 
-/// Volumes that services use come before those that they have used, and those before all others.
-fn places(view: &View, name: &str, slot: Option<u32>, on: Option<NodeId>) -> BTreeSet<NodeId> {
+/// The nodes on which a service uses a volume of this name. If there are none, those on which a service has
+/// used one; failing that, those that report one.
+fn nodes_with_volume(view: &View, name: &str, slot: Option<u32>, on: Option<NodeId>) -> BTreeSet<NodeId> {
     let records =
         || view.volumes_named(name, on).filter(|record| slot.is_none_or(|slot| record.slot == slot));
     let used = records().filter(|record| skep_plan::user_of(view, record).is_some());
