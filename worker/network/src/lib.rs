@@ -10,7 +10,7 @@
 //!        └─ services/    endpoint table -> map elements  no I/O
 //!   ├─ firewall/  our rules in the host's other firewalls
 //!   ├─ watch/     hears of other programs' changes
-//!   ├─ seal/      WireGuard for encrypted networks
+//!   ├─ wireguard/ WireGuard for encrypted networks
 //!   ├─ check/     checks of the host for `skep doctor`
 //!   ├─ probe/     measures the paths between this node and the others
 //!   └─ dns/       one listener per container, one directory of names for all
@@ -43,10 +43,10 @@ mod pace;
 mod probe;
 mod reserve;
 mod sandbox;
-mod seal;
 mod store;
 mod sysctl;
 mod watch;
+mod wireguard;
 
 #[cfg(test)]
 mod audit_test;
@@ -115,5 +115,5 @@ pub use namespace::{in_namespace, namespace_of, new_namespace};
 pub use network::{Network, Options};
 pub use reserve::{PortHold, PortInUse, reserve};
 pub use sandbox::{Address, Attached, Sandbox, mac_of};
-pub use seal::{SealedPeer, TunnelReport, WIREGUARD_ARGUMENT, WireGuardOptions, run_wireguard};
 pub use store::{DescriptorStore, MemoryStore};
+pub use wireguard::{SealedPeer, TunnelReport, WIREGUARD_ARGUMENT, WireGuardOptions, run_wireguard};

@@ -21,8 +21,8 @@ use crate::host::{ContainerLink, Host, HostThread, REMEMBERED, container_side, l
 use crate::namespace::in_namespace;
 use crate::namespace_setup::NamespaceSetup;
 use crate::probe::Prober;
-use crate::seal::Seal;
 use crate::watch::Watcher;
+use crate::wireguard::Seal;
 use crate::{
     Address, Applied, Attached, DescriptorStore, Deviation, NetworkError, Observed, Result, Sandbox,
     TunnelReport, UnreachableTasks, WireGuardOptions,

@@ -29,8 +29,8 @@ use crate::firewall::{Exceptions, FirewallMode};
 use crate::netlink::NetlinkSocket;
 use crate::nft::{Batch, table_there};
 use crate::pace::AuditSchedule;
-use crate::seal::Seal;
 use crate::sysctl::{Sysctls, has_ipv6};
+use crate::wireguard::Seal;
 use crate::{NetworkError, PortInUse, Result};
 
 /// Delay between another program's change and the audit. It often makes several in a row.

@@ -8,7 +8,7 @@ use super::tunnel::{Kind, Number, Tunnel, TunnelEnd, TunnelPlan};
 use crate::Result;
 use crate::family::Family;
 use crate::netlink::NetlinkSocket;
-use crate::seal::Seal;
+use crate::wireguard::Seal;
 
 /// Both links to other nodes, with their kernel entries and the encryption of the sealed link.
 #[derive(Debug)]

@@ -7,8 +7,8 @@ use crate::host::links::{
     CREATE, EXCLUSIVE, UP, delete, hidden_address, link_header, loopback_route, set_link, without_own_ipv6,
 };
 use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm, text};
-use crate::seal::{Tap, Underlay};
 use crate::sysctl::source_check_of_tunnel;
+use crate::wireguard::{Tap, Underlay};
 use crate::{NetworkError, Result};
 
 /// The VXLAN network identifier of all our tunnels ("skp"); 24 bits.

@@ -6,7 +6,7 @@
 pub(crate) enum Kind {
     /// VXLAN, for networks that are not encrypted.
     Unencrypted,
-    /// WireGuard (see `seal/`), for encrypted networks.
+    /// WireGuard (see `wireguard/`), for encrypted networks.
     Encrypted,
 }
 

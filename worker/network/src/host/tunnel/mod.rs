@@ -17,7 +17,7 @@
 //! A packet to a task on another node takes the route for the task's address. This leads to the node's
 //! address inside the tunnel, the neighbour entry to the node's hardware address, and the forwarding entry to
 //! the node's own address. Nothing is learned from packets and no requests are sent. For the link of
-//! encrypted networks, see `seal/`.
+//! encrypted networks, see `wireguard/`.
 //! Replies to clients that are not containers are sent back by a mark; see `ruleset/`.
 
 mod device;

@@ -12,7 +12,7 @@ use super::{Device, Kind, Number, OuterAddress, TunnelEnd, TunnelEntry};
 use crate::family::Family;
 use crate::host::address_pairs::AddressPairs;
 use crate::host::owners::Owners;
-use crate::seal::{INNER_PORT, SealPeer, SealPlan};
+use crate::wireguard::{INNER_PORT, SealPeer, SealPlan};
 
 /// Bytes that VXLAN and WireGuard add to a packet: headers of IP (20) and UDP (8), and 22 of VXLAN and
 /// Ethernet or 32 of WireGuard.

@@ -11,7 +11,7 @@ use crate::Result;
 use crate::family::Family;
 use crate::host::links;
 use crate::netlink::NetlinkSocket;
-use crate::seal::Underlay;
+use crate::wireguard::Underlay;
 
 /// Errors for entries that no longer exist: routes; neighbours and rules; entries whose link is gone.
 const GONE: [Errno; 3] = [Errno::ESRCH, Errno::ENOENT, Errno::ENODEV];

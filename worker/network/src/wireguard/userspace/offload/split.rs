@@ -3,10 +3,10 @@
 use super::checksum;
 use super::header::{HEADER, Header};
 use super::packet::{CWR, FIN, FLAGS, PSH, SEQUENCE, TCP_CHECKSUM, put, sequence, set_length, tcp_header};
-use crate::seal::userspace::encrypt::ETHERNET;
+use crate::wireguard::userspace::encrypt::ETHERNET;
 
 /// Copies each frame to `space`, after `room` bytes, and passes both to `take`. None if `read` is malformed.
-pub(in crate::seal::userspace) fn split(
+pub(in crate::wireguard::userspace) fn split(
     read: &[u8],
     (space, room): (&mut [u8], usize),
     mut take: impl FnMut(&mut [u8]) -> Option<()>,

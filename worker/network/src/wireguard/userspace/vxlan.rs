@@ -2,7 +2,7 @@
 
 use super::offload::checksum;
 use crate::host::tunnel::{Number, VNI};
-use crate::seal::INNER_PORT;
+use crate::wireguard::INNER_PORT;
 
 const IP: usize = 20;
 const UDP: usize = 8;

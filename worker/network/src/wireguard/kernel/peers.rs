@@ -11,9 +11,9 @@ use super::Underlay;
 use super::wireguard::{PeerChange, WireGuard};
 use crate::host::tunnel::Number;
 use crate::netlink::NetlinkSocket;
-use crate::seal::keys::now;
-use crate::seal::own_key::OwnKey;
-use crate::seal::{SealPeer, SealPlan};
+use crate::wireguard::keys::now;
+use crate::wireguard::own_key::OwnKey;
+use crate::wireguard::{SealPeer, SealPlan};
 use crate::{DescriptorStore, NetworkError, Result, SealedPeer, TunnelReport};
 
 /// Two nodes hear of each other at the same time. If their handshakes cross, both fail, and the kernel would wait five
@@ -24,8 +24,8 @@ const SESSION_SECONDS: u64 = 180;
 
 /// The kernel's WireGuard. Dropping this leaves it working.
 #[derive(Debug)]
-pub(in crate::seal) struct Kernel {
-    pub(in crate::seal) underlay: Underlay,
+pub(in crate::wireguard) struct Kernel {
+    pub(in crate::wireguard) underlay: Underlay,
     store: Arc<dyn DescriptorStore>,
     wireguard: WireGuard,
     number: Option<Number>,
@@ -35,7 +35,7 @@ pub(in crate::seal) struct Kernel {
 
 impl Kernel {
     /// Takes over that of a previous daemon, or sets it up. None if the kernel has no WireGuard.
-    pub(in crate::seal) fn open(
+    pub(in crate::wireguard) fn open(
         store: &Arc<dyn DescriptorStore>,
         host: &mut NetlinkSocket,
     ) -> Result<Option<Self>> {
@@ -45,12 +45,12 @@ impl Kernel {
     }
 
     /// Removes what this or a previous daemon has set up, if anything.
-    pub(in crate::seal) fn remove(store: &dyn DescriptorStore) -> Result<()> {
+    pub(in crate::wireguard) fn remove(store: &dyn DescriptorStore) -> Result<()> {
         Underlay::remove(store)
     }
 
     /// Changes only what differs, so that sessions go on.
-    pub(in crate::seal) fn follow(&mut self, plan: &SealPlan, key: &OwnKey) -> Result<()> {
+    pub(in crate::wireguard) fn follow(&mut self, plan: &SealPlan, key: &OwnKey) -> Result<()> {
         let mut known = self.wireguard.read(&mut self.underlay.generic)?;
         let new_key = (known.key != Some(key.public)).then_some(key);
         if new_key.is_some() {
@@ -87,12 +87,12 @@ impl Kernel {
     }
 
     /// When [`Self::tend`] has something to do.
-    pub(in crate::seal) fn due(&self) -> Option<Instant> {
+    pub(in crate::wireguard) fn due(&self) -> Option<Instant> {
         self.second_try.as_ref().map(|(time, _)| *time)
     }
 
     /// Begins again with the new peers that have no session.
-    pub(in crate::seal) fn tend(&mut self, plan: &SealPlan) -> Result<()> {
+    pub(in crate::wireguard) fn tend(&mut self, plan: &SealPlan) -> Result<()> {
         // The keeper may have been replaced.
         self.underlay.hold(&*self.store);
         let Some((_, numbers)) = self.second_try.take_if(|(time, _)| *time <= Instant::now()) else {
@@ -111,7 +111,7 @@ impl Kernel {
     }
 
     /// `present` is this node's newest key.
-    pub(in crate::seal) fn report(
+    pub(in crate::wireguard) fn report(
         &mut self,
         plan: &SealPlan,
         present: skep_model::TunnelKey,

@@ -7,14 +7,14 @@ use super::header::{HEADER, Header};
 use super::packet::{
     ACK, FLAGS, IPV6_HEADER, PSH, SEQUENCE, TCP, TCP_CHECKSUM, put, sequence, set_length, tcp_header,
 };
-use crate::seal::userspace::encrypt::ETHERNET;
+use crate::wireguard::userspace::encrypt::ETHERNET;
 
 /// Where the packet begins in what is written to the link.
 const PACKET: usize = HEADER + ETHERNET;
 
 /// The frame that waits for further segments.
 #[derive(Debug, Default)]
-pub(in crate::seal::userspace) struct Merger {
+pub(in crate::wireguard::userspace) struct Merger {
     /// Empty if none waits.
     bytes: Vec<u8>,
     /// That of its first packet, if others may be joined to that.
@@ -32,7 +32,7 @@ struct Segment {
 
 impl Merger {
     /// Adds a packet. If it does not continue the waiting frame, that goes to `write` first.
-    pub(in crate::seal::userspace) fn push(
+    pub(in crate::wireguard::userspace) fn push(
         &mut self,
         ethernet: &[u8; ETHERNET],
         packet: &[u8],
@@ -52,7 +52,7 @@ impl Merger {
     }
 
     /// Passes the waiting frame to `write`, if there is one.
-    pub(in crate::seal::userspace) fn flush(&mut self, write: impl FnOnce(&[u8])) {
+    pub(in crate::wireguard::userspace) fn flush(&mut self, write: impl FnOnce(&[u8])) {
         let joined =
             self.first.take().filter(|first| self.bytes.len() > PACKET + first.headers + first.payload);
         if !self.bytes.is_empty() && joined.is_none_or(|first| self.finish(first).is_some()) {

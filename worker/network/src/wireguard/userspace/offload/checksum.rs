@@ -1,7 +1,7 @@
 //! The Internet checksum (RFC 1071).
 
 /// The checksum of these bytes and of a further number, such as the rest of a pseudo-header.
-pub(in crate::seal::userspace) fn checksum(bytes: &[u8], further: u32) -> u16 {
+pub(in crate::wireguard::userspace) fn checksum(bytes: &[u8], further: u32) -> u16 {
     // The sum is the same in either byte order, apart from its own.
     let (words, rest) = bytes.as_chunks::<8>();
     let mut last = [0; 8];

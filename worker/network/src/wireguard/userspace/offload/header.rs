@@ -1,7 +1,7 @@
 //! `struct virtio_net_hdr` of linux/virtio_net.h, which precedes each frame on the link.
 
 /// Its length.
-pub(in crate::seal::userspace) const HEADER: usize = 10;
+pub(in crate::wireguard::userspace) const HEADER: usize = 10;
 const NEEDS_CHECKSUM: u8 = 1;
 const SEGMENTS_IPV4: u8 = 1;
 const SEGMENTS_IPV6: u8 = 4;

@@ -9,8 +9,8 @@ use super::underlay::LINK;
 use crate::Result;
 use crate::host::tunnel::Number;
 use crate::netlink::{Message, NetlinkSocket, attributes, first_attribute};
-use crate::seal::KEEPALIVE_SECONDS;
-use crate::seal::own_key::OwnKey;
+use crate::wireguard::KEEPALIVE_SECONDS;
+use crate::wireguard::own_key::OwnKey;
 
 // `GENL_ID_CTRL`, `CTRL_CMD_GETFAMILY` and `CTRL_ATTR_FAMILY_*` of linux/genetlink.h.
 const CONTROLLER: u16 = 0x10;

@@ -16,8 +16,8 @@ use super::messages::{CALL_TIME, Identity, Order, Peer, Reply, Settings};
 use super::process::{start_process, start_thread};
 use super::tap::Tap;
 use crate::host::tunnel::{Kind, Number};
-use crate::seal::own_key::OwnKey;
-use crate::seal::{SealPeer, SealPlan, WireGuardOptions};
+use crate::wireguard::own_key::OwnKey;
+use crate::wireguard::{SealPeer, SealPlan, WireGuardOptions};
 use crate::{NetworkError, Result, TunnelReport};
 
 /// Size of the receive buffer in bytes: what arrives in some 30 ms at a gigabit per second.
@@ -25,7 +25,7 @@ const RECEIVE_BYTES: usize = 4 << 20;
 
 /// The process of a host's directory, whether or not one runs. Dropping this leaves it running.
 #[derive(Debug)]
-pub(in crate::seal) struct Process {
+pub(in crate::wireguard) struct Process {
     path: PathBuf,
     directory: File,
     options: WireGuardOptions,
@@ -34,7 +34,7 @@ pub(in crate::seal) struct Process {
 }
 
 impl Process {
-    pub(in crate::seal) fn new(path: &Path, options: WireGuardOptions) -> Result<Self> {
+    pub(in crate::wireguard) fn new(path: &Path, options: WireGuardOptions) -> Result<Self> {
         let failure =
             |source| NetworkError::File { action: "open", path: path.display().to_string(), source };
         Ok(Self { path: path.to_owned(), directory: File::open(path).map_err(failure)?, options, told: None })
@@ -45,7 +45,7 @@ impl Process {
     ///
     /// # Errors
     /// When the link or the port cannot be opened, or the process does not start.
-    pub(in crate::seal) fn follow<'a>(
+    pub(in crate::wireguard) fn follow<'a>(
         &mut self,
         plan: &SealPlan,
         link: u32,
@@ -78,16 +78,16 @@ impl Process {
     }
 
     /// Whether the process answers.
-    pub(in crate::seal) fn works(&self) -> bool {
+    pub(in crate::wireguard) fn works(&self) -> bool {
         self.call(&Order::Describe).is_ok()
     }
 
     /// Ends sessions with outdated keys. Returns whether all nodes have one with our newest key.
-    pub(in crate::seal) fn trim(&self) -> bool {
+    pub(in crate::wireguard) fn trim(&self) -> bool {
         matches!(self.call(&Order::Trim), Ok(Reply::Trimmed(true)))
     }
 
-    pub(in crate::seal) fn report(&self) -> TunnelReport {
+    pub(in crate::wireguard) fn report(&self) -> TunnelReport {
         match self.call(&Order::Report) {
             Ok(Reply::Report(report)) => report,
             _ => TunnelReport::default(),
@@ -95,7 +95,7 @@ impl Process {
     }
 
     /// Ends the process, if one runs.
-    pub(in crate::seal) fn stop(&mut self) {
+    pub(in crate::wireguard) fn stop(&mut self) {
         self.told = None;
         let _ = self.call(&Order::Stop);
         let _ = fs::remove_file(self.socket());

@@ -3,7 +3,7 @@
 use super::header::{HEADER, Header};
 use super::packet::{ACK, FIN, FLAGS, PSH, SEQUENCE, TCP, TCP_CHECKSUM, put, set_length};
 use super::{Merger, checksum, split};
-use crate::seal::userspace::encrypt::ETHERNET;
+use crate::wireguard::userspace::encrypt::ETHERNET;
 
 /// What the kernel would send: TCP with this much payload, in segments of 1,000 bytes.
 fn large(is_ipv6: bool, payload: usize, flags: u8) -> Vec<u8> {

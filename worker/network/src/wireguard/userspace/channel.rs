@@ -9,8 +9,8 @@ use boringtun::x25519::PublicKey;
 use parking_lot::{Mutex, MutexGuard};
 use skep_model::TunnelKey;
 
-use crate::seal::KEEPALIVE_SECONDS;
-use crate::seal::own_key::OwnKey;
+use crate::wireguard::KEEPALIVE_SECONDS;
+use crate::wireguard::own_key::OwnKey;
 
 /// Delay before an unanswered handshake is repeated (WireGuard's REKEY_TIMEOUT).
 const RETRY: Duration = Duration::from_secs(5);

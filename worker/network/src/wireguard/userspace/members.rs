@@ -13,7 +13,7 @@ use super::channel::Channel;
 use super::member::Member;
 use super::messages::{Peer, Settings};
 use crate::host::tunnel::Number;
-use crate::seal::own_key::OwnKey;
+use crate::wireguard::own_key::OwnKey;
 
 /// Age of a session with newer keys at which channels with older keys are removed. By then their last packets
 /// have arrived.
