@@ -2,21 +2,23 @@
 //! containers, and the connections to containers on other hosts.
 //!
 //! ```text
-//! Network (public, async)
-//!   └─ host/      one thread that owns the kernel's sockets and what we know to be in the kernel
-//!        ├─ links.rs     veth pairs, routes              over netlink/ (NETLINK_ROUTE)
-//!        ├─ tunnel/      links and routes to nodes       over netlink/
-//!        ├─ ruleset/     base chains and sets, constant  over nft/     (NETLINK_NETFILTER)
-//!        └─ services/    endpoint table -> map elements  no I/O
-//!   ├─ firewall/  our rules in the host's other firewalls
-//!   ├─ watch/     hears of other programs' changes
-//!   ├─ wireguard/ WireGuard for encrypted networks
-//!   ├─ check/     checks of the host for `skep doctor`
-//!   ├─ probe/     measures the paths between this node and the others
-//!   └─ dns/       one listener per container, one directory of names for all
+//! network.rs    the public, async interface; sandbox.rs: what a container asks of it
+//!   ├─ host/       one thread that owns the kernel's sockets and what we know to be in the kernel
+//!   │    ├─ links.rs     veth pairs, routes
+//!   │    ├─ tunnel/      links and routes to nodes
+//!   │    ├─ ruleset/     base chains and sets, constant
+//!   │    └─ services/    endpoint table -> map elements, without I/O
+//!   ├─ wireguard/  encrypts the traffic of encrypted networks
+//!   ├─ dns/        one listener per container, one directory of names for all
+//!   ├─ firewall/   our rules in the host's other firewalls
+//!   ├─ watch/      hears of other programs' changes
+//!   ├─ check/      checks of the host for `skep doctor`
+//!   └─ probe/      measures the paths between this node and the others
+//! kernel/       what all these use to talk to the kernel: netlink, nftables, namespaces, settings
+//! tests/        the whole crate, with real connections
 //! ```
 //!
-//! If the host has IPv6, everything exists for both address families; see `family.rs`.
+//! If the host has IPv6, everything exists for both address families; see `kernel/family.rs`.
 //!
 //! All our objects in the kernel can be recognized: the nft tables are called `skep`; container links are
 //! called `sk<hash>` and are in the group [`LINK_GROUP`]; the links to other nodes are called `skep-vx` and
@@ -25,77 +27,21 @@
 //! container, [`Network::collect`] and [`Network::apply`].
 
 mod check;
-mod conntrack;
-mod conntrack_usage;
 mod dns;
 mod error;
-mod family;
 mod firewall;
 mod host;
-mod host_ranges;
-mod listeners;
-mod namespace;
+mod kernel;
 mod namespace_setup;
-mod netlink;
 mod network;
-mod nft;
 mod pace;
 mod probe;
-mod reserve;
 mod sandbox;
 mod store;
-mod sysctl;
+#[cfg(test)]
+mod tests;
 mod watch;
 mod wireguard;
-
-#[cfg(test)]
-mod audit_test;
-#[cfg(test)]
-mod change_test;
-#[cfg(test)]
-mod closed_test;
-#[cfg(test)]
-mod firewall_test;
-#[cfg(test)]
-mod ipv6_test;
-#[cfg(test)]
-mod lab;
-#[cfg(test)]
-mod left_out_test;
-#[cfg(test)]
-mod name_test;
-#[cfg(test)]
-mod probe_test;
-#[cfg(test)]
-mod restart_test;
-#[cfg(test)]
-mod scale_bench;
-#[cfg(test)]
-mod sealed_bench;
-#[cfg(test)]
-mod sealed_guard_test;
-#[cfg(test)]
-mod sealed_kernel_test;
-#[cfg(test)]
-mod sealed_key_test;
-#[cfg(test)]
-mod sealed_restart_test;
-#[cfg(test)]
-mod sealed_test;
-#[cfg(test)]
-mod table_test;
-#[cfg(test)]
-mod traffic_test;
-#[cfg(test)]
-mod tunnel6_test;
-#[cfg(test)]
-mod tunnel_change_test;
-#[cfg(test)]
-mod tunnel_guard_test;
-#[cfg(test)]
-mod tunnel_restart_test;
-#[cfg(test)]
-mod tunnel_test;
 
 pub use check::{
     check_basics, check_client_port, check_host, check_node_ports, check_port, check_published_ports,
@@ -109,11 +55,11 @@ pub use firewall::FirewallMode;
 pub use host::{
     Applied, Deviation, GATEWAY, LINK_GROUP, Observed, ROUTE_PROTOCOL, UnreachableTasks, is_container_link,
 };
-pub use host_ranges::host_ranges;
-pub use listeners::{Listener, Listeners};
-pub use namespace::{in_namespace, namespace_of, new_namespace};
+pub use kernel::host_ranges::host_ranges;
+pub use kernel::listeners::{Listener, Listeners};
+pub use kernel::namespace::{in_namespace, namespace_of, new_namespace};
+pub use kernel::reserve::{PortHold, PortInUse, reserve};
 pub use network::{Network, Options};
-pub use reserve::{PortHold, PortInUse, reserve};
 pub use sandbox::{Address, Attached, Sandbox, mac_of};
 pub use store::{DescriptorStore, MemoryStore};
 pub use wireguard::{SealedPeer, TunnelReport, WIREGUARD_ARGUMENT, WireGuardOptions, run_wireguard};

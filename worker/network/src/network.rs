@@ -18,7 +18,7 @@ use crate::dns::{
 };
 use crate::firewall::{Exceptions, FirewallMode};
 use crate::host::{ContainerLink, Host, HostThread, REMEMBERED, container_side, links};
-use crate::namespace::in_namespace;
+use crate::kernel::namespace::in_namespace;
 use crate::namespace_setup::NamespaceSetup;
 use crate::probe::Prober;
 use crate::watch::Watcher;

@@ -6,10 +6,10 @@ use skep_model::protocol::WEB_PORTS;
 use skep_model::{Finding, Protocol};
 
 use super::{dns, firewall, firewall_ports, kernel, ports};
-use crate::conntrack_usage;
 use crate::dns::DnsServers;
 use crate::firewall::{DetectedFirewalls, FirewallMode};
 use crate::host::HostThread;
+use crate::kernel::conntrack_usage;
 
 /// Checks a host that is in no swarm, in the calling thread's network namespace. Takes at most a few seconds.
 pub async fn check_host(upstreams: &DnsServers, mode: FirewallMode) -> Vec<Finding> {

@@ -8,8 +8,8 @@ use super::firewall_ports::{BY_WHOM, INPUT, TURN_ON};
 use crate::firewall::{Builtin, DetectedFirewalls, FirewallMode};
 use crate::host::links::namesakes;
 use crate::host::tunnel::Kind;
-use crate::netlink::NetlinkSocket;
-use crate::nft::{BaseChain, names_our_links};
+use crate::kernel::netlink::NetlinkSocket;
+use crate::kernel::nft::{BaseChain, names_our_links};
 
 const FORWARD: u32 = 2;
 

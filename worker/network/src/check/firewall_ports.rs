@@ -3,8 +3,8 @@
 use skep_model::protocol::WEB_PORTS;
 use skep_model::{Check, Finding, Protocol};
 
-use crate::family::Family;
 use crate::firewall::{Builtin, DetectedFirewalls, Filter, FirewallMode, Listing};
+use crate::kernel::family::Family;
 
 /// `NF_INET_LOCAL_IN` and `NF_INET_FORWARD` of linux/netfilter.h.
 pub(super) const INPUT: u32 = 1;

@@ -5,9 +5,9 @@ use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::os::fd::OwnedFd;
 
 use super::RESOLVER;
-use crate::family::Family;
-use crate::netlink::NetlinkSocket;
-use crate::nft::{Base, Batch, Expression, Hook, MetaKey, Register, Table};
+use crate::kernel::family::Family;
+use crate::kernel::netlink::NetlinkSocket;
+use crate::kernel::nft::{Base, Batch, Expression, Hook, MetaKey, Register, Table};
 use crate::{NetworkError, Result};
 
 const TABLE: Table = Table { family: Family::V4, name: "skep" };

@@ -3,8 +3,8 @@
 use super::iptables::{Backend, Filter};
 use super::{Firewalld, firewalld, iptables};
 use crate::Result;
-use crate::netlink::NetlinkSocket;
-use crate::nft::{BaseChain, base_chains, table_names};
+use crate::kernel::netlink::NetlinkSocket;
+use crate::kernel::nft::{BaseChain, base_chains, table_names};
 
 /// The firewalls in the calling thread's network namespace, as they are now.
 #[derive(Debug)]

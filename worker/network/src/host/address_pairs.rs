@@ -63,7 +63,7 @@ mod tests {
 
     #[test]
     fn only_addresses_on_networks_with_ipv6_have_one_beside_them() {
-        let mut table = crate::lab::table(1, Vec::new());
+        let mut table = crate::tests::lab::table(1, Vec::new());
         assert!(AddressPairs::new(&table).are_none());
         table.networks[0].subnet6 = "fd00:1::/64".parse().ok();
         table.networks[2].subnet6 = "fd00:3::/64".parse().ok();
@@ -74,7 +74,7 @@ mod tests {
         for none in [[10, 0, 2, 5], [10, 0, 0, 5], [10, 0, 4, 5], [9, 0, 0, 1], [255; 4]] {
             assert_eq!(of(none), None, "{none:?}");
         }
-        let attached = [crate::lab::on(1, 5), crate::lab::on6(1, 6)];
+        let attached = [crate::tests::lab::on(1, 5), crate::tests::lab::on6(1, 6)];
         let address_pairs = address_pairs.and_of(attached.iter());
         assert_eq!(attached.map(|entry| address_pairs.of(entry.address).is_some()), [false, true]);
     }

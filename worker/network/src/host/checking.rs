@@ -9,10 +9,10 @@ use super::ruleset::{install, table};
 use super::services::Key;
 use super::tunnel::{Device, Kind, Number, OuterAddress, TunnelEnd};
 use super::{Host, links};
-use crate::family::Family;
-use crate::netlink::NetlinkSocket;
-use crate::nft::{Batch, Expression, Register};
-use crate::sysctl::has_ipv6;
+use crate::kernel::family::Family;
+use crate::kernel::netlink::NetlinkSocket;
+use crate::kernel::nft::{Batch, Expression, Register};
+use crate::kernel::sysctl::has_ipv6;
 use crate::{Result, namespace_of, reserve};
 
 /// MTU of the link that is created for a trial.

@@ -84,7 +84,7 @@ mod tests {
 
     use skep_model::Protocol;
 
-    use crate::lab::{Cell, HOST, ask, in_lab, on, published, service, table};
+    use crate::tests::lab::{Cell, HOST, ask, in_lab, on, published, service, table};
     use crate::{Network, NetworkError};
 
     async fn refused(network: &Network, id: &str, port: super::PublishedPort) -> Option<String> {

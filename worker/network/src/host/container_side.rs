@@ -9,10 +9,11 @@ use super::links::{
     host_route, inner_name, link_header, neighbour, route, route_message, scoped_address, set_link, up,
     without_own_ipv6,
 };
-use crate::family::Family;
-use crate::netlink::{Message, NetlinkSocket, rtm};
+use crate::Result;
+use crate::kernel::family::Family;
+use crate::kernel::netlink::{Message, NetlinkSocket, rtm};
+use crate::kernel::sysctl;
 use crate::sandbox::Address;
-use crate::{Result, sysctl};
 
 /// A higher metric than that of our routes in a container.
 const ON_LINK_METRIC: u32 = 100;

@@ -15,9 +15,9 @@ use super::links;
 use super::own_table::OwnTable;
 use super::range::Range;
 use super::ruleset::{EGRESS, OWN, SOURCES};
-use crate::conntrack::StaleFlows;
-use crate::family::{Family, octets};
-use crate::nft::{Batch, Element, elements};
+use crate::kernel::conntrack::StaleFlows;
+use crate::kernel::family::{Family, octets};
+use crate::kernel::nft::{Batch, Element, elements};
 use crate::sandbox::Address;
 use crate::{NetworkError, Result};
 

@@ -10,8 +10,8 @@ use super::ruleset::{
     range_elements, range_of_element,
 };
 use super::tunnel::{Number, TunnelEnd};
-use crate::family::Family;
-use crate::nft::{Batch, Element, Set};
+use crate::kernel::family::Family;
+use crate::kernel::nft::{Batch, Element, Set};
 
 /// The content of one of our nft tables without services and single containers: either present or wanted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -8,7 +8,7 @@ use tokio::sync::watch;
 
 use super::Host;
 use crate::Result;
-use crate::conntrack::StaleFlows;
+use crate::kernel::conntrack::StaleFlows;
 
 /// How long a node has not answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

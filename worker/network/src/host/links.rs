@@ -7,10 +7,10 @@ use std::os::fd::{AsRawFd, BorrowedFd};
 
 use nix::errno::Errno;
 
-use crate::family::{Family, from_octets};
-use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm, text};
+use crate::kernel::family::{Family, from_octets};
+use crate::kernel::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm, text};
+use crate::kernel::sysctl::LOOSE;
 use crate::sandbox::Address;
-use crate::sysctl::LOOSE;
 use crate::{NetworkError, Result};
 
 /// The group of all our links on the host's side ("sk"); the firewall rules match on it.

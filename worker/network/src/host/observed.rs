@@ -7,8 +7,8 @@ use super::services::ServicePlan;
 use super::tunnel::{Kind, Tunnel, TunnelEntry};
 use super::{Host, links};
 use crate::Result;
-use crate::family::Family;
-use crate::nft::{elements, table_there};
+use crate::kernel::family::Family;
+use crate::kernel::nft::{elements, table_there};
 
 /// Our configuration in the kernel, for tests and for troubleshooting.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use nix::net::if_::InterfaceFlags;
 
 use super::links::is_container_link;
 use super::tunnel::Number;
-use crate::family::Family;
+use crate::kernel::family::Family;
 
 /// The host's first address that is neither loopback nor link-local, if it has one. Containers see it as the
 /// client's address when the host itself uses a port on 127.0.0.1 or ::1.

@@ -5,9 +5,9 @@ use super::ruleset;
 use super::services::ServicePlan;
 use super::tunnel::TunnelEnd;
 use crate::Result;
-use crate::family::Family;
-use crate::netlink::NetlinkSocket;
-use crate::nft::{Batch, Table, elements, table_there};
+use crate::kernel::family::Family;
+use crate::kernel::netlink::NetlinkSocket;
+use crate::kernel::nft::{Batch, Table, elements, table_there};
 
 /// The nft table of one family, as it certainly is in the kernel.
 #[derive(Debug)]

@@ -67,7 +67,7 @@ pub(crate) fn addresses(service: &EndpointService) -> impl Iterator<Item = Ipv4A
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::lab::{Cell, on, service, table};
+    use crate::tests::lab::{Cell, on, service, table};
 
     #[test]
     fn owners_follow_the_table_there_and_back() {

@@ -12,7 +12,7 @@ use nix::sched::{CloneFlags, unshare};
 use skep_model::Protocol;
 
 use super::services::Key;
-use crate::family::Family;
+use crate::kernel::family::Family;
 use crate::{PortHold, PortInUse, reserve};
 
 /// The descriptors below this number are standard input, output and error, which stay open.

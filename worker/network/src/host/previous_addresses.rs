@@ -8,8 +8,8 @@ use super::range::Range;
 use super::ruleset::{EGRESS, SOURCES};
 use super::{Host, links};
 use crate::Result;
-use crate::family::Family;
-use crate::nft::{Element, elements};
+use crate::kernel::family::Family;
+use crate::kernel::nft::{Element, elements};
 use crate::sandbox::Address;
 
 /// Placeholder for the id of a network of which only the subnet is known.

@@ -3,8 +3,8 @@
 use super::tunnel::Kind;
 use super::{Host, links};
 use crate::Result;
+use crate::kernel::sysctl;
 use crate::probe::{ProbeTargets, open_echo_socket, open_probe_socket};
-use crate::sysctl;
 
 impl Host {
     /// This node's end of the tunnel and the other nodes; none without a tunnel.

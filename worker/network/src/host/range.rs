@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use skep_model::{Subnet, Subnet6};
 
-use crate::family::Family;
+use crate::kernel::family::Family;
 
 /// A subnet of either family as a range, from its first address to its last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::port_keeper::PortKeeper;
 use super::services::{Key, ServicePlan};
 use crate::PortInUse;
-use crate::family::Family;
+use crate::kernel::family::Family;
 
 /// The ports of this host that are reserved for services and containers.
 #[derive(Debug, Default)]

@@ -4,8 +4,8 @@ use skep_model::{EndpointTable, Protocol};
 
 use super::Host;
 use super::services::Key;
-use crate::conntrack::{StaleFlows, forget};
-use crate::family::Family;
+use crate::kernel::conntrack::{StaleFlows, forget};
+use crate::kernel::family::Family;
 
 /// The flows that began while these virtual addresses and ports led nowhere.
 pub(super) fn leading_anew(family: Family, keys: impl Iterator<Item = Key>) -> StaleFlows {

@@ -23,13 +23,13 @@ use super::stale::leading_anew;
 use super::tunnel::{Number, Route, TunnelPlan, restore_local_rule};
 use super::tunnels::Tunnels;
 use super::{Applied, LeftOut};
-use crate::conntrack::StaleFlows;
-use crate::family::Family;
 use crate::firewall::{Exceptions, FirewallMode};
-use crate::netlink::NetlinkSocket;
-use crate::nft::{Batch, table_there};
+use crate::kernel::conntrack::StaleFlows;
+use crate::kernel::family::Family;
+use crate::kernel::netlink::NetlinkSocket;
+use crate::kernel::nft::{Batch, table_there};
+use crate::kernel::sysctl::{Sysctls, has_ipv6};
 use crate::pace::AuditSchedule;
-use crate::sysctl::{Sysctls, has_ipv6};
 use crate::wireguard::Seal;
 use crate::{NetworkError, PortInUse, Result};
 
@@ -189,7 +189,8 @@ impl Host {
                 FormerRoutes::Part(self.tunnel_plan.follow(&self.table, &self.owners, &scope.addresses))
             }
             None => {
-                let tunnel_plan = TunnelPlan::new(&self.table, self.mtu).on_host(crate::host_ranges::is_own);
+                let tunnel_plan =
+                    TunnelPlan::new(&self.table, self.mtu).on_host(crate::kernel::host_ranges::is_own);
                 self.path_mtus.retain(|number, _| tunnel_plan.peers.contains_key(number));
                 let tunnel_plan = tunnel_plan.with_small(self.path_mtus.clone());
                 FormerRoutes::Whole(Box::new(std::mem::replace(&mut self.tunnel_plan, tunnel_plan)))

@@ -6,8 +6,8 @@ use std::net::Ipv4Addr;
 use super::tunnel::{Kind, Number, Tunnel, TunnelEnd, TunnelPlan};
 
 use crate::Result;
-use crate::family::Family;
-use crate::netlink::NetlinkSocket;
+use crate::kernel::family::Family;
+use crate::kernel::netlink::NetlinkSocket;
 use crate::wireguard::Seal;
 
 /// Both links to other nodes, with their kernel entries and the encryption of the sealed link.

@@ -14,8 +14,8 @@ use super::ProbeTargets;
 use super::liveness::Liveness;
 use super::measure::{Target, measure};
 use super::probe_sockets::{ProbeSockets, random};
-use crate::conntrack_usage;
 use crate::host::HostThread;
+use crate::kernel::conntrack_usage;
 
 /// Number of paths that are measured at the same time.
 const AT_ONCE: usize = 32;

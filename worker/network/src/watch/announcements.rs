@@ -9,7 +9,7 @@ use rustix::fs::inotify::{self, CreateFlags, WatchFlags};
 use super::change::Change;
 use crate::Result;
 use crate::firewall::{LOCK_DIRECTORY, LOCK_NAME};
-use crate::netlink::NetlinkSocket;
+use crate::kernel::netlink::NetlinkSocket;
 
 /// `RTNLGRP_*` of linux/rtnetlink.h: links, neighbours; IPv4 addresses, routes and rules; the same of IPv6; the
 /// settings of both.

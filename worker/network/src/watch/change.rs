@@ -3,7 +3,7 @@
 use crate::firewall::is_known_table;
 use crate::host::tunnel::Kind;
 use crate::host::{LINK_GROUP, ROUTE_PROTOCOL};
-use crate::netlink::{Received, first_attribute, read_u32, rtm, text};
+use crate::kernel::netlink::{Received, first_attribute, read_u32, rtm, text};
 
 /// `NFT_MSG_NEWGEN`, which ends a transaction and names no table.
 const NEW_GENERATION: u16 = 15;

@@ -11,7 +11,7 @@ use super::kernel::Kernel;
 use super::keys::Keys;
 use super::userspace::Process;
 use super::{SealPlan, TunnelReport, Underlay, WireGuardOptions};
-use crate::netlink::NetlinkSocket;
+use crate::kernel::netlink::NetlinkSocket;
 use crate::{DescriptorStore, Result};
 
 /// The encryption for this node's encrypted networks. Dropping this leaves it working.

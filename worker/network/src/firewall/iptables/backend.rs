@@ -3,9 +3,9 @@
 use std::fmt;
 
 use super::{Filter, TABLE};
-use crate::family::Family;
 use crate::firewall::program::Program;
-use crate::nft::BaseChain;
+use crate::kernel::family::Family;
+use crate::kernel::nft::BaseChain;
 use crate::{NetworkError, Result};
 
 /// The file that iptables-legacy locks for each change. The kernel does not announce those changes.

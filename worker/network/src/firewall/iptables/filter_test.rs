@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use skep_model::Protocol;
 
 use super::{Builtin, Filter, OwnRules, limited_ports};
-use crate::family::Family;
 use crate::firewall::{FirewallMode, Listing};
+use crate::kernel::family::Family;
 
 fn filter(lines: &[&str]) -> Filter {
     Filter::parse(&format!("*filter\n{}\nCOMMIT\n", lines.join("\n"))).unwrap()

@@ -7,9 +7,9 @@ use skep_model::limits::PROBE_PORT;
 use super::OWN;
 use super::filter::{Builtin, Filter};
 use super::mirror::{PORTS, mirror};
-use crate::family::Family;
 use crate::firewall::{FirewallMode, LINKS};
 use crate::host::tunnel::Kind;
+use crate::kernel::family::Family;
 
 /// Our chains in a filter table, and the jumps to them: either present or wanted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

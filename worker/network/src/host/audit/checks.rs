@@ -1,15 +1,15 @@
 //! Finds what differs in the kernel, and restores it.
 
 use super::Deviation;
-use crate::family::Family;
 use crate::host::Host;
 use crate::host::links;
 use crate::host::own_table::OwnTable;
 use crate::host::ruleset::SETS;
 use crate::host::services::Part;
 use crate::host::tunnel::{Kind, Tunnel, local_rule_fault, restore_local_rule};
-use crate::nft::{Batch, Contents, generation, table_there};
-use crate::sysctl::{self, Sysctls};
+use crate::kernel::family::Family;
+use crate::kernel::nft::{Batch, Contents, generation, table_there};
+use crate::kernel::sysctl::{self, Sysctls};
 use crate::{Address, Result};
 
 impl Host {

@@ -8,10 +8,10 @@ use super::terms::{
     loopback, member, outside, protocol, refuse, rule, source, source_and_destination, source_nat,
 };
 use super::{sets, terms, tunnel};
-use crate::family::Family;
 use crate::host::services::KeyKind;
 use crate::host::tunnel::TunnelEnd;
-use crate::nft::{Base, Batch, CtKey, Expression, Hook, MetaKey, Table};
+use crate::kernel::family::Family;
+use crate::kernel::nft::{Base, Batch, CtKey, Expression, Hook, MetaKey, Table};
 
 /// The table of a family. Both tables are built by the same rules, except for rules that concern only one
 /// family.

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use crate::family::{Family, from_octets, octets};
 use crate::host::range::Range;
 use crate::host::tunnel::Number;
-use crate::nft::{Element, Field, Set, Value};
+use crate::kernel::family::{Family, from_octets, octets};
+use crate::kernel::nft::{Element, Field, Set, Value};
 
 const fn addresses(name: &'static str) -> Set {
     Set { name, fields: &[Field::Address], ranges: false, value: Value::None }

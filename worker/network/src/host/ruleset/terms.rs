@@ -3,10 +3,10 @@
 use std::net::{IpAddr, Ipv6Addr};
 
 use super::sets::SEALED;
-use crate::family::{Family, octets};
 use crate::host::links::LINK_GROUP;
 use crate::host::tunnel::Kind;
-use crate::nft::{Base, CtKey, Expression, Field, MetaKey, Register, Set, Verdict};
+use crate::kernel::family::{Family, octets};
+use crate::kernel::nft::{Base, CtKey, Expression, Field, MetaKey, Register, Set, Verdict};
 
 pub(super) const R0: Register = Register(0);
 /// The register after a link's index in [`R0`].

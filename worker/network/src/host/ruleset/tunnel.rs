@@ -15,9 +15,9 @@ use super::terms::{
     ORIGINAL, R0, REPLY, accept, back_sealed, container, destination, destination_twice, direction, drop,
     follow_back, link, local, member, of_sealed, protocol, refuse, rule, second, source, source_nat, tunnel,
 };
-use crate::family::Family;
 use crate::host::tunnel::{Kind, TunnelEnd, VNI};
-use crate::nft::{Base, Batch, CtKey, Expression, MetaKey};
+use crate::kernel::family::Family;
+use crate::kernel::nft::{Base, Batch, CtKey, Expression, MetaKey};
 
 pub(super) fn install(batch: &mut Batch, end: Option<&TunnelEnd>) {
     let family = batch.family();

@@ -3,8 +3,8 @@
 use std::net::IpAddr;
 
 use super::{Chooser, Key};
-use crate::family::{from_octets, octets};
-use crate::nft::{Element, Set};
+use crate::kernel::family::{from_octets, octets};
+use crate::kernel::nft::{Element, Set};
 
 /// The target of a connection: an address, and a port if the port changes.
 pub(crate) type Target = (IpAddr, Option<u16>);

@@ -1,8 +1,8 @@
 //! The nft chains that choose a task.
 
 use super::{Key, KeyKind};
-use crate::family::{Family, octets};
-use crate::nft::Element;
+use crate::kernel::family::{Family, octets};
+use crate::kernel::nft::Element;
 
 /// A chain that chooses tasks for all keys of a kind with the same last byte. Each kind has at most 256
 /// chains, however many services there are, because for each new rule the kernel checks all rules of a chain.

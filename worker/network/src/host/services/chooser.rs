@@ -1,9 +1,9 @@
 //! The nft rules that choose one of a service's tasks for a connection.
 
 use super::{Balance, ChoiceChain, Key};
-use crate::family::Family;
 use crate::host::ruleset::{REFUSE, source};
-use crate::nft::{Batch, Expression, Field, Register, Verdict};
+use crate::kernel::family::Family;
+use crate::kernel::nft::{Batch, Expression, Field, Register, Verdict};
 
 /// Rules in a chain that choose one of `count` tasks. All services with the same number of tasks share them;
 /// maps contain the tasks.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::plan::Uses;
 use super::{Balance, ChoiceChain, Chooser, Key, ServicePlan};
-use crate::nft::{Batch, Element, Set};
+use crate::kernel::nft::{Batch, Element, Set};
 
 /// Elements by the name of their set.
 type Elements = BTreeMap<&'static str, (&'static Set, Vec<Element>)>;

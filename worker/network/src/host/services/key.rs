@@ -6,9 +6,9 @@ use std::net::IpAddr;
 use skep_model::{EndpointService, Protocol, PublishedPort};
 
 use super::KeyKind;
-use crate::family::{Family, from_octets, octets};
 use crate::host::address_pairs::AddressPairs;
-use crate::nft::Field;
+use crate::kernel::family::{Family, from_octets, octets};
+use crate::kernel::nft::Field;
 
 /// Numbers of the IP protocols.
 const TCP: u8 = 6;

@@ -1,11 +1,11 @@
 //! The kinds of keys that lead to services, each with its own nft maps.
 
-use crate::family::{Family, octets};
 use crate::host::ruleset::{
     PUBLISHED, PUBLISHED_AT, PUBLISHED_AT_TARGETS, PUBLISHED_AT_TURNS, PUBLISHED_TARGETS, PUBLISHED_TURNS,
     VIP_TARGETS, VIP_TURNS, VIPS, destination,
 };
-use crate::nft::{Base, Expression, Field, MetaKey, Register, Set};
+use crate::kernel::family::{Family, octets};
+use crate::kernel::nft::{Base, Expression, Field, MetaKey, Register, Set};
 
 /// The kinds of keys that lead to services. Each has its own maps and its own way to read the key from a
 /// packet.

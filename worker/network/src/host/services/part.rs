@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::{Key, ServicePlan};
-use crate::family::Family;
 use crate::host::address_pairs::AddressPairs;
 use crate::host::tunnel::TunnelPlan;
+use crate::kernel::family::Family;
 
 /// A part of a plan.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

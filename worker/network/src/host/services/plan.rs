@@ -8,11 +8,11 @@ use skep_model::{Backend, EndpointService, EndpointTable, NetworkId, PublishedPo
 
 use super::balance::Target;
 use super::{Balance, Chooser, Key, KeyKind};
-use crate::family::Family;
 use crate::host::LeftOut;
 use crate::host::address_pairs::AddressPairs;
 use crate::host::tunnel::TunnelPlan;
-use crate::nft::{Element, Set};
+use crate::kernel::family::Family;
+use crate::kernel::nft::{Element, Set};
 
 /// How many keys use each chooser.
 pub(super) type Uses = BTreeMap<Chooser, usize>;
@@ -236,8 +236,8 @@ mod tests {
     use super::super::Difference;
     use super::*;
     use crate::host::ruleset;
-    use crate::lab::{Cell, on, published, service, table, with_ipv6};
-    use crate::nft::Batch;
+    use crate::kernel::nft::Batch;
+    use crate::tests::lab::{Cell, on, published, service, table, with_ipv6};
 
     fn vip(network: u8, part: u8) -> Key {
         Key::Vip(on(network, part).address.into())

@@ -6,8 +6,8 @@ use super::{ExistingLink, Kind, Number, OuterAddress};
 use crate::host::links::{
     CREATE, EXCLUSIVE, UP, delete, hidden_address, link_header, loopback_route, set_link, without_own_ipv6,
 };
-use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm, text};
-use crate::sysctl::source_check_of_tunnel;
+use crate::kernel::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm, text};
+use crate::kernel::sysctl::source_check_of_tunnel;
 use crate::wireguard::{Tap, Underlay};
 use crate::{NetworkError, Result};
 

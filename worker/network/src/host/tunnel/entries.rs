@@ -9,9 +9,9 @@ use super::entry::{
     RULE_TABLE,
 };
 use super::{Kind, Number, TunnelEntry};
-use crate::family::{Family, from_octets};
 use crate::host::links::ROUTE_PROTOCOL;
-use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm};
+use crate::kernel::family::{Family, from_octets};
+use crate::kernel::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm};
 use crate::{NetworkError, Result};
 
 /// Our routing rules for a link, whether or not the link exists.

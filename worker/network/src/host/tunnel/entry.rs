@@ -5,9 +5,9 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::ops::RangeInclusive;
 
 use super::{Kind, Number};
-use crate::family::Family;
 use crate::host::links::{CREATE, EXCLUSIVE, REPLACE, ROUTE_PROTOCOL};
-use crate::netlink::{Message, rtm};
+use crate::kernel::family::Family;
+use crate::kernel::netlink::{Message, rtm};
 
 // Attributes of linux/rtnetlink.h, linux/neighbour.h and linux/fib_rules.h.
 /// The message that creates a rule, even if an identical one exists.

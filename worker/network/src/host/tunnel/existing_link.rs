@@ -5,7 +5,7 @@ use nix::errno::Errno;
 use super::device::{GROUP, IFNAME};
 use super::{Device, Kind};
 use crate::host::links::{UP, link_header};
-use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm};
+use crate::kernel::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm};
 use crate::{NetworkError, Result};
 
 /// A link to other nodes that exists in the kernel.

@@ -12,8 +12,8 @@
 use super::entries::{LOCAL, is_gate, is_local_rule, list_rules, number};
 use super::entry::{CREATE_RULE, OF_KERNEL, RULE_PRIORITY, RULE_PROTOCOL, RULE_TABLE, TO_TABLE};
 use crate::Result;
-use crate::family::Family;
-use crate::netlink::{Message, NetlinkSocket, first_attribute, rtm};
+use crate::kernel::family::Family;
+use crate::kernel::netlink::{Message, NetlinkSocket, first_attribute, rtm};
 
 /// What is wrong with the host's rule, if anything.
 pub(crate) fn local_rule_fault(socket: &mut NetlinkSocket) -> Result<Option<&'static str>> {

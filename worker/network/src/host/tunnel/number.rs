@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use skep_model::limits::PEER_NUMBER_MAX;
 
 use super::Kind;
-use crate::family::Family;
+use crate::kernel::family::Family;
 
 /// The upper half of the addresses inside the tunnel: 169.254.0.0/16.
 const HOP_PREFIX: u32 = 0xa9fe_0000;

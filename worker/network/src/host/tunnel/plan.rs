@@ -9,9 +9,9 @@ use skep_model::{
 };
 
 use super::{Device, Kind, Number, OuterAddress, TunnelEnd, TunnelEntry};
-use crate::family::Family;
 use crate::host::address_pairs::AddressPairs;
 use crate::host::owners::Owners;
+use crate::kernel::family::Family;
 use crate::wireguard::{INNER_PORT, SealPeer, SealPlan};
 
 /// Bytes that VXLAN and WireGuard add to a packet: headers of IP (20) and UDP (8), and 22 of VXLAN and

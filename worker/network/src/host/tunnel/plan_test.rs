@@ -1,7 +1,7 @@
 //! Tests of the plan for the tunnel.
 
 use super::*;
-use crate::lab::{Cell, on, service, table};
+use crate::tests::lab::{Cell, on, service, table};
 
 fn peer(number: u16) -> Peer {
     let address = Ipv4Addr::new(192, 0, 2, number.to_be_bytes()[1]);

@@ -8,9 +8,9 @@ use nix::errno::Errno;
 use super::local_rule::put_behind_gates;
 use super::{Device, ExistingLink, Kind, Number, TunnelEntry, entries};
 use crate::Result;
-use crate::family::Family;
 use crate::host::links;
-use crate::netlink::NetlinkSocket;
+use crate::kernel::family::Family;
+use crate::kernel::netlink::NetlinkSocket;
 use crate::wireguard::Underlay;
 
 /// Errors for entries that no longer exist: routes; neighbours and rules; entries whose link is gone.

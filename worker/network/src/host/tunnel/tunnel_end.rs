@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use super::{Number, OuterAddress};
-use crate::family::Family;
+use crate::kernel::family::Family;
 
 /// This node's end of the tunnel, as the firewall rules need it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,7 +10,7 @@ use nix::errno::Errno;
 use super::Underlay;
 use super::wireguard::{PeerChange, WireGuard};
 use crate::host::tunnel::Number;
-use crate::netlink::NetlinkSocket;
+use crate::kernel::netlink::NetlinkSocket;
 use crate::wireguard::keys::now;
 use crate::wireguard::own_key::OwnKey;
 use crate::wireguard::{SealPeer, SealPlan};

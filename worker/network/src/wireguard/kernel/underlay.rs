@@ -10,7 +10,7 @@ use nix::sched::{CloneFlags, setns, unshare};
 
 use crate::host::links;
 use crate::host::tunnel::{IFNAME, INFO_KIND, LINKINFO, Number};
-use crate::netlink::{Message, NetlinkSocket, rtm};
+use crate::kernel::netlink::{Message, NetlinkSocket, rtm};
 use crate::{DescriptorStore, NetworkError, Result};
 
 /// The name of the WireGuard link.

@@ -8,7 +8,7 @@ use skep_model::TunnelKey;
 use super::underlay::LINK;
 use crate::Result;
 use crate::host::tunnel::Number;
-use crate::netlink::{Message, NetlinkSocket, attributes, first_attribute};
+use crate::kernel::netlink::{Message, NetlinkSocket, attributes, first_attribute};
 use crate::wireguard::KEEPALIVE_SECONDS;
 use crate::wireguard::own_key::OwnKey;
 
