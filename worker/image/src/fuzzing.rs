@@ -4,9 +4,11 @@
 use std::fs::File;
 use std::io::Read;
 
-use crate::config::ConfigFile;
-use crate::new_layers::{ExpectedLayer, NewLayers};
-use crate::{Config, Error, ImageStore, extract, outline, store_files};
+use crate::description::config::ConfigFile;
+use crate::incoming::new_layers::{ExpectedLayer, NewLayers};
+use crate::layers::{extract, outline};
+use crate::store::store_files;
+use crate::{Config, Error, ImageStore};
 
 /// Unpacks a layer, and restores its archive from the unpacked files; none if that is not possible.
 ///

@@ -1,74 +1,44 @@
 //! The images of one node: their names, configurations and unpacked layers.
 //!
-//! `archive/` reads archives of `docker save` and OCI tools. `extract.rs` unpacks a
-//! layer for overlayfs; `unpack/` does this in a separate process. `outline/` restores a layer's archive.
-//! `store.rs` manages names and layers. `new_layers.rs` brings in new layers for `load.rs`, `import.rs` and
-//! `receive.rs` (registries and other nodes). `send.rs` reads images out of the store, `layer_archive.rs` parts of
-//! their layers, and `save.rs` makes archives of them. `origin.rs` tells which images no registry has.
-//! `names.rs` and `budget.rs` remove images. `building.rs` keeps the layers of builds. `store_files.rs` knows where all files are. `unreadable.rs` keeps
-//! files of images whose records cannot be read. `compare.rs` finds what a container has changed.
+//! ```text
+//! incoming/      images from registries, other nodes and archives
+//! builds/        images that builds and commits make here
+//! outgoing/      images for registries, other nodes and archives
+//! store/         which images there are, their names and files, and when they go
+//! layers/        unpacks a layer for overlayfs, and restores its archive
+//! description/   configuration, platform, history and digests
+//! ```
 //!
 //! The crate blocks by design: the engine calls it from threads.
 
-mod archive;
-mod budget;
-mod build_layers;
-mod building;
-pub mod builtin;
-mod change_listener;
-mod changes;
-mod commit;
-mod compare;
-mod config;
-mod copies;
-mod digest;
+mod builds;
+mod description;
 mod error;
-mod extract;
 #[doc(hidden)]
 pub mod fuzzing;
-mod health_change;
-mod history;
-mod image;
-mod implied;
-mod import;
-mod layer_archive;
-mod layer_hold;
-mod load;
-mod loaded_libraries;
-mod manifests;
-mod names;
-mod new_layers;
-mod origin;
-mod outline;
-mod platform;
-mod provenance;
-mod receive;
-mod release_images;
-mod save;
-mod send;
+mod incoming;
+mod layers;
+mod outgoing;
 mod store;
-mod store_files;
-mod temporary_directory;
-mod unpack;
-mod unreadable;
 
-pub use budget::Pruned;
-pub use build_layers::BuildLayers;
-pub use building::{BUILD_LABEL, UnpackedDirectory};
-pub use commit::Commit;
-pub use compare::{Difference, compare};
+pub use builds::build_layers::BuildLayers;
+pub use builds::building::{BUILD_LABEL, UnpackedDirectory};
+pub use builds::commit::Commit;
+pub use description::history::HistoryStep;
+pub use description::image::{Config, Healthcheck, Image, ImageId};
 pub use error::Error;
-pub use extract::unpack_archive;
-pub use history::HistoryStep;
-pub use image::{Config, Healthcheck, Image, ImageId};
-pub use layer_archive::LayerArchive;
-pub use load::Loaded;
-pub use names::Removed;
-pub use provenance::{LayerSource, RemoteLayer};
-pub use receive::IncomingImage;
-pub use release_images::KnownImages;
-pub use save::ImageExport;
-pub use send::{OutgoingImage, SentLayer};
-pub use store::ImageStore;
-pub use unpack::{UNPACK_ARGUMENT, unpack_main};
-pub use unreadable::Unreadable;
+pub use incoming::builtin;
+pub use incoming::load::Loaded;
+pub use incoming::receive::IncomingImage;
+pub use layers::compare::{Difference, compare};
+pub use layers::extract::unpack_archive;
+pub use layers::provenance::{LayerSource, RemoteLayer};
+pub use layers::unpack::{UNPACK_ARGUMENT, unpack_main};
+pub use outgoing::layer_archive::LayerArchive;
+pub use outgoing::save::ImageExport;
+pub use outgoing::send::{OutgoingImage, SentLayer};
+pub use store::budget::Pruned;
+pub use store::image_store::ImageStore;
+pub use store::names::Removed;
+pub use store::release_images::KnownImages;
+pub use store::unreadable::Unreadable;
