@@ -11,6 +11,7 @@
 //! surface/      checks that what programs rely on stays as it is
 //! ```
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
 #![cfg_attr(
     not(feature = "daemon"),
     expect(dead_code, reason = "some shared code serves only the commands that need the daemon")

@@ -12,6 +12,8 @@
 //! failure.rs      why a call, or a command made of calls, failed
 //! ```
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 mod address;
 mod body;
 mod body_writer;

@@ -1,6 +1,8 @@
 //! Stores registry logins in the same places as Docker: in its `config.json` and in credential helpers, which
 //! are programs named `docker-credential-NAME`. Docker and Skep see each other's logins.
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 mod address;
 mod entry;
 mod error;

@@ -1,4 +1,5 @@
 //! Tests logins in a file written by Docker, and in credential helpers.
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
 #![expect(clippy::tests_outside_test_module, clippy::unwrap_used, reason = "all of this file is a test")]
 
 use std::fs;

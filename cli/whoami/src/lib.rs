@@ -33,6 +33,8 @@
 //! | `WHOAMI_IGNORE_SIGTERM=1` | ignores SIGTERM |
 //! | `WHOAMI_LOG=1` | logs each request |
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 mod call;
 mod check;
 mod connection;

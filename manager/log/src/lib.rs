@@ -15,6 +15,8 @@
 //!
 //! All file access goes through [`Disk`], so that the simulator runs the same recovery code.
 
+#![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests run programs"))]
+
 mod cipher;
 mod disk;
 mod error;

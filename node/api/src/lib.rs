@@ -16,6 +16,9 @@
 //! host/         the traits that the node implements for the API
 //! ```
 
+#![expect(clippy::disallowed_types, reason = "never simulated")]
+#![cfg_attr(any(test, feature = "testing"), expect(clippy::disallowed_methods, reason = "never simulated"))]
+
 mod access;
 pub mod backup_catalog;
 mod buildkit;

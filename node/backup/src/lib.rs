@@ -11,6 +11,8 @@
 //!
 //! All calls block.
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 mod backup;
 mod error;
 mod format;

@@ -12,6 +12,8 @@
 //!
 //! All calls block: make them on threads that may block.
 
+#![cfg_attr(any(test, feature = "testing"), expect(clippy::disallowed_methods, reason = "never simulated"))]
+
 mod batch;
 mod blobs;
 mod commit;

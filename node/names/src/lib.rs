@@ -11,6 +11,8 @@
 //! query.rs        queries to one DNS server
 //! ```
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 mod address;
 mod error;
 mod hosts_file;

@@ -32,6 +32,7 @@
 //! machine.rs        describes the machine and its load
 //! ```
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
 #![expect(clippy::print_stderr, reason = "it tells how far it is, and what it could not clean up")]
 
 mod arguments;

@@ -1,6 +1,8 @@
 //! Tests what users do and what can go wrong, with real daemons on their own hosts. There is one file for
 //! each topic. All files are one program, so that the tests run in parallel.
 
+#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "never simulated")]
+
 mod addresses;
 mod alerts;
 mod any_order;

@@ -30,6 +30,7 @@
 //! wait.rs        waits until something becomes true
 //! ```
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
 #![expect(
     clippy::expect_used,
     clippy::print_stderr,

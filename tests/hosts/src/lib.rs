@@ -14,6 +14,8 @@
 //! patience.rs  waits for slow hosts
 //! ```
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 mod checks;
 mod lab;
 mod machine;

@@ -66,6 +66,7 @@ fn a_violation_fails_the_search() {
 
 /// This process has had other runs before, and the other one has not.
 #[test]
+#[expect(clippy::disallowed_methods, reason = "it is our own binary")]
 fn the_same_seed_gives_the_same_log_in_another_process() {
     if let Ok(command) = std::env::var(COMMAND) {
         assert!(search(&parse(&command)).unwrap());

@@ -50,7 +50,7 @@ fn every_shared_dependency_has_a_crate() {
 }
 
 /// Whether a text has this name as a whole word.
-fn names(text: &str, name: &str) -> bool {
+pub(crate) fn names(text: &str, name: &str) -> bool {
     let part = |letter: char| letter.is_alphanumeric() || letter == '_';
     text.match_indices(name)
         .any(|(at, _)| !text[..at].ends_with(part) && !text[at + name.len()..].starts_with(part))

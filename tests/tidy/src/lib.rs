@@ -1,5 +1,9 @@
 //! Tests for the rules of this project. Nothing here is part of the product.
 
+#![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests run programs"))]
+
+#[cfg(test)]
+mod calls;
 #[cfg(test)]
 mod client;
 #[cfg(test)]

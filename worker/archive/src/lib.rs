@@ -7,6 +7,8 @@
 //!
 //! `skep cp` uses this on macOS too, with the limits that `system/macos.rs` names. All calls block.
 
+#![expect(clippy::disallowed_types, reason = "never simulated")]
+
 mod error;
 mod extractor;
 mod found;

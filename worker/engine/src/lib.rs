@@ -21,6 +21,8 @@
 //! keeper/        calls to the keeper process, and the lease that it enforces
 //! ```
 
+#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "never simulated")]
+
 mod build;
 mod containers;
 mod doctor;

@@ -14,6 +14,8 @@
 //! piece_list.rs    sizes and digests of pieces; piece_set.rs: which of them a node has
 //! ```
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 mod error;
 mod exchange;
 mod fetch;

@@ -11,6 +11,8 @@
 //!
 //! The crate blocks by design: the engine calls it from threads.
 
+#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "never simulated")]
+
 mod builds;
 mod description;
 mod error;

@@ -5,6 +5,8 @@
 //! `client`; `log` reads and writes the log files. The crate is single-threaded by design, without async
 //! runtime or TLS.
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 mod cgroup;
 pub mod client;
 pub mod config;

@@ -2,6 +2,8 @@
 //!
 //!     cargo run --release -p skep-logstore --example search_speed [MEGABYTES]
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 use std::error::Error;
 use std::fs;
 use std::io::{Write, stdout};

@@ -12,6 +12,8 @@
 //! name follows from its content, and it loses a name only after it has the next one. So every step can be repeated after a
 //! crash, and a reader finds each segment exactly once.
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 mod budget;
 mod failures;
 mod matcher;

@@ -26,6 +26,8 @@
 //! continues to work. The next daemon calls [`Network::open`], [`Network::readopt`] for each running
 //! container, [`Network::collect`] and [`Network::apply`].
 
+#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "never simulated")]
+
 mod check;
 mod dns;
 mod error;

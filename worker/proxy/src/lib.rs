@@ -13,6 +13,8 @@
 //! The proxy uses hyper's parts, `httparse` and `h2`, but not hyper. So one future moves a request and its
 //! response without channels, an idle connection has no buffers, and 1xx responses are passed on.
 
+#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "never simulated")]
+
 mod control;
 mod daemon;
 mod error;

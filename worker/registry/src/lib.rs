@@ -18,6 +18,8 @@
 //! testing/                         a registry for tests that makes faults on request
 //! ```
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 mod access;
 mod blob;
 mod credentials;

@@ -4,6 +4,7 @@
 //!     cargo run --profile dist -p skep-snapshot --example last_pass [DIRECTORY]
 //!
 //! Sender and receiver are threads with a Unix socket between them, on the same disk. It needs 7 GiB there.
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
 #![expect(clippy::unwrap_used, clippy::print_stdout, reason = "it is a measurement that people run")]
 
 use std::fs::{self, File};

@@ -17,6 +17,8 @@
 //!
 //! All calls block. They need root, and `/proc`.
 
+#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "never simulated")]
+
 mod error;
 mod fingerprint;
 mod hash;

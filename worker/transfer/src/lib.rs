@@ -11,6 +11,8 @@
 //! progress.rs                  how far a transfer is
 //! ```
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 mod blocking;
 mod error;
 #[doc(hidden)]

@@ -7,6 +7,7 @@
 //! file, so restic's usual half second of scrypt is not counted. restic has its default settings and its cache. A restore counts
 //! until its files are on the disk, which restic itself does not wait for.
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
 #![expect(clippy::print_stdout, reason = "it prints a table")]
 
 mod sources;

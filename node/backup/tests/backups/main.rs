@@ -1,5 +1,7 @@
 //! Tests through the crate's interface, with the real restic and a real S3 server. They need root and `tests/prepare`.
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 #[cfg(test)]
 mod bucket;
 #[cfg(test)]

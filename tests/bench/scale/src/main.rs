@@ -11,6 +11,7 @@
 //! agents.rs      the agents' process; host.rs: a node without containers
 //! ```
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a program that prints what it has measured")]
 
 mod agents;

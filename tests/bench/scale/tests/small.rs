@@ -1,5 +1,6 @@
 //! The measurements in small: what they do works.
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
 #![expect(clippy::tests_outside_test_module, reason = "an integration test")]
 
 use std::process::Command;

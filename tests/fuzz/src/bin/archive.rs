@@ -1,5 +1,6 @@
 //! Archives: layers of images, uploads and build contexts, and the archives of `docker save`. Any bytes are unpacked or
 //! refused. Nothing appears outside the directory, and what was unpacked gives the same archive again.
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
 #![cfg_attr(feature = "libfuzzer", no_main)]
 
 use std::fs::{self, File};

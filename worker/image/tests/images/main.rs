@@ -1,6 +1,8 @@
 //! Tests of the store through its public interface: loading, names, removal, crashes. They need root to
 //! unpack layers.
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 #[cfg(test)]
 mod archives;
 #[cfg(test)]

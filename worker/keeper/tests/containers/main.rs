@@ -1,6 +1,8 @@
 //! Tests with real containers and a real keeper process. They need root and `/bin/busybox` (package
 //! busybox-static).
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 #[cfg(test)]
 mod advisories;
 #[cfg(test)]

@@ -1,4 +1,5 @@
 //! Tests of a real proxy process, with clients and tasks on loopback.
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
 #![cfg(test)]
 
 mod balance;

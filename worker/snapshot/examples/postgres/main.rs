@@ -3,6 +3,7 @@
 //!     cargo run -p skep-snapshot --example postgres [POINTS]
 //!
 //! Needs root, cgroup version 2 (alone or beside version 1), and Debian's `postgresql-15` and `xfsprogs`.
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
 #![expect(clippy::unwrap_used, clippy::print_stdout, reason = "it is a test that people run")]
 
 #[path = "../../tests/copies/disk.rs"]

@@ -1,5 +1,7 @@
 //! Mirrors and replicas of real trees. The tests need root, and `mkfs.ext4` and `mkfs.xfs` for loop devices.
 
+#![expect(clippy::disallowed_methods, reason = "never simulated")]
+
 #[cfg(test)]
 mod disk;
 #[cfg(test)]
