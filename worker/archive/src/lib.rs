@@ -24,7 +24,7 @@ pub use error::UnpackError;
 pub use extractor::{Extractor, has_file};
 pub use found::{FoundFile, find};
 pub use options::{Owners, UnpackOptions};
-pub use pack::{check_packable, pack, pack_directory, pax_time, sorted_names};
+pub use pack::{check_packable, pack, pack_directory, pax_time};
 pub use project_file::ProjectArchive;
 pub use reader::{EntryKind, TarEntry, TarReader};
 pub use root::{Root, open_file};

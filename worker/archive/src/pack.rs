@@ -1,4 +1,7 @@
 //! Writes files to an archive.
+//!
+//! Packing does not use `skep_files::Walk`: entries are sorted, and each directory stays open, so that a running
+//! container may move it meanwhile.
 
 use std::collections::HashMap;
 use std::ffi::{CString, OsStr};
@@ -8,9 +11,9 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 
-use rustix::fs::{Dev, Dir, FileType, OFlags, RawMode, major, minor};
+use rustix::fs::{Dev, FileType, OFlags, RawMode, major, minor};
 use rustix::io::Errno;
-use skep_files::{Cursor, Walk, WalkEvent, Xattrs};
+use skep_files::{Cursor, Walk, WalkEvent, Xattrs, sorted_names};
 use tar::{Builder, EntryType, Header};
 
 use crate::FoundFile;
@@ -180,7 +183,7 @@ impl<W: Write> Packer<W> {
                 "more than {DEPTH_MAX} directories are inside each other: {name}..."
             )));
         }
-        for entry in sorted_names(&reopen(file, OFlags::RDONLY | OFlags::DIRECTORY)?)? {
+        for entry in sorted_names(reopen(file, OFlags::RDONLY | OFlags::DIRECTORY)?)? {
             let inner = match open_handle(file, &entry) {
                 // It was removed meanwhile.
                 Err(Errno::NOENT) => continue,
@@ -236,22 +239,6 @@ fn refuse_made_up(file: impl AsFd) -> io::Result<()> {
 /// Whether it is on one of the kernel's own file systems.
 fn is_made_up(file: impl AsFd) -> io::Result<bool> {
     Ok(MADE_UP.contains(&file_system(file)?))
-}
-
-/// The names in a directory that is open for reading.
-///
-/// # Errors
-/// If it cannot be read.
-pub fn sorted_names(directory: &OwnedFd) -> io::Result<Vec<CString>> {
-    let mut names = Vec::new();
-    for entry in Dir::read_from(directory)? {
-        let entry = entry?;
-        if !matches!(entry.file_name().to_bytes(), b"." | b"..") {
-            names.push(entry.file_name().to_owned());
-        }
-    }
-    names.sort_unstable();
-    Ok(names)
 }
 
 /// The attributes that belong to a file's content: its capabilities, and those of users.

@@ -3,9 +3,10 @@
 use std::fs::{self, Metadata};
 use std::io;
 use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use sha2::{Digest, Sha256};
+use skep_files::PathWalk;
 use skep_model::{ProjectFile, limits};
 use tar::{Builder, EntryType, Header};
 
@@ -38,11 +39,16 @@ impl ProjectArchive {
     /// See [`Self::of`].
     pub fn at(source: &Path, modified: u64) -> io::Result<Self> {
         let mut archive = Builder::new(Vec::new());
-        let mut open = vec![(source.to_owned(), PathBuf::from(ProjectFile::CONTENT))];
-        while let Some((path, name)) = open.pop() {
-            let inside = append(&mut archive, &path, &name, modified)
-                .map_err(|error| io::Error::other(format!("{}: {error}", path.display())))?;
-            open.extend(inside.iter().rev().map(|child| (path.join(child), name.join(child))));
+        let mut walk = PathWalk::new(source, ProjectFile::CONTENT);
+        while let Some(entry) = walk.step() {
+            if entry.name.ends_with(".git") {
+                continue;
+            }
+            let failed = |error: io::Error| io::Error::other(format!("{}: {error}", entry.path.display()));
+            let metadata = append(&mut archive, &entry.path, &entry.name, modified).map_err(failed)?;
+            if metadata.is_dir() {
+                walk.enter(&entry).map_err(failed)?;
+            }
         }
         let bytes = archive.into_inner()?;
         let digest = hex::encode(Sha256::digest(&bytes));
@@ -50,13 +56,8 @@ impl ProjectArchive {
     }
 }
 
-/// Adds one entry, and returns the names in it.
-fn append(
-    archive: &mut Builder<Vec<u8>>,
-    path: &Path,
-    name: &Path,
-    modified: u64,
-) -> io::Result<Vec<PathBuf>> {
+/// Adds one entry, without the contents of a directory.
+fn append(archive: &mut Builder<Vec<u8>>, path: &Path, name: &Path, modified: u64) -> io::Result<Metadata> {
     let metadata = path.symlink_metadata()?;
     if archive.get_ref().len() as u64 + metadata.len() > limits::PROJECT_FILE_BYTES_MAX as u64 {
         let limit = limits::PROJECT_FILE_BYTES_MAX >> 20;
@@ -66,15 +67,9 @@ fn append(
         return Err(io::Error::other("names that begin with .wh. are reserved"));
     }
     let mut header = header(&metadata, modified);
-    let mut inside = Vec::new();
     if metadata.is_dir() {
         header.set_entry_type(EntryType::Directory);
         archive.append_data(&mut header, name, io::empty())?;
-        inside = fs::read_dir(path)?
-            .map(|entry| Ok(PathBuf::from(entry?.file_name())))
-            .collect::<io::Result<_>>()?;
-        inside.retain(|name| name != Path::new(".git"));
-        inside.sort();
     } else if metadata.is_symlink() {
         header.set_entry_type(EntryType::Symlink);
         archive.append_link(&mut header, name, fs::read_link(path)?)?;
@@ -86,7 +81,7 @@ fn append(
     } else {
         return Err(io::Error::other("it is a socket, pipe or device"));
     }
-    Ok(inside)
+    Ok(metadata)
 }
 
 /// Owner and umask differ between checkouts, and matter only for what not everybody may read.

@@ -8,10 +8,11 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use skep_dockerfile::Ignore;
+use skep_files::PathWalk;
 
 use crate::attributes::{self, Attributes};
 use crate::digest::{self, Digest};
-use crate::entry::{EntryKind, TreeEntry, list};
+use crate::entry::{EntryKind, TreeEntry};
 use crate::{BuildError, View, rooted, wildcard};
 
 /// Files to copy from. Clones share what they know.
@@ -86,15 +87,21 @@ impl Tree {
     fn entries(&self, name: &Path, exclude: &Ignore) -> Result<Vec<TreeEntry>, BuildError> {
         let start = rooted::resolve(&self.root, name)?;
         let path = self.root.join(&start);
-        let Ok(metadata) = fs::symlink_metadata(&path) else { return Ok(Vec::new()) };
-        let mut wanted = EntryCollector::default();
-        let mut open: Vec<TreeEntry> =
-            TreeEntry::read(PathBuf::new(), path, &metadata)?.into_iter().collect();
-        if let Some(root) = open.first_mut().filter(|_| start.as_os_str().is_empty()) {
-            // The mode of the directory that holds the tree means nothing.
-            root.look.mode = 0o755;
+        if fs::symlink_metadata(&path).is_err() {
+            return Ok(Vec::new());
         }
-        while let Some(entry) = open.pop() {
+        let mut wanted = EntryCollector::default();
+        let mut walk = PathWalk::new(&path, "");
+        while let Some(found) = walk.step() {
+            let metadata =
+                fs::symlink_metadata(&found.path).map_err(BuildError::file("read", &found.path))?;
+            let Some(mut entry) = TreeEntry::read(found.name.clone(), found.path.clone(), &metadata)? else {
+                continue;
+            };
+            if start.as_os_str().is_empty() && entry.name.as_os_str().is_empty() {
+                // The mode of the directory that holds the tree means nothing.
+                entry.look.mode = 0o755;
+            }
             let (full, named) = (below(&start, &entry.name), below(name, &entry.name));
             // A link's own name counts too.
             let ignored =
@@ -103,14 +110,7 @@ impl Tree {
             let exceptions =
                 (!ignored || self.ignore.has_exceptions()) && (!excluded || exclude.has_exceptions());
             if entry.is_directory() && exceptions {
-                for child in list(&entry.path)?.into_iter().rev() {
-                    let metadata = child.metadata().map_err(BuildError::file("read", &child.path()))?;
-                    open.extend(TreeEntry::read(
-                        entry.name.join(child.file_name()),
-                        child.path(),
-                        &metadata,
-                    )?);
-                }
+                walk.enter(&found).map_err(BuildError::file("read", &found.path))?;
             }
             wanted.add(entry, !ignored && !excluded);
         }

@@ -17,6 +17,7 @@ pub(crate) fn find(tree: &Tree, source: &str) -> Result<(bool, Vec<PathBuf>), Bu
     }
     let (start, depth) = reach(source);
     let mut found = Vec::new();
+    // `PathWalk` would cost a system call for each file. A search needs only the types, which the directory has.
     let mut open = vec![(start, 0)];
     while let Some((dir, level)) = open.pop() {
         let place = tree.root.join(rooted::resolve(&tree.root, &dir)?);

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use skep_client::{Body, Failure, body_written, read_text};
 use skep_dockerfile::Ignore;
+use skep_files::{PathEntry, PathWalk};
 use tar::{Builder, Header};
 use tokio::task::JoinHandle;
 
@@ -80,10 +81,10 @@ impl Context {
 
     fn write(&self, out: impl Write) -> io::Result<()> {
         let mut archive = Builder::new(out);
-        self.add(&mut archive, Path::new(""))?;
+        self.add(&mut archive)?;
         for other in &self.more {
             archive.append_dir(&other.place, &other.root)?;
-            other.add(&mut archive, Path::new(""))?;
+            other.add(&mut archive)?;
         }
         if self.inside.is_none() {
             // The build must not copy it.
@@ -94,29 +95,29 @@ impl Context {
         archive.into_inner()?.flush()
     }
 
-    /// Adds what is in a directory, in the order of the names.
-    fn add(&self, archive: &mut Builder<impl Write>, dir: &Path) -> io::Result<()> {
-        let place = self.root.join(dir);
-        let mut entries = fs::read_dir(&place).and_then(Iterator::collect::<io::Result<Vec<_>>>);
-        let entries = entries.as_mut().map_err(|error| named(&place, error))?;
-        entries.sort_by_key(fs::DirEntry::file_name);
-        for entry in entries {
-            let (path, whole) = (dir.join(entry.file_name()), entry.path());
-            let metadata = entry.metadata().map_err(|error| named(&whole, &error))?;
+    /// Adds what is below the root, in the order of the names.
+    fn add(&self, archive: &mut Builder<impl Write>) -> io::Result<()> {
+        let mut walk = PathWalk::new(&self.root, "");
+        if let Some(root) = walk.step() {
+            walk.enter(&root).map_err(|error| named(&root.path, &error))?;
+        }
+        while let Some(entry) = walk.step() {
+            let PathEntry { path: whole, name: path } = &entry;
+            let metadata = whole.symlink_metadata().map_err(|error| named(whole, &error))?;
             if !self.wants(&path.to_string_lossy(), metadata.is_dir()) {
                 continue;
             }
             let mut header = Header::new_gnu();
             header.set_metadata(&metadata);
-            let name = self.place.join(&path);
+            let name = self.place.join(path);
             if metadata.is_dir() {
                 archive.append_data(&mut header, &name, io::empty())?;
-                self.add(archive, &path)?;
+                walk.enter(&entry).map_err(|error| named(whole, &error))?;
             } else if metadata.is_symlink() {
-                archive.append_link(&mut header, &name, fs::read_link(&whole)?)?;
+                archive.append_link(&mut header, &name, fs::read_link(whole)?)?;
             } else if metadata.is_file() {
-                let added = append(archive, &mut header, &name, &whole);
-                added.map_err(|error| named(&whole, &error))?;
+                let added = append(archive, &mut header, &name, whole);
+                added.map_err(|error| named(whole, &error))?;
             }
         }
         Ok(())

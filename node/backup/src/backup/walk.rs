@@ -1,4 +1,6 @@
 //! Turns a directory into trees, without recursion and without following a link.
+//!
+//! restic's trees list files and directories together, sorted by name. `skep_files::Walk` has no such order.
 
 use std::collections::BTreeMap;
 use std::ffi::{CStr, CString};
@@ -6,8 +8,8 @@ use std::fs::File;
 use std::io;
 use std::os::fd::AsRawFd;
 
-use rustix::fs::{AtFlags, Dir, FileType, Mode, OFlags, fstat, open, openat, readlinkat, statat};
-use skep_files::Cursor;
+use rustix::fs::{AtFlags, FileType, Mode, OFlags, fstat, open, openat, readlinkat, statat};
+use skep_files::{Cursor, sorted_names};
 
 use super::chunker::{Chunk, Chunker, seed};
 use super::describe;
@@ -101,13 +103,10 @@ impl<'a> Walker<'a> {
         let read = || -> io::Result<_> {
             let mut node = describe::node(name.clone(), &fstat(&self.cursor)?);
             node.extended_attributes = describe::attributes_of_open(&self.cursor)?;
-            let names = Dir::read_from(&self.cursor)?.map(|entry| Ok(entry?.file_name().to_owned()));
-            Ok((node, names.collect::<io::Result<Vec<CString>>>()?))
+            Ok((node, sorted_names(&self.cursor)?))
         };
         let (node, mut waiting) = read().map_err(|error| self.failure(&name, error))?;
-        waiting.retain(|name| name.as_c_str() != c"." && name.as_c_str() != c"..");
-        waiting.sort_unstable_by(|one, other| other.cmp(one));
-        waiting.dedup();
+        waiting.reverse();
         self.trail.enter(&name);
         let parent = Parent::read(&mut self.trees, before.and_then(|before| before.subtree))?;
         Ok(OpenDirectory { node, waiting, parent, tree: TreeWriter::new(), below_bytes: 0 })

@@ -4,7 +4,7 @@ use std::ffi::CString;
 use std::io;
 use std::path::Path;
 
-use rustix::fs::{CWD, Dir, syncfs};
+use rustix::fs::{CWD, syncfs};
 use skep_files::Cursor;
 
 use super::attributes::set_on_open;
@@ -106,10 +106,8 @@ fn check_path(trees: &mut Trees<'_>, top: Id, names: &[&str]) -> Result<()> {
 
 fn open_empty(path: &Path) -> io::Result<Cursor> {
     let cursor = Cursor::open(CWD, path)?;
-    for entry in Dir::read_from(&cursor)? {
-        if ![c".", c".."].contains(&entry?.file_name()) {
-            return Err(io::ErrorKind::DirectoryNotEmpty.into());
-        }
+    if skep_files::names(&cursor)?.next().transpose()?.is_some() {
+        return Err(io::ErrorKind::DirectoryNotEmpty.into());
     }
     Ok(cursor)
 }

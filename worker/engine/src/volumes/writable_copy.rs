@@ -25,6 +25,7 @@ use rustix::fs::{
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use skep_files::{PathEntry, PathWalk};
 use skep_model::{ProjectFile, limits};
 
 use super::subpaths::set_owner_and_mode;
@@ -98,21 +99,20 @@ impl WritableCopy {
     /// Adds what is new or different in the layer, and returns all its files.
     fn add(&self, layer: &Path, old: &Version) -> io::Result<BTreeMap<String, Fingerprint>> {
         let (mut files, layer_root) = (BTreeMap::new(), OwnedFd::from(File::open(layer)?));
-        let mut open = vec![PathBuf::from(ProjectFile::CONTENT)];
-        while let Some(path) = open.pop() {
-            let (original, key) = (layer.join(&path), hex::encode(path.as_os_str().as_bytes()));
+        let mut walk = PathWalk::new(&layer.join(ProjectFile::CONTENT), ProjectFile::CONTENT);
+        while let Some(entry) = walk.step() {
+            let PathEntry { path: original, name: path } = &entry;
+            let key = hex::encode(path.as_os_str().as_bytes());
             let (metadata, before) = (original.symlink_metadata()?, old.files.get(&key));
             if metadata.is_dir() {
-                self.add_directory(&path, &metadata, before)?;
-                for entry in fs::read_dir(&original)? {
-                    open.push(path.join(entry?.file_name()));
-                }
-            } else if let Found::File(content) = found_at(&layer_root, &path)? {
+                self.add_directory(path, &metadata, before)?;
+                walk.enter(&entry)?;
+            } else if let Found::File(content) = found_at(&layer_root, path)? {
                 let new =
                     Fingerprint { content, mode: metadata.mode(), owner: (metadata.uid(), metadata.gid()) };
                 if before != Some(&new) {
-                    self.make_room(&path, [before, Some(&new)])?;
-                    self.add_file(&original, &path, &metadata)?;
+                    self.make_room(path, [before, Some(&new)])?;
+                    self.add_file(original, path, &metadata)?;
                 }
                 files.insert(key, new);
             }

@@ -7,7 +7,8 @@ use std::os::unix::ffi::{OsStrExt, OsStringExt};
 
 use rustix::fs::{FileType, Mode, OFlags, Stat, fgetxattr, fstat, openat};
 use rustix::io::Errno;
-use skep_archive::{reopen, sorted_names};
+use skep_archive::reopen;
+use skep_files::sorted_names;
 use skep_model::limits::DIRECTORY_DEPTH_MAX;
 
 /// The attribute of a directory that hides what the layers below have there.
@@ -58,11 +59,11 @@ impl Comparison<'_> {
                 "more than {DIRECTORY_DEPTH_MAX} directories are inside each other"
             )));
         }
-        let mut all = sorted_names(&readable(written)?)?;
+        let mut all = sorted_names(readable(written)?)?;
         let own = all.len();
         if let Some(below) = below.filter(|_| hides(written)) {
             // What is below this directory is gone, unless it was made anew.
-            let gone = sorted_names(&readable(below)?)?;
+            let gone = sorted_names(readable(below)?)?;
             all.extend(gone.into_iter().filter(|name| all.binary_search(name).is_err()).collect::<Vec<_>>());
         }
         let mut sorted: Vec<(usize, &CStr)> = all.iter().map(|name| name.as_c_str()).enumerate().collect();

@@ -1,4 +1,7 @@
 //! Walks, empties and removes trees of control groups.
+//!
+//! Only directories count here. `skep_files::PathWalk` would need a system call for each of a group's many files to
+//! find them.
 
 use std::fs;
 use std::io;

@@ -4,16 +4,16 @@
 //! they are copied to the directory [`COPYING`] in the volume, which is renamed to [`COPIED`] once they are on disk.
 //! From there they move to their places. The next container discards the first directory, or finishes the second.
 
-use std::ffi::{CStr, CString};
+use std::ffi::CStr;
 use std::fs::File;
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::Path;
 
 use rustix::fs::{
-    AtFlags, Dir, FileType, FlockOperation, Gid, Mode, OFlags, Stat, Timespec, Timestamps, Uid, chownat,
-    fchmod, flock, fstat, fsync, futimens, linkat, mkdirat, mknodat, openat, readlinkat, renameat, statat,
-    symlinkat, syncfs, utimensat,
+    AtFlags, FileType, FlockOperation, Gid, Mode, OFlags, Stat, Timespec, Timestamps, Uid, chownat, fchmod,
+    flock, fstat, fsync, futimens, linkat, mkdirat, mknodat, openat, readlinkat, renameat, statat, symlinkat,
+    syncfs, utimensat,
 };
 use rustix::io::Errno;
 use skep_files::{Cursor, SELINUX_LABEL, Walk, WalkEvent, Xattrs};
@@ -46,10 +46,10 @@ pub(super) fn fill(root: &Root, target: &Path, tree: &OwnedFd) -> io::Result<()>
         Err(Errno::NOENT | Errno::NOTDIR) => return Ok(()),
         answer => answer?,
     };
-    if entries(&to)?.next().is_some() {
+    if skep_files::names(&to)?.next().is_some() {
         return Ok(());
     }
-    if entries(&from)?.next().is_some() {
+    if skep_files::names(&from)?.next().is_some() {
         // The error of the copy says more than one of the cleanup.
         copy_aside(&from, &to).inspect_err(|_| drop(skep_files::remove_at(&to, COPYING)))?;
         move_up(&directory(&to, COPIED)?, &to)?;
@@ -73,7 +73,7 @@ fn copy_aside(from: &OwnedFd, to: &OwnedFd) -> io::Result<()> {
 
 /// Moves the copies to their places. What a container has put there meanwhile stays.
 fn move_up(copied: &OwnedFd, to: &OwnedFd) -> io::Result<()> {
-    for name in entries(copied)?.collect::<io::Result<Vec<_>>>()? {
+    for name in skep_files::names(copied)?.collect::<io::Result<Vec<_>>>()? {
         if matches!(statat(to, &name, AtFlags::SYMLINK_NOFOLLOW), Err(Errno::NOENT)) {
             renameat(copied, &name, to, &name)?;
         }
@@ -169,14 +169,4 @@ fn times(found: &Stat) -> Timestamps {
 fn directory(parent: impl AsFd, name: impl rustix::path::Arg) -> rustix::io::Result<OwnedFd> {
     let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
     openat(parent, name, flags, Mode::empty())
-}
-
-/// The names in a directory, without `.` and `..`.
-fn entries(directory: &OwnedFd) -> io::Result<impl Iterator<Item = io::Result<CString>>> {
-    let all = Dir::read_from(directory)?;
-    Ok(all.filter_map(|entry| match entry {
-        Ok(entry) if matches!(entry.file_name().to_bytes(), b"." | b"..") => None,
-        Ok(entry) => Some(Ok(entry.file_name().to_owned())),
-        Err(error) => Some(Err(error.into())),
-    }))
 }

@@ -9,9 +9,8 @@ use std::path::Path;
 
 use rustix::fs::{AtFlags, CWD, FileType, Mode, linkat, mkdirat, statat};
 use rustix::io::Errno;
-use skep_files::Cursor;
+use skep_files::{Cursor, sorted_names};
 
-use super::scan::names_in;
 use super::{Changes, Directory, Flush, Listing, Navigator, Pool};
 use crate::Result;
 use crate::error::ActionContext;
@@ -52,7 +51,9 @@ fn subdirectories(
     wanted: &BTreeSet<&CStr>,
     is_file: impl Fn(&CStr) -> bool,
 ) -> io::Result<()> {
-    for name in names_in(cursor)?.iter().filter(|name| !is_file(name) && !wanted.contains(name.as_c_str())) {
+    for name in
+        sorted_names(cursor)?.iter().filter(|name| !is_file(name) && !wanted.contains(name.as_c_str()))
+    {
         remove(cursor, name)?;
     }
     for name in wanted {

@@ -1,13 +1,15 @@
 //! Lists a group of trees.
+//!
+//! Listings are sorted, and a scan must go on when a writer moves the current directory. `skep_files::Walk` would end
+//! there.
 
 use std::collections::HashMap;
 use std::ffi::{CStr, CString};
 use std::io;
-use std::os::fd::AsFd;
 
-use rustix::fs::{AtFlags, CWD, Dir, FileType, Stat, fstat, readlinkat, statat};
+use rustix::fs::{AtFlags, CWD, FileType, Stat, fstat, readlinkat, statat};
 use rustix::io::Errno;
-use skep_files::Cursor;
+use skep_files::{Cursor, sorted_names};
 
 use super::listing::Place;
 use super::navigator::is_gone;
@@ -39,21 +41,6 @@ pub(crate) fn scan(roots: &Roots, writers: Writers, earlier: &Listing, stop: &St
         scan.tree(CString::new(name.as_str()).doing(what)?, &mut navigator, &stamper)?;
     }
     Ok(scan.listing)
-}
-
-/// The names in a directory, sorted.
-pub(super) fn names_in(directory: impl AsFd) -> io::Result<Vec<CString>> {
-    let mut names = Vec::new();
-    for entry in Dir::read_from(directory)? {
-        let entry = entry?;
-        if entry.file_name() != c"." && entry.file_name() != c".." {
-            names.push(entry.file_name().to_owned());
-        }
-    }
-    names.sort_unstable();
-    // A name that is removed and created meanwhile can come twice.
-    names.dedup();
-    Ok(names)
 }
 
 impl Scan<'_> {
@@ -88,7 +75,7 @@ impl Scan<'_> {
     /// Fills in a directory, and returns its subdirectories.
     fn directory(&mut self, cursor: &Cursor, index: usize, stamper: &Stamper) -> Result<Vec<CString>> {
         let read =
-            || Ok::<_, io::Error>((Attributes::read(cursor, c".", &fstat(cursor)?)?, names_in(cursor)?));
+            || Ok::<_, io::Error>((Attributes::read(cursor, c".", &fstat(cursor)?)?, sorted_names(cursor)?));
         let (attributes, names) = match read() {
             Err(error) if is_gone(&error) => {
                 return self.vanished(Place { directory: index, name: c"" }).map(|()| Vec::new());

@@ -4,6 +4,7 @@ use std::fs::{self, Metadata};
 use std::path::{Path, PathBuf};
 
 use sha2::{Digest, Sha256};
+use skep_files::PathWalk;
 use skep_model::limits;
 
 /// The extensions of the files in which migrations and seeds are written.
@@ -25,20 +26,22 @@ pub(super) struct Input {
 impl Input {
     /// Its files and directories, always in the same order. What cannot be read is left out.
     pub(super) fn entries(&self) -> impl Iterator<Item = (PathBuf, Metadata)> {
-        // Only the path itself may be a link that is followed.
-        let mut open = Vec::from_iter(self.path.metadata().map(|metadata| (self.path.clone(), metadata)));
+        let mut walk = PathWalk::new(&self.path, "");
         std::iter::from_fn(move || {
-            let (path, metadata) = open.pop()?;
-            if metadata.is_dir()
-                && let Ok(inside) = path.read_dir()
-            {
-                let inside = inside.flatten().filter(|entry| entry.file_name() != ".git");
-                let mut inside: Vec<_> =
-                    inside.filter_map(|entry| Some((entry.path(), entry.metadata().ok()?))).collect();
-                inside.sort_by(|one, other| other.0.cmp(&one.0));
-                open.extend(inside);
+            while let Some(entry) = walk.step() {
+                if entry.name.ends_with(".git") {
+                    continue;
+                }
+                // Only the path itself may be a link that is followed.
+                let is_top = entry.name.as_os_str().is_empty();
+                let metadata = if is_top { entry.path.metadata() } else { entry.path.symlink_metadata() };
+                let Ok(metadata) = metadata else { continue };
+                if metadata.is_dir() {
+                    let _ = walk.enter(&entry);
+                }
+                return Some((entry.path, metadata));
             }
-            Some((path, metadata))
+            None
         })
     }
 

@@ -46,7 +46,8 @@ struct LayerPacker<W: Write> {
 }
 
 impl<W: Write> LayerPacker<W> {
-    /// Writes everything below the root, each directory followed by its contents.
+    /// Writes everything below the root, each directory followed by its contents. `skep_files::Walk` has no fixed order,
+    /// and `PathWalk` would follow a link that a container puts in the way.
     fn contents(&mut self) -> io::Result<()> {
         let mut waiting = self.paths_in(Path::new(""))?;
         while let Some(path) = waiting.pop() {
