@@ -1,10 +1,8 @@
 //! Sends a request to a receiver.
 
-use std::sync::Arc;
-
 use reqwest::redirect::Policy;
 use reqwest::{Client, StatusCode, Url};
-use rustls::{ClientConfig, RootCertStore};
+use skep_http::{client_builder, system_roots, tls_trusting};
 use skep_runtime::Env;
 
 use crate::send::unreachable;
@@ -43,17 +41,11 @@ pub(crate) fn check_status(status: StatusCode) -> Result<(), String> {
 
 /// Messages are rare, so nothing is kept between them.
 async fn client(env: &Env, has_tls: bool) -> Result<Client, String> {
-    let mut roots = RootCertStore::empty();
-    if has_tls {
-        let system = env.spawn_blocking("certificates", || rustls_native_certs::load_native_certs().certs);
-        roots.add_parsable_certificates(system.await.unwrap_or_default());
-    }
-    let tls = ClientConfig::builder_with_provider(Arc::new(skep_tls::crypto_provider()));
-    let tls = tls.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
-    Client::builder()
-        .tls_backend_preconfigured(tls.with_root_certificates(roots).with_no_client_auth())
-        .redirect(Policy::none())
-        .user_agent(concat!("skep/", env!("CARGO_PKG_VERSION")))
-        .build()
-        .map_err(|error| error.to_string())
+    let roots = if has_tls {
+        env.spawn_blocking("certificates", system_roots).await.unwrap_or_default()
+    } else {
+        Vec::new()
+    };
+    let tls = tls_trusting(roots).map_err(|error| error.to_string())?;
+    client_builder(tls).redirect(Policy::none()).build().map_err(|error| error.to_string())
 }

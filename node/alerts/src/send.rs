@@ -99,8 +99,7 @@ fn parse(text: &str) -> Result<Url, String> {
 
 /// Why a connection failed. The outer errors quote the URL, and that of a wrong certificate goes on to list host names.
 pub(crate) fn unreachable(error: &(dyn Error + 'static), host: &str) -> String {
-    let innermost = std::iter::successors(Some(error), |&error| error.source()).last().unwrap_or(error);
-    let text = innermost.to_string();
+    let text = skep_http::innermost(error);
     let reason = text.split(host).next().unwrap_or_default().trim_end_matches([' ', '"']);
     format!("the connection failed: {reason}")
 }

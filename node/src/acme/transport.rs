@@ -1,16 +1,15 @@
 //! HTTP for instant-acme. That passes over `Retry-After`, so rate limits and outages become errors here.
 
 use std::pin::Pin;
-use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use bytes::Bytes;
 use http::{Request, StatusCode, header};
 use http_body_util::{BodyExt, Limited};
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient, Problem};
-use rustls::{ClientConfig, RootCertStore};
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
+use skep_http::{client_builder, innermost, system_roots, tls_trusting};
 use skep_manager::routes::AcmeError;
 use skep_runtime::Env;
 
@@ -27,17 +26,10 @@ pub(super) struct Transport {
 
 /// Trusts the host's root certificates, and these in PEM.
 pub(super) async fn client(env: &Env, roots: &str) -> Result<reqwest::Client, String> {
-    let system = env.spawn_blocking("certificates", || rustls_native_certs::load_native_certs().certs).await;
-    let mut store = RootCertStore::empty();
-    store.add_parsable_certificates(system.unwrap_or_default());
-    store.add_parsable_certificates(CertificateDer::pem_slice_iter(roots.as_bytes()).flatten());
-    let builder = ClientConfig::builder_with_provider(Arc::new(skep_tls::crypto_provider()));
-    let builder = builder.with_safe_default_protocol_versions().map_err(|error| innermost(&error))?;
-    let client = reqwest::Client::builder()
-        .tls_backend_preconfigured(builder.with_root_certificates(store).with_no_client_auth())
-        .timeout(REQUEST_TIMEOUT)
-        .user_agent(concat!("skep/", env!("CARGO_PKG_VERSION")));
-    client.build().map_err(|error| innermost(&error))
+    let mut trusted = env.spawn_blocking("certificates", system_roots).await.unwrap_or_default();
+    trusted.extend(CertificateDer::pem_slice_iter(roots.as_bytes()).flatten());
+    let tls = tls_trusting(trusted).map_err(|error| innermost(&error))?;
+    client_builder(tls).timeout(REQUEST_TIMEOUT).build().map_err(|error| innermost(&error))
 }
 
 impl Transport {
@@ -113,10 +105,6 @@ fn unavailable(error: &(dyn std::error::Error + 'static)) -> AcmeError {
         ""
     };
     AcmeError::Unavailable(format!("cannot reach the ACME server: {reason}{hint}"))
-}
-
-pub(super) fn innermost(error: &(dyn std::error::Error + 'static)) -> String {
-    std::iter::successors(Some(error), |error| error.source()).last().unwrap_or(error).to_string()
 }
 
 #[cfg(test)]

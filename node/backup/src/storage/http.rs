@@ -8,6 +8,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use reqwest::header::{CONTENT_LENGTH, CONTENT_RANGE, RANGE};
 use reqwest::{Body, Client, Method, StatusCode, Url};
+use skep_http::innermost;
 use tokio::runtime::Handle;
 
 use super::refusal::explain;
@@ -97,7 +98,7 @@ impl Http {
     }
 
     async fn exchange(&self, call: &S3Request<'_>, url: &Url, moved: &Moved) -> Result<Vec<u8>> {
-        let broken = |error: reqwest::Error| unreachable(call, url, &cause(&error.without_url()));
+        let broken = |error: reqwest::Error| unreachable(call, url, &innermost(&error.without_url()));
         let mut request = self.client.request(call.method.clone(), url.clone());
         if let Some((body, md5)) = &call.body {
             if Checksum::is_signed(url) {
@@ -144,9 +145,4 @@ fn unreachable(call: &S3Request<'_>, url: &Url, reason: &str) -> Error {
     let hint =
         if reason.contains("InvalidContentType") { "; if the server has no TLS, use s3+http://" } else { "" };
     Error::Unreachable(format!("cannot {} {} at {server}: {reason}{hint}", call.action, call.path))
-}
-
-/// The innermost error, which is the one that says something.
-fn cause(error: &(dyn std::error::Error + 'static)) -> String {
-    std::iter::successors(Some(error), |error| error.source()).last().unwrap_or(error).to_string()
 }

@@ -1,11 +1,10 @@
 //! A target as users write it down, and the HTTP client that reaches it.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use reqwest::Client;
 use reqwest::redirect::Policy;
-use rustls::{ClientConfig, RootCertStore};
+use skep_http::{client_builder, system_roots, tls_trusting};
 use tokio::runtime::Handle;
 
 use crate::{Credentials, Error, Location, Result, Target};
@@ -65,16 +64,12 @@ impl std::fmt::Debug for Address {
 /// # Errors
 /// If TLS cannot be set up.
 pub fn http_client(location: &Location) -> Result<Client> {
-    let mut roots = RootCertStore::empty();
-    if matches!(location, Location::S3 { endpoint, .. } if endpoint.starts_with("https:")) {
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    }
-    let tls = ClientConfig::builder_with_provider(Arc::new(skep_tls::crypto_provider()));
-    let tls = tls.with_safe_default_protocol_versions().map_err(Error::other)?;
-    let client = Client::builder()
-        .tls_backend_preconfigured(tls.with_root_certificates(roots).with_no_client_auth())
+    let has_tls = matches!(location, Location::S3 { endpoint, .. } if endpoint.starts_with("https:"));
+    let roots = if has_tls { system_roots() } else { Vec::new() };
+    let tls = tls_trusting(roots).map_err(Error::other)?;
+    client_builder(tls)
         .connect_timeout(CONNECT_TIMEOUT)
         .redirect(Policy::none())
-        .user_agent(concat!("skep/", env!("CARGO_PKG_VERSION")));
-    client.build().map_err(Error::other)
+        .build()
+        .map_err(Error::other)
 }

@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use jiff::{SignedDuration, Timestamp};
 use nix::sched::{CloneFlags, unshare};
-use rustls::{ClientConfig, RootCertStore};
 use skep_backup::{
     Credentials, Location, Progress, Repository, RepositoryKey, Result, Retention, Saved, SnapshotMetadata,
     Storage, Target, TargetKey,
@@ -137,10 +136,8 @@ pub(crate) struct Network {
 
 impl Network {
     pub(crate) fn new() -> Self {
-        let tls = ClientConfig::builder_with_provider(skep_tls::crypto_provider().into());
-        let tls = tls.with_safe_default_protocol_versions().unwrap();
-        let tls = tls.with_root_certificates(RootCertStore::empty()).with_no_client_auth();
-        let client = reqwest::Client::builder().tls_backend_preconfigured(tls).no_proxy().build().unwrap();
+        let tls = skep_http::tls_trusting(Vec::new()).unwrap();
+        let client = skep_http::client_builder(tls).no_proxy().build().unwrap();
         Self { runtime: Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap(), client }
     }
 

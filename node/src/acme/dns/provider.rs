@@ -2,11 +2,12 @@
 
 use http::StatusCode;
 use http_body_util::{BodyExt, Limited};
+use skep_http::innermost;
 use skep_model::{ChallengeRecord, ClusterSpec, DnsProvider, DnsProviderKind};
 use skep_runtime::Env;
 
 use super::{cloudflare, hook, rfc2136};
-use crate::acme::transport::{ANSWER_BYTES_MAX, client, innermost};
+use crate::acme::transport::{ANSWER_BYTES_MAX, client};
 
 /// How much of a provider's answer an error shows.
 const SHOWN_CHARS_MAX: usize = 300;

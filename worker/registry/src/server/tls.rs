@@ -24,7 +24,7 @@ pub(super) fn config(certificates: Certificates, insecure: bool) -> Result<Clien
 
 fn known(own: Vec<CertificateDer<'static>>) -> Result<Trust, rustls::Error> {
     let mut roots = RootCertStore::empty();
-    let mut certificates = rustls_native_certs::load_native_certs().certs;
+    let mut certificates = skep_http::system_roots();
     // Some system certificates cannot be parsed. The others are still used.
     roots.add_parsable_certificates(certificates.iter().cloned());
     for certificate in &own {

@@ -93,14 +93,12 @@ async fn tls(name: &str, base: &Url, insecure: bool, dirs: Vec<PathBuf>) -> Resu
 }
 
 fn client(tls: ClientConfig, resolver: Resolver, is_own: bool) -> reqwest::Result<Client> {
-    let builder = Client::builder()
-        .tls_backend_preconfigured(tls)
+    let builder = skep_http::client_builder(tls)
         .dns_resolver(resolver)
         .connect_timeout(CONNECT_TIMEOUT)
         // reqwest removes the credentials when a redirect leads to another host.
         .redirect(Policy::limited(HOPS))
-        .referer(false)
-        .user_agent(concat!("skep/", env!("CARGO_PKG_VERSION")));
+        .referer(false);
     // A proxy cannot reach servers that listen only on this machine.
     let builder = if is_own { builder.no_proxy() } else { builder };
     builder.build()
