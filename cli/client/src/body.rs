@@ -6,7 +6,7 @@ use std::path::Path;
 use bytes::Bytes;
 use futures::TryStreamExt;
 use http_body_util::combinators::BoxBody;
-use http_body_util::{BodyExt, StreamBody};
+use http_body_util::{BodyExt, Full, StreamBody};
 use hyper::body::Frame;
 use tokio::io::AsyncRead;
 use tokio_util::io::ReaderStream;
@@ -17,6 +17,10 @@ use crate::failure::Failure;
 pub type Body = BoxBody<Bytes, std::io::Error>;
 /// How many bytes of a file are read at a time.
 const PIECE_BYTES: usize = 256 * 1024;
+
+pub(crate) fn body_of(bytes: Bytes) -> Body {
+    Full::new(bytes).map_err(|never| match never {}).boxed()
+}
 
 /// A request body that streams from a file or pipe.
 pub fn body_from(reader: impl AsyncRead + Send + Sync + 'static) -> Body {

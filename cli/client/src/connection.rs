@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 
 use bytes::Bytes;
 use http::{Method, Request, Response, StatusCode, header};
-use http_body_util::{BodyExt, Full};
+use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use skep_rest::{API_VERSION, AuthConfig, DEFAULT_HOST, ErrorCode, ErrorMessage};
 
-use crate::body::Body;
+use crate::body::{Body, body_of};
 use crate::connections::{Connections, SendError, cause};
 use crate::contexts::ChosenBy;
 use crate::endpoint::Endpoint;
@@ -158,7 +158,7 @@ impl Client {
         path: &str,
         body: &impl Serialize,
     ) -> Result<TokioIo<Upgraded>, Failure> {
-        self.upgraded(path, Full::new(encoded(body)?).map_err(|never| match never {}).boxed()).await
+        self.upgraded(path, body_of(encoded(body)?)).await
     }
 
     async fn upgraded(&self, path: &str, body: Body) -> Result<TokioIo<Upgraded>, Failure> {
@@ -205,8 +205,7 @@ impl Client {
 
     async fn json(&self, method: Method, path: &str, body: Option<Bytes>) -> Result<Bytes, Failure> {
         let kind = body.as_ref().map(|_| "application/json");
-        let body =
-            body.map(|bytes| Full::new(bytes).map_err(|never| match never {}).boxed()).unwrap_or_default();
+        let body = body.map(body_of).unwrap_or_default();
         let response = self.call(method.clone(), &versioned(path), body, kind).await?;
         let cut_off = |error: hyper::Error| match self.can_fail_over() {
             true => self.unanswered(SendError::Broken(error.to_string()), &format!("{method} {path}")),

@@ -11,7 +11,7 @@ use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 
 use crate::body::Body;
-use crate::endpoint::Endpoint;
+use crate::endpoint::{Duplex, Endpoint};
 use crate::failure::SOCKET_DENIED;
 use crate::hung_daemon::LastHang;
 
@@ -97,10 +97,7 @@ impl Connections {
     pub(crate) async fn open(&self) -> Result<SendRequest<Body>, SendError> {
         let stream =
             self.endpoint.connect_monitored(self.last_hang.clone()).await.map_err(SendError::Unreachable)?;
-        let connected = handshake(TokioIo::new(stream)).await;
-        let (sender, connection) = connected.map_err(|error| SendError::Broken(cause(&error)))?;
-        tokio::spawn(connection.with_upgrades());
-        Ok(sender)
+        start_http(stream).await.map_err(|error| SendError::Broken(cause(&error)))
     }
 
     /// A used connection that can take another request.
@@ -131,6 +128,13 @@ impl Connections {
         }
         answer
     }
+}
+
+/// Speaks HTTP on a stream. A task of its own drives the connection.
+pub(crate) async fn start_http(stream: Box<dyn Duplex>) -> hyper::Result<SendRequest<Body>> {
+    let (sender, connection) = handshake(TokioIo::new(stream)).await?;
+    tokio::spawn(connection.with_upgrades());
+    Ok(sender)
 }
 
 /// What an error is about in the end. hyper only says that the connection failed, and its cause says why.

@@ -7,6 +7,7 @@
 //! managers.rs     or the managers of a swarm; swarm.rs: what commands do differently with those
 //! ssh_managers.rs the managers that stand in for the host of a context
 //! liveness.rs     ends the connections to a daemon that has stopped answering; hung_daemon.rs: when a single one has
+//! other_engine.rs calls Docker's daemon, for imports and migrations
 //! shell.rs        runs scripts on a host over ssh
 //! contexts/        daemons with names, and which one a command is for
 //! failure.rs      why a call, or a command made of calls, failed
@@ -30,6 +31,7 @@ mod lines;
 mod liveness;
 mod logs;
 mod managers;
+mod other_engine;
 mod query;
 mod shell;
 mod socket_advice;
@@ -50,6 +52,7 @@ pub use filters::Filters;
 pub use lines::TaskLine;
 pub use logs::{Channel, Frames, LogReader};
 pub use managers::SCHEME as SWARM_SCHEME;
+pub use other_engine::Engine;
 pub use query::Query;
 pub use shell::{Printed, Shell, Sudo};
 pub use ssh_managers::Scope;

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use http::Method;
 use serde_json::{Value, json};
-use skep_client::{Client, Failure, Filters, Query};
+use skep_client::{Client, Engine, Failure, Filters, Query};
 use skep_model::{MountKind, NetworkTarget, PROJECT_NODE_LABEL, ServiceSpec, StackSpec, limits};
 use skep_rest::SwarmVolume;
 use skep_snapshot::Stop;
@@ -16,7 +16,7 @@ use super::plan::MovePlan;
 use super::volumes::Staging;
 use super::{DOCKER_SOCKET, images};
 use crate::commands::confirm::confirmed;
-use crate::commands::stack::{Deployment, Engine, Project, deploy, remove, with_dependencies};
+use crate::commands::stack::{Deployment, Project, deploy, remove, with_dependencies};
 use crate::commands::stack_services::of_stack;
 use crate::output;
 use crate::progress::gone;

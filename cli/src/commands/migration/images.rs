@@ -3,11 +3,10 @@
 use http::Method;
 use http_body_util::BodyExt;
 use serde_json::Value;
-use skep_client::{Body, Failure, Query};
+use skep_client::{Body, Engine, Failure, Query};
 use skep_model::ImageReference;
 
 use super::inventory::text;
-use crate::commands::stack::Engine;
 
 const TAR: &str = "application/x-tar";
 

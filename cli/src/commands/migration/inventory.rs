@@ -5,10 +5,8 @@ use std::path::Path;
 
 use serde::Deserialize;
 use serde_json::Value;
-use skep_client::Failure;
+use skep_client::{Engine, Failure};
 use skep_rest::{Service, SwarmVolume, Volume, Volumes};
-
-use crate::commands::stack::Engine;
 
 pub(super) const PROJECT_LABEL: &str = "com.docker.compose.project";
 

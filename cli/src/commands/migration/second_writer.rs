@@ -3,12 +3,11 @@
 use std::path::Path;
 use std::time::Duration;
 
-use skep_client::{Client, Failure};
+use skep_client::{Client, Engine, Failure};
 use skep_model::{MountKind, ServiceSpec, StackSpec};
 
 use super::DOCKER_SOCKET;
 use super::inventory::{PROJECT_LABEL, resolve, text};
-use crate::commands::stack::Engine;
 use crate::commands::stack_services::of_stack;
 use crate::output;
 

@@ -8,12 +8,11 @@ use std::path::Path;
 use http::Method;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use serde_json::{Value, json};
-use skep_client::Failure;
+use skep_client::{Engine, Failure};
 use skep_rest::{Volume, VolumeCreate};
 use skep_snapshot::{Mirror, Roots, Stop};
 
 use super::plan::MovePlan;
-use crate::commands::stack::Engine;
 use crate::output;
 
 /// The directory with the copies, in the scratch volume.

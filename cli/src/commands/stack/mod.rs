@@ -49,7 +49,6 @@ use file::ComposeFile;
 pub(crate) use file::invalid_file;
 pub(super) use image_volumes::{refuse_written_volumes, warn_of_image_volumes};
 pub(super) use images::pin;
-pub(super) use import::Engine;
 pub(super) use moved_tags::PullRules;
 pub(super) use project::{Project, ProjectFlags};
 pub(super) use pulled_images::PulledImages;

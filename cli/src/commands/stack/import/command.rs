@@ -5,11 +5,10 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde_json::Value;
-use skep_client::Failure;
+use skep_client::{Engine, Failure};
 use skep_compose::{StackFile, SwarmObjects, TraefikOptions, is_traefik_file, stack_files};
 
 use super::dir;
-use super::engine::Engine;
 use crate::output;
 
 /// Write stack files from the services of a running Docker Swarm.

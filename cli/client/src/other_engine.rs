@@ -1,23 +1,26 @@
 //! Calls the API of another engine.
 //!
 //! Paths have no version here: an older Docker refuses the version that Skep's own client asks for, and answers in
-//! its own newest one if none is named.
+//! its own newest one if none is named. Nor does the rest of [`crate::Client`] fit: it ends calls to a daemon that seems to
+//! hang, and its errors give advice about Skep's daemon.
 
 use std::path::PathBuf;
 
 use http::{Method, Request, StatusCode, header};
-use http_body_util::{BodyExt, Full};
+use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use hyper_util::rt::TokioIo;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use skep_client::{Body, Failure};
 use skep_rest::ErrorMessage;
 use tokio::net::UnixStream;
 
+use crate::body::{Body, body_of};
+use crate::connections::start_http;
+use crate::failure::Failure;
+
 /// An engine with Docker's API on a Unix socket.
 #[derive(Debug)]
-pub(crate) struct Engine {
+pub struct Engine {
     host: String,
     socket: PathBuf,
     /// The flag that names it, with what comes before its value.
@@ -25,7 +28,7 @@ pub(crate) struct Engine {
 }
 
 impl Engine {
-    pub(crate) fn new(host: &str, flag: &'static str) -> Result<Self, Failure> {
+    pub fn new(host: &str, flag: &'static str) -> Result<Self, Failure> {
         let path = host.strip_prefix("unix://").filter(|path| path.starts_with('/'));
         let path = path.ok_or_else(|| {
             Failure::Invalid(format!("'{host}' is not a socket: use {flag}unix:///var/run/docker.sock"))
@@ -34,16 +37,16 @@ impl Engine {
     }
 
     /// The list at a path. Docker writes an empty one as null.
-    pub(crate) async fn list(&self, path: &str) -> Result<Vec<Value>, Failure> {
+    pub async fn list(&self, path: &str) -> Result<Vec<Value>, Failure> {
         Ok(self.get::<Option<Vec<Value>>>(path).await?.unwrap_or_default())
     }
 
-    pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
+    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
         self.json(Method::GET, path, &Value::Null).await
     }
 
     /// Makes a call. Null stands for no body, in the request and in the answer.
-    pub(crate) async fn json<T: DeserializeOwned>(
+    pub async fn json<T: DeserializeOwned>(
         &self,
         method: Method,
         path: &str,
@@ -51,7 +54,7 @@ impl Engine {
     ) -> Result<T, Failure> {
         let failed = |error: &dyn std::fmt::Display| self.failed(&method, path, error);
         let text = if body.is_null() { String::new() } else { body.to_string() };
-        let body = Full::from(text).map_err(|never| match never {}).boxed();
+        let body = body_of(text.into());
         let answer = self.send(method.clone(), path, "application/json", body).await?;
         let bytes = answer.collect().await.map_err(|error| failed(&error))?.to_bytes();
         serde_json::from_slice(if bytes.is_empty() { b"null" } else { &bytes })
@@ -59,7 +62,7 @@ impl Engine {
     }
 
     /// Sends a body of this content type, and returns the answer as a stream.
-    pub(crate) async fn send(
+    pub async fn send(
         &self,
         method: Method,
         path: &str,
@@ -74,10 +77,7 @@ impl Engine {
             ))
         })?;
         let failed = |error: &dyn std::fmt::Display| self.failed(&method, path, error);
-        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
-            .await
-            .map_err(|error| failed(&error))?;
-        tokio::spawn(connection);
+        let mut sender = start_http(Box::new(stream)).await.map_err(|error| failed(&error))?;
         let request = Request::builder().method(&method).uri(path).header(header::HOST, "docker");
         let request =
             request.header(header::CONTENT_TYPE, kind).body(body).map_err(|error| failed(&error))?;
