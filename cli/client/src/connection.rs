@@ -255,7 +255,7 @@ impl Client {
         let request = request.body(body).map_err(|error| Failure::operation(doing(), error))?;
         // Boxed, because every command holds this future.
         let answer = Box::pin(self.route(&method, path).await?.send(request)).await;
-        if matches!(&answer, Err(SendError::Broken(reason)) if !reason.contains("fatal alert")) {
+        if matches!(&answer, Err(SendError::Broken(_))) {
             self.lost_answer(&method, path);
         }
         let response = answer.map_err(|error| self.unanswered(error, &doing()))?;
@@ -301,7 +301,9 @@ impl Client {
                 ErrorKind::PermissionDenied => Failure::daemon(401, error.to_string()),
                 _ => Failure::operation("cannot reach the swarm", error),
             },
-            SendError::Broken(reason) if self.is_swarm() && !doing.starts_with("GET ") => {
+            SendError::Broken(reason) | SendError::TlsAlert(reason)
+                if self.is_swarm() && !doing.starts_with("GET ") =>
+            {
                 Failure::Unreachable {
                     host: self.manager(),
                     reason: format!("{reason}. The request may or may not have been carried out"),
@@ -309,7 +311,7 @@ impl Client {
             }
             SendError::Broken(reason) if is_local => Failure::operation(doing, reason),
             // TLS checks the client's certificate only after the client has sent its request.
-            SendError::Broken(reason) if reason.contains("fatal alert") => Failure::operation(
+            SendError::TlsAlert(reason) => Failure::operation(
                 format!("the daemon at {host} refuses your certificate: is it signed by the daemon's CA?"),
                 reason,
             ),

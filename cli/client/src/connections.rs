@@ -25,6 +25,17 @@ pub(crate) enum SendError {
     Unreachable(io::Error),
     /// The connection failed.
     Broken(String),
+    /// The daemon ended the connection with an alert of TLS, so it has not read the request.
+    TlsAlert(String),
+}
+
+impl From<hyper::Error> for SendError {
+    fn from(error: hyper::Error) -> Self {
+        match skep_tls::tls_error(&error) {
+            Some(rustls::Error::AlertReceived(_)) => Self::TlsAlert(cause(&error)),
+            _ => Self::Broken(cause(&error)),
+        }
+    }
 }
 
 /// The state of the used connections.
@@ -64,24 +75,25 @@ impl Connections {
                 // The daemon has closed this connection in the meantime.
                 Err(mut error) => match error.take_message() {
                     Some(unsent) => request = unsent,
-                    None => return Err(SendError::Broken(cause(&error.into_error()))),
+                    None => return Err(error.into_error().into()),
                 },
             }
         }
         let mut sender = self.open().await?;
         let moves = self.moves();
-        let reason = match sender.send_request(request).await {
+        let error = match sender.send_request(request).await {
             Ok(answer) => return Ok(self.keep(PooledConnection { sender, moves }, answer)),
-            Err(error) => cause(&error),
+            Err(error) => SendError::from(error),
         };
         // The user is told to join a group, and only a new login would have that.
         if let Endpoint::Ssh(ssh) = &self.endpoint
+            && let SendError::Broken(reason) = &error
             && reason.contains(SOCKET_DENIED)
         {
             ssh.stop_sharing().await;
-            return Err(SendError::Unreachable(io::Error::other(reason)));
+            return Err(SendError::Unreachable(io::Error::other(reason.as_str())));
         }
-        Err(SendError::Broken(reason))
+        Err(error)
     }
 
     pub(crate) fn has_open(&self) -> bool {
@@ -97,7 +109,7 @@ impl Connections {
     pub(crate) async fn open(&self) -> Result<SendRequest<Body>, SendError> {
         let stream =
             self.endpoint.connect_monitored(self.last_hang.clone()).await.map_err(SendError::Unreachable)?;
-        start_http(stream).await.map_err(|error| SendError::Broken(cause(&error)))
+        start_http(stream).await.map_err(SendError::from)
     }
 
     /// A used connection that can take another request.

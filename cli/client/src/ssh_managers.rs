@@ -385,7 +385,7 @@ impl SshHost {
         let response = match self.connections.send(request.map_err(|error| error.to_string())?).await {
             Ok(response) => response,
             Err(SendError::Unreachable(error)) => return Err(error.to_string()),
-            Err(SendError::Broken(reason)) => return Err(reason),
+            Err(SendError::Broken(reason) | SendError::TlsAlert(reason)) => return Err(reason),
         };
         let status = response.status();
         let body = response.into_body().collect().await.map_err(|error| error.to_string())?.to_bytes();

@@ -9,7 +9,7 @@ use http_body_util::{BodyExt, Limited};
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient, Problem};
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
-use skep_http::{client_builder, innermost, system_roots, tls_trusting};
+use skep_http::{client_builder, innermost, is_unknown_issuer, system_roots, tls_trusting};
 use skep_manager::routes::AcmeError;
 use skep_runtime::Env;
 
@@ -99,7 +99,7 @@ pub(super) fn limit(reason: String, wait: Duration) -> AcmeError {
 
 fn unavailable(error: &(dyn std::error::Error + 'static)) -> AcmeError {
     let reason = innermost(error);
-    let hint = if reason.contains("UnknownIssuer") {
+    let hint = if is_unknown_issuer(error) {
         "; pass its root certificate to skep swarm update --acme-ca"
     } else {
         ""

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use reqwest::header::{CONTENT_LENGTH, CONTENT_RANGE, RANGE};
 use reqwest::{Body, Client, Method, StatusCode, Url};
-use skep_http::innermost;
+use skep_http::{innermost, is_not_tls};
 use tokio::runtime::Handle;
 
 use super::refusal::explain;
@@ -98,7 +98,10 @@ impl Http {
     }
 
     async fn exchange(&self, call: &S3Request<'_>, url: &Url, moved: &Moved) -> Result<Vec<u8>> {
-        let broken = |error: reqwest::Error| unreachable(call, url, &innermost(&error.without_url()));
+        let broken = |error: reqwest::Error| {
+            let hint = if is_not_tls(&error) { "; if the server has no TLS, use s3+http://" } else { "" };
+            unreachable(call, url, &format!("{}{hint}", innermost(&error.without_url())))
+        };
         let mut request = self.client.request(call.method.clone(), url.clone());
         if let Some((body, md5)) = &call.body {
             if Checksum::is_signed(url) {
@@ -141,8 +144,5 @@ fn watched(bytes: Bytes, moved: Moved) -> Body {
 
 fn unreachable(call: &S3Request<'_>, url: &Url, reason: &str) -> Error {
     let server = url.origin().ascii_serialization();
-    // That is how rustls sees an answer in plain HTTP.
-    let hint =
-        if reason.contains("InvalidContentType") { "; if the server has no TLS, use s3+http://" } else { "" };
-    Error::Unreachable(format!("cannot {} {} at {server}: {reason}{hint}", call.action, call.path))
+    Error::Unreachable(format!("cannot {} {} at {server}: {reason}", call.action, call.path))
 }

@@ -4,6 +4,8 @@ use std::error::Error as StdError;
 use std::io;
 use std::time::Duration;
 
+use skep_tls::causes;
+
 use super::resolver::NoAddress;
 use crate::{Cause, Connection, Error};
 
@@ -98,16 +100,6 @@ fn untrusted(cause: &(dyn StdError + 'static)) -> Option<String> {
         other => return Some(other.to_string()),
     };
     Some(reason.into())
-}
-
-/// An error and its causes. An error wrapped in an `io::Error` is not one of its sources, so it is unwrapped
-/// here.
-fn causes<'a>(error: &'a (dyn StdError + 'static)) -> impl Iterator<Item = &'a (dyn StdError + 'static)> {
-    std::iter::successors(Some(error), |error| {
-        let error: &'a (dyn StdError + 'static) = *error;
-        let inside = error.downcast_ref::<io::Error>().and_then(io::Error::get_ref);
-        inside.map(|inside| inside as &(dyn StdError + 'static)).or_else(|| error.source())
-    })
 }
 
 #[cfg(test)]
