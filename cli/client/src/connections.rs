@@ -12,8 +12,8 @@ use parking_lot::Mutex;
 
 use crate::body::Body;
 use crate::endpoint::{Duplex, Endpoint};
-use crate::failure::SOCKET_DENIED;
 use crate::hung_daemon::LastHang;
+use crate::remote_failure::RemoteFailure;
 
 /// How often other work may run before a connection counts as busy. Its own task must notice that the last answer
 /// has been read.
@@ -88,7 +88,7 @@ impl Connections {
         // The user is told to join a group, and only a new login would have that.
         if let Endpoint::Ssh(ssh) = &self.endpoint
             && let SendError::Broken(reason) = &error
-            && reason.contains(SOCKET_DENIED)
+            && RemoteFailure::from_stderr(reason) == Some(RemoteFailure::SocketDenied)
         {
             ssh.stop_sharing().await;
             return Err(SendError::Unreachable(io::Error::other(reason.as_str())));

@@ -3,19 +3,14 @@
 use skep_rest::ErrorCode;
 use thiserror::Error;
 
+use crate::remote_failure::{NOT_RUNNING, RemoteFailure, SOCKET_DENIED};
 use crate::socket_advice;
-
-/// How [`Failure::Denied`] begins. Over ssh, only its text arrives.
-pub(crate) const SOCKET_DENIED: &str = "Permission denied on the Skep daemon's socket";
 
 /// Why a command failed.
 #[derive(Debug, Error)]
 pub enum Failure {
     /// No daemon listens on the socket.
-    #[error(
-        "Cannot connect to the Skep daemon at {host}: is it running? Start it with: {}",
-        socket_advice::how_to_start()
-    )]
+    #[error("{NOT_RUNNING} at {host}: is it running? Start it with: {}", socket_advice::how_to_start())]
     NotRunning { host: String },
     /// The user may not use the socket.
     #[error("{SOCKET_DENIED} at {host}: {}", socket_advice::how_to_be_let_in())]
@@ -87,6 +82,16 @@ impl Failure {
     /// The code with which the daemon refused.
     pub fn code(&self) -> Option<ErrorCode> {
         if let Self::Daemon { code, .. } = self { Some(*code) } else { None }
+    }
+
+    /// For a call or a script over ssh: why `skep` failed on the other host.
+    pub fn remote(&self) -> Option<RemoteFailure> {
+        match self {
+            Self::Unreachable { reason, .. } | Self::Operation { reason, .. } => {
+                RemoteFailure::from_stderr(reason)
+            }
+            _ => None,
+        }
     }
 
     /// Whether the daemon does not know the named object.

@@ -10,7 +10,7 @@
 //! other_engine.rs calls Docker's daemon, for imports and migrations
 //! shell.rs        runs scripts on a host over ssh
 //! contexts/        daemons with names, and which one a command is for
-//! failure.rs      why a call, or a command made of calls, failed
+//! failure.rs      why a call, or a command made of calls, failed; remote_failure.rs: on the other side of ssh
 //! ```
 
 #![expect(clippy::disallowed_methods, reason = "never simulated")]
@@ -33,6 +33,7 @@ mod logs;
 mod managers;
 mod other_engine;
 mod query;
+mod remote_failure;
 mod shell;
 mod socket_advice;
 mod ssh;
@@ -54,6 +55,7 @@ pub use logs::{Channel, Frames, LogReader};
 pub use managers::SCHEME as SWARM_SCHEME;
 pub use other_engine::Engine;
 pub use query::Query;
+pub use remote_failure::RemoteFailure;
 pub use shell::{Printed, Shell, Sudo};
 pub use ssh_managers::Scope;
 pub use swarm::with_port;

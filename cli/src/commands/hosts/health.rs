@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use serde::de::DeserializeOwned;
-use skep_client::{Client, Failure};
+use skep_client::{Client, Failure, RemoteFailure};
 use skep_model::NodeMessage;
 use skep_rest::Node;
 
@@ -84,11 +84,7 @@ pub(crate) async fn get_after_restart<T: DeserializeOwned>(
         let answer = client.get(path).await;
         match &answer {
             _ if Instant::now() >= end => return answer,
-            Err(Failure::Unreachable { reason, .. })
-                if reason.contains("Cannot connect to the Skep daemon") =>
-            {
-                was_away = true
-            }
+            Err(failure) if failure.remote() == Some(RemoteFailure::DaemonNotRunning) => was_away = true,
             Err(Failure::Daemon { status: 503, .. }) if was_away => {}
             _ => return answer,
         }

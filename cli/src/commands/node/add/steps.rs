@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_client::{Client, Failure, Nothing, Query};
+use skep_client::{Client, Failure, Nothing, Query, RemoteFailure};
 use skep_rest::{Info, Node, NodeSpec, Swarm, SwarmUnlockKey};
 
 use super::access::Access;
@@ -130,8 +130,7 @@ async fn join(
     let words = format!("join --advertise-addr {} {invitation}", own.address);
     if let Err(failure) = host.run(scripts::SWARM, &[("words", &words)]).await {
         // A firewall that rejects connections passes the trial of the paths.
-        let is_blocked =
-            ["cannot be reached", "cannot reach"].iter().any(|words| failure.to_string().contains(words));
+        let is_blocked = failure.remote() == Some(RemoteFailure::PeerUnreachable);
         return Err(if is_blocked {
             Failure::Invalid(format!("{failure}\n{}", trials::blocked_advice(plan)))
         } else {
