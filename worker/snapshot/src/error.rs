@@ -43,12 +43,20 @@ pub enum Error {
     /// The other side failed.
     #[error("the other node says: {0}")]
     Peer(String),
+    /// The receiver expected other trees than it was offered.
+    #[error("the other node says: {0}")]
+    OtherTrees(String),
 }
 
 impl Error {
     /// Whether the receiver expected other trees than it was offered.
     pub fn expects_other_trees(&self) -> bool {
-        matches!(self, Self::Peer(text) if text.contains(OTHER_TREES))
+        matches!(self, Self::OtherTrees(_))
+    }
+
+    /// The protocol carries only the text of the other side's failure.
+    pub(crate) fn from_peer(text: String) -> Self {
+        if text.contains(OTHER_TREES) { Self::OtherTrees(text) } else { Self::Peer(text) }
     }
 
     pub(crate) fn protocol(text: impl Display) -> Self {

@@ -178,18 +178,18 @@ impl Daemon {
         if self.config_file.is_none() && Path::new(CONFIG_FILE).exists() {
             self.config_file = Some(CONFIG_FILE.into());
         }
-        let file = self.config_file.as_deref().map(read).transpose()?;
-        self.clone().options(file.unwrap_or_default()).map_err(|failure| {
+        let file = self.config_file.as_deref().map(read).transpose()?.unwrap_or_default();
+        self.refuse_twice(&file)?;
+        self.clone().options(file).map_err(|failure| {
             let flags_are_valid = self.clone().options(ConfigFile::default()).is_ok();
-            match self.config_file.as_deref().filter(|_| flags_are_valid) {
-                Some(path) if !failure.to_string().contains(FILE_WORDS) => in_file(path, failure),
+            match &self.config_file {
+                Some(path) if flags_are_valid => in_file(path, failure),
                 _ => failure,
             }
         })
     }
 
     fn options(self, file: ConfigFile) -> Result<DaemonOptions, Failure> {
-        self.refuse_twice(&file)?;
         let exec_root = self.exec_root.or(file.exec_root).unwrap_or_else(|| EXEC_ROOT.into());
         let hosts = if self.hosts.is_empty() { file.hosts.unwrap_or_default() } else { self.hosts };
         let hosts = listening(hosts, &exec_root)?;

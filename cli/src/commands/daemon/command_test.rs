@@ -12,7 +12,9 @@ struct Line {
 
 fn options(words: &[&str], file: &str) -> Result<DaemonOptions, Failure> {
     let line = Line::try_parse_from(["daemon"].iter().chain(words)).unwrap();
-    line.daemon.options(serde_json::from_str(file).unwrap())
+    let file = serde_json::from_str(file).unwrap();
+    line.daemon.refuse_twice(&file)?;
+    line.daemon.options(file)
 }
 
 #[test]

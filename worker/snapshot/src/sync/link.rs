@@ -43,7 +43,9 @@ impl<'a> Link<'a> {
         let outcome = side(&mut link).and_then(|value| link.flush().map(|()| value));
         match &outcome {
             Ok(_) | Err(Error::Stream(_)) => {}
-            Err(error @ (Error::Peer(_) | Error::Cancelled)) => drop(link.say_failed(&error.to_string())),
+            Err(error @ (Error::Peer(_) | Error::OtherTrees(_) | Error::Cancelled)) => {
+                drop(link.say_failed(&error.to_string()))
+            }
             Err(error) => link.fail(&error.to_string()),
         }
         outcome
@@ -96,7 +98,7 @@ impl<'a> Link<'a> {
         match message {
             Message::Failed(text) => {
                 let shown = text.chars().filter(|letter| !letter.is_control()).take(TEXT_LETTERS_MAX);
-                Err(Error::Peer(shown.collect()))
+                Err(Error::from_peer(shown.collect()))
             }
             message => Ok(message),
         }

@@ -3,8 +3,8 @@
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::sync::Arc;
 
+use skep_keeper::Error;
 use skep_keeper::config::{ContainerConfig, Mount};
-use skep_keeper::{Error, FailureKind};
 use skep_model::Ulimit;
 use skep_network::{namespace_of, new_namespace};
 use skep_runtime::{Env, Task};
@@ -210,10 +210,7 @@ impl Launcher {
         };
         match create(&config) {
             // A keeper that could not be upgraded still runs containers, as it did before.
-            Err(Error::Refused(failure))
-                if failure.kind == FailureKind::Config
-                    && failure.message.contains("unknown field `apparmor`") =>
-            {
+            Err(Error::Refused(failure)) if failure.is_unknown_field("apparmor") => {
                 tracing::warn!(container = info.name, "the keeper is too old for AppArmor profiles");
                 config.later.apparmor = None;
                 create(&config)
