@@ -13,7 +13,7 @@ static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 /// # Errors
 /// If the kernel refuses.
 #[expect(unsafe_code, reason = "what is done on a signal has to be safe there")]
-pub fn listen() -> Result<()> {
+pub(crate) fn listen() -> Result<()> {
     let action = SigAction::new(SigHandler::Handler(tell), SaFlags::SA_RESTART, SigSet::empty());
     for signal in [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP] {
         // SAFETY: `tell` only stores to an atomic, which is safe in a signal handler.

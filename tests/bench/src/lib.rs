@@ -4,6 +4,7 @@
 //! ```text
 //! main.rs           the program skep-bench
 //! arguments.rs      its command line
+//! program.rs        what all five programs do around their measures
 //! release.rs        builds the release binary that is measured, and enters the sandbox
 //! suite.rs          runs all measures
 //! measure/          one file for each measure
@@ -54,6 +55,7 @@ mod nomad;
 mod patience;
 mod peers;
 mod podman;
+mod program;
 mod sides;
 pub mod soak;
 
@@ -68,8 +70,7 @@ mod unit;
 mod workload;
 
 pub use arguments::Arguments;
-pub use interrupt::listen;
-pub use release::measure_in_sandbox;
+pub use program::Program;
 pub use report::write;
 pub use row::Row;
 pub use suite::{Outcome, run};

@@ -17,7 +17,7 @@ const VARIABLE: &str = "SKEP_TEST_BINARY";
 ///
 /// # Errors
 /// If the build fails, or this is not root.
-pub fn measure_in_sandbox(binary: Option<&Path>) -> Result<()> {
+pub(crate) fn measure_in_sandbox(binary: Option<&Path>) -> Result<()> {
     let named = std::env::var_os(VARIABLE).map(PathBuf::from);
     let binary = binary.map(Path::to_owned).or(named.clone()).map_or_else(build, Ok)?;
     let binary = binary.canonicalize().with_context(|| format!("find {}", binary.display()))?;
