@@ -1,33 +1,35 @@
 //! Compares two specs of a service, and says which differences are dangerous.
 
-use std::collections::BTreeMap;
-
 use skep_model::{MountKind, Retention, ServiceSpec, VolumePolicy};
 use skep_rest::{Setting, SettingChange};
 use skep_store::View;
 
+use super::compare::compare;
 use super::settings::settings;
 use super::volumes::host_path;
 
 /// The settings that differ, dangerous ones first. `before` is none for a new service. The view says which volumes exist.
 pub(crate) fn changes(view: &View, before: Option<&ServiceSpec>, after: &ServiceSpec) -> Vec<SettingChange> {
-    let (old, new) = (before.map(settings).unwrap_or_default(), settings(after));
-    let (old_values, new_values) = (by_key(&old), by_key(&new));
-    let removed = old.iter().filter(|it| !new_values.contains_key(&key(it)));
-    let mut found: Vec<SettingChange> = Vec::new();
+    let old = before.map(settings).unwrap_or_default();
+    let new = settings(after);
+    let differences = compare(by_key(&old), by_key(&new));
+    let removed = old.iter().filter(|setting| {
+        differences.get(&key(setting)).is_some_and(|difference| difference.after.is_none())
+    });
+    let mut found = Vec::new();
+    // A plan lists its changes in the order of the settings, not in that of their keys.
     for setting in new.iter().chain(removed) {
-        let [from, to] =
-            [&old_values, &new_values].map(|values| values.get(&key(setting)).map(|it| (*it).to_owned()));
-        let Setting { field, item, sensitive, .. } = setting;
-        if from != to {
-            let (field, item, sensitive) = (field.clone(), item.clone(), *sensitive);
-            let change =
-                SettingChange { field, item, before: from, after: to, sensitive, ..SettingChange::default() };
-            found.push(SettingChange {
-                danger: danger(view, &change, before, after).unwrap_or_default(),
-                ..change
-            });
-        }
+        let Some(difference) = differences.get(&key(setting)) else { continue };
+        let mut change = SettingChange {
+            field: setting.field.clone(),
+            item: setting.item.clone(),
+            before: difference.before.map(str::to_owned),
+            after: difference.after.map(str::to_owned),
+            sensitive: setting.sensitive,
+            ..SettingChange::default()
+        };
+        change.danger = danger(view, &change, before, after).unwrap_or_default();
+        found.push(change);
     }
     found.sort_by_key(|change| change.danger.is_empty());
     found
@@ -37,8 +39,8 @@ fn key(setting: &Setting) -> (&str, &str) {
     (&setting.field, &setting.item)
 }
 
-fn by_key(settings: &[Setting]) -> BTreeMap<(&str, &str), &str> {
-    settings.iter().map(|setting| (key(setting), setting.value.as_str())).collect()
+fn by_key(settings: &[Setting]) -> impl Iterator<Item = ((&str, &str), &str)> {
+    settings.iter().map(|setting| (key(setting), setting.value.as_str()))
 }
 
 fn danger(

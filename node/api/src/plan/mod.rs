@@ -4,13 +4,16 @@
 //! ```text
 //! settings.rs   a service's spec as a list of settings; units.rs: their values
 //! changes.rs    the settings in which two specs differ, and which of them are dangerous
+//!               field_changes.rs: with the API's names, also for `skep why`; compare.rs serves both
 //! steps.rs      all that differs between two states of a stack
 //! effects.rs    what the change of a service does to its tasks
 //! warnings.rs   what a deployment says of its plan without being asked
 //! ```
 
 mod changes;
+mod compare;
 mod effects;
+mod field_changes;
 mod settings;
 mod steps;
 #[cfg(test)]
@@ -20,6 +23,7 @@ mod volumes;
 mod warnings;
 
 pub(crate) use changes::changes;
+pub(crate) use field_changes::{change_summary, differences};
 pub(crate) use settings::settings;
 pub(crate) use steps::{StackServices, between_revisions, between_views, with_names};
 pub(crate) use volumes::{abandoned, missing_targets};

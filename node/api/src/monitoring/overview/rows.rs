@@ -12,7 +12,7 @@ use skep_model::{
 use skep_rest::{JobOverview, NodeOverview, ServiceOverview, TaskOverview};
 use skep_store::View;
 
-use crate::monitoring::why::changes;
+use crate::plan::change_summary;
 
 pub(super) type Tasks = BTreeMap<TaskId, TaskOverview>;
 
@@ -100,7 +100,7 @@ pub(super) fn service(
         parallelism: update.parallelism,
         start_first: update.order == UpdateOrder::StartFirst,
         rollback: skep_manager::rollback_target(view, service, Default::default())
-            .map(|before| changes(spec, &before.spec))
+            .map(|before| change_summary(spec, &before.spec))
             .unwrap_or_default(),
         release: service.spec_version,
         restarts: view.wanted_tasks(service.id).map(|task| u64::from(task.restart_count())).sum(),

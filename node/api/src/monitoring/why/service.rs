@@ -148,7 +148,7 @@ fn chain(service: &Service) -> Vec<WhyLink> {
                 "service {} got release {}: {}",
                 service.spec.name,
                 service.spec_version,
-                super::spec_change::changes(before, &service.spec)
+                crate::plan::change_summary(before, &service.spec)
             );
             chain.push(link(update.started_at, "user", what));
         }

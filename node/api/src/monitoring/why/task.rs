@@ -8,7 +8,7 @@ use skep_rest::{Why, WhyLink, rfc3339};
 use skep_store::View;
 
 use super::history::TaskHistory;
-use super::spec_change;
+use crate::plan::change_summary;
 
 /// Steps that took less time are shown without it.
 const STEP_TIME_SHOWN: Duration = Duration::from_millis(100);
@@ -117,7 +117,7 @@ fn spec_link(view: &View, history: &TaskHistory) -> WhyLink {
             format!(
                 "service {} got release {version}: {}",
                 history.service_name,
-                spec_change::changes(&before, &release.spec)
+                change_summary(&before, &release.spec)
             )
         }
         (_, _) if version <= 1 => format!("service {} was created", history.service_name),

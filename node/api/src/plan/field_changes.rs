@@ -1,11 +1,13 @@
-//! Describes the differences between two specs of a service.
+//! Describes the differences between two specs of a service with the names of the API's fields.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::Value;
 use skep_model::MountKind;
 use skep_rest::ServiceSpec;
+
+use super::compare::{Difference, compare};
 
 /// Maximum number of differences to list.
 const NAMED_MAX: usize = 6;
@@ -21,15 +23,15 @@ const DURATIONS: [&str; 8] =
 /// Lists the changed fields, like `ContainerSpec.Image: web:1 -> web:2`.
 pub(crate) fn differences(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> Vec<String> {
     let mut found = Vec::new();
-    compare("", &value(before), &value(after), &mut found);
+    describe("", &value(before), &value(after), &mut found);
     found
 }
 
 /// The first differences in one line. People pass these on, so they show nothing that may be a password.
-pub(crate) fn changes(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> String {
+pub(crate) fn change_summary(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> String {
     let mut found = Vec::new();
     let [before_shown, after_shown] = [before, after].map(|spec| with_units(value(&without_passwords(spec))));
-    compare("", &before_shown, &after_shown, &mut found);
+    describe("", &before_shown, &after_shown, &mut found);
     for difference in &mut found {
         if let Some((path, _)) = difference.split_once(": ")
             && path.split('.').any(|key| COMMAND_LINES.contains(&key))
@@ -54,25 +56,20 @@ pub(crate) fn changes(before: &skep_model::ServiceSpec, after: &skep_model::Serv
 
 /// Only names, because a route's headers may hold passwords.
 fn route_changes(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> Vec<String> {
-    let [old, new] = [before, after]
-        .map(|spec| spec.routes.iter().map(|route| (route.name(), route)).collect::<BTreeMap<_, _>>());
-    let change = |name: &String| match (old.get(name), new.get(name)) {
-        (None, _) => Some(format!("route {name} added")),
-        (_, None) => Some(format!("route {name} removed")),
-        (one, other) => (one != other).then(|| format!("route {name} changed")),
-    };
-    old.keys().chain(new.keys()).collect::<BTreeSet<_>>().into_iter().filter_map(change).collect()
+    let [old, new] = [before, after].map(|spec| spec.routes.iter().map(|route| (route.name(), route)));
+    let lines = compare(old, new).into_iter().map(|(name, difference)| match difference {
+        Difference { before: None, .. } => format!("route {name} added"),
+        Difference { after: None, .. } => format!("route {name} removed"),
+        Difference { .. } => format!("route {name} changed"),
+    });
+    lines.collect()
 }
 
+/// Hides what the table of settings hides from the role view, and more, since anybody may get to read a summary.
 fn without_passwords(spec: &skep_model::ServiceSpec) -> skep_model::ServiceSpec {
-    let mut spec = spec.clone();
+    let mut spec = spec.redacted();
+    // The summary lists these two by name.
     spec.task.container.environment.clear();
-    let container = &mut spec.task.container;
-    let of_hooks =
-        container.post_start.iter_mut().chain(&mut container.pre_stop).map(|hook| &mut hook.environment);
-    for variable in of_hooks.chain(spec.pre_start.iter_mut().map(|step| &mut step.environment)).flatten() {
-        variable.truncate(variable.find('=').unwrap_or(variable.len()));
-    }
     spec.routes.clear();
     for mount in &mut spec.task.container.mounts {
         if let MountKind::Volume(volume) = &mut mount.kind {
@@ -98,16 +95,14 @@ fn value(spec: &skep_model::ServiceSpec) -> Value {
     serde_json::to_value(ServiceSpec::from(spec)).unwrap_or_default()
 }
 
-fn compare(path: &str, before: &Value, after: &Value, found: &mut Vec<String>) {
+fn describe(path: &str, before: &Value, after: &Value, found: &mut Vec<String>) {
     if before == after {
         return;
     }
     if let (Value::Object(one), Value::Object(other)) = (before, after) {
-        let keys: BTreeSet<&String> = one.keys().chain(other.keys()).collect();
-        for key in keys {
+        for (key, Difference { before, after }) in compare(one, other) {
             let below = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
-            let of = |map: &serde_json::Map<String, Value>| map.get(key).cloned().unwrap_or_default();
-            compare(&below, &of(one), &of(other), found);
+            describe(&below, before.unwrap_or(&Value::Null), after.unwrap_or(&Value::Null), found);
         }
         return;
     }
@@ -146,10 +141,13 @@ mod tests {
         let mut before = skep_model::ServiceSpec { name: "web".into(), ..Default::default() };
         before.task.container.image = "web:1".into();
         let mut after = before.clone();
-        assert_eq!(changes(&before, &after), "no visible change");
+        assert_eq!(change_summary(&before, &after), "no visible change");
         after.task.container.image = "web:2".into();
         after.labels.insert("a".into(), "b".into());
-        assert_eq!(changes(&before, &after), "Labels.a: nothing -> b, ContainerSpec.Image: web:1 -> web:2");
+        assert_eq!(
+            change_summary(&before, &after),
+            "Labels.a: nothing -> b, ContainerSpec.Image: web:1 -> web:2"
+        );
     }
 
     #[test]
@@ -157,7 +155,7 @@ mod tests {
         let before = skep_model::ServiceSpec::default();
         let mut after = before.clone();
         after.task.restart.delay = Duration::from_millis(1500);
-        assert_eq!(changes(&before, &after), "RestartPolicy.Delay: 5s -> 1.5s");
+        assert_eq!(change_summary(&before, &after), "RestartPolicy.Delay: 5s -> 1.5s");
     }
 
     #[test]
@@ -167,7 +165,7 @@ mod tests {
             spec.task.container.environment = vec!["A=1".into(), format!("PASSWORD={password}")];
             spec
         };
-        assert_eq!(changes(&with("one"), &with("two")), "variable PASSWORD");
+        assert_eq!(change_summary(&with("one"), &with("two")), "variable PASSWORD");
     }
 
     #[test]
@@ -181,7 +179,7 @@ mod tests {
             skep_model::ServiceSpec { routes: routes.map(route).into(), ..Default::default() }
         };
         let (before, after) = (with([("a", 1), ("b", 1), ("c", 1)]), with([("b", 1), ("c", 2), ("d", 1)]));
-        assert_eq!(changes(&before, &after), "route a removed, route c changed, route d added");
+        assert_eq!(change_summary(&before, &after), "route a removed, route c changed, route d added");
     }
 
     #[test]
