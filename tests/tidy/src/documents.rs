@@ -48,6 +48,22 @@ fn anchor(line: &str) -> Option<String> {
     Some(heading.chars().filter(|letter| letter.is_alphanumeric() || "-_".contains(*letter)).collect())
 }
 
+/// mdBook silently leaves out a page that the summary does not list.
+#[test]
+fn both_tables_of_contents_list_every_page_of_the_manual() {
+    const CONTENTS: [&str; 2] = ["README.md", "SUMMARY.md"];
+    for contents in CONTENTS {
+        let text = fs::read_to_string(root().join("docs").join(contents)).unwrap();
+        for (path, _) in documents() {
+            let Ok(page) = path.strip_prefix("docs") else { continue };
+            let page = page.to_str().unwrap();
+            if !CONTENTS.contains(&page) {
+                assert!(text.contains(&format!("({page})")), "docs/{contents} does not lead to {page}");
+            }
+        }
+    }
+}
+
 #[test]
 fn the_figures_in_the_readme_are_those_of_the_measurements() {
     let [readme, measured] =
