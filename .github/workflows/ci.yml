@@ -21,6 +21,18 @@ jobs:
       - uses: actions/checkout@v4
       - run: .ci/advisories
 
+  manual:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+      - run: packaging/site
+      - uses: actions/upload-artifact@v4
+        with:
+          name: manual
+          path: target/site
+
   test:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
