@@ -118,7 +118,7 @@ impl Core {
     /// If it does not become the leader in time, or the objects cannot be written.
     pub async fn bootstrap(&self, address: &str, transaction: Transaction) -> Result<(), BootstrapError> {
         self.raft.bootstrap(address).await?;
-        self.env.timeout(BOOTSTRAP_TIMEOUT, self.leads()).await??;
+        self.env.timeout(BOOTSTRAP_TIMEOUT, self.until_leading()).await??;
         let draft = self.writer.draft(false).await;
         if draft.view().cluster().is_none() {
             draft.commit(transaction).await?;
@@ -208,7 +208,7 @@ impl Core {
         }
     }
 
-    async fn leads(&self) -> Result<(), Stopped> {
+    async fn until_leading(&self) -> Result<(), Stopped> {
         let mut leadership = self.raft.leadership();
         while !leadership.is_self {
             leadership = self.raft.leadership_changed(&leadership).await?;

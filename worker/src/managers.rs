@@ -43,7 +43,7 @@ impl Managers for KnownManagers {
         Ok(Arc::new(GrpcManager::new(move || client_channel(&identity, address.clone()))))
     }
 
-    fn leads(&self, address: &str) {
+    fn note_leader(&self, address: &str) {
         *self.leader.lock() = Some(address.to_owned());
     }
 }

@@ -139,7 +139,7 @@ impl Rounds {
         if let Some(error) = &error {
             tracing::warn!(receiver = receiver.name, error, "a receiver of alerts did not get its message");
         }
-        histories.current.lock().attempted(&receiver, &notice, error, self.env.now());
+        histories.current.lock().note_attempt(&receiver, &notice, error, self.env.now());
         self.save(&histories, &settings).await;
     }
 

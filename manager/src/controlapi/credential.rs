@@ -167,7 +167,7 @@ impl ControlApi {
         let random = self.env.random().number();
         self.writer
             .unchecked
-            .change(|view| match (proven(view, proof), &proof.public_key) {
+            .change(|view| match (credential_for(view, proof), &proof.public_key) {
                 (Some(known), Some(key)) if known.is_invitation() => {
                     let user = Credential {
                         public_key: Content(key.clone()),
@@ -189,7 +189,7 @@ impl ControlApi {
 }
 
 /// The user or token that the proof is for. It may have expired, or be an invitation that is yet to be accepted.
-pub fn proven<'v>(view: &'v View, proof: &Proof) -> Option<&'v Arc<Credential>> {
+pub fn credential_for<'v>(view: &'v View, proof: &Proof) -> Option<&'v Arc<Credential>> {
     let fits = |stored: &Content, shown: &Option<Vec<u8>>| {
         shown.as_ref().is_some_and(|shown| bool::from(stored.0.ct_eq(shown)))
     };

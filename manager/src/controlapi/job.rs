@@ -28,8 +28,8 @@ impl ControlApi {
                     runs.add(run);
                 }
                 let has_live_task = view.service_tasks(service.id).any(|task| {
-                    let is_there = task.node.and_then(|node| view.node(node)).is_some_and(|node| node.may_be_there());
-                    is_there && task.is_given() && !task.status.state.is_ended()
+                    let is_there = task.node.and_then(|node| view.node(node)).is_some_and(|node| node.may_be_up());
+                    is_there && task.is_assigned() && !task.status.state.is_ended()
                 });
                 if let Some(run) = runs.last_run()
                     && (run.result == RunResult::Running || has_live_task)

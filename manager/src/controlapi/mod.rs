@@ -47,7 +47,7 @@ pub use backup_target::{check_backup_target, find_backup_target};
 pub use cluster::Rotation;
 pub use content::ContentRotated;
 pub use content_kind::ContentKind;
-pub use credential::{CredentialRequest, proven};
+pub use credential::{CredentialRequest, credential_for};
 pub use network::is_leaving;
 pub use pause::Updates;
 pub use root::GivenRoot;

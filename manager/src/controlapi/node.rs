@@ -9,7 +9,7 @@ use super::{ControlApi, ControlError, quorum_guard};
 
 /// Whether a task on the node may still write to a named volume.
 fn has_writers(view: &skep_store::View, node: NodeId) -> bool {
-    view.node_tasks(node).filter(|task| task.is_given() && !task.status.state.is_ended()).any(|task| {
+    view.node_tasks(node).filter(|task| task.is_assigned() && !task.status.state.is_ended()).any(|task| {
         view.task_spec(task).is_some_and(|spec| !spec.written_volumes(task.service, task.slot).is_empty())
     })
 }

@@ -35,7 +35,7 @@ impl Ticket {
             return false;
         }
         let last = view.stack_revision(stack, current_revision(view, stack));
-        last.is_none_or(|last| last.revision > self.revision && !last.cause.is_whole())
+        last.is_none_or(|last| last.revision > self.revision && !last.cause.sets_whole_stack())
     }
 
     /// Refuses a deployment that was overtaken. Files with different services of one stack do not compete.

@@ -162,7 +162,7 @@ fn default_revision(
     let view = recorded.view();
     let current = find_revision(&view, name, current_revision(&view, name))?;
     let mut target = default_target(&view, name, options);
-    if target.is_none() && !current.cause.is_whole() {
+    if target.is_none() && !current.cause.sets_whole_stack() {
         // If only a rotation is left to undo, the refusal then names the flag for that.
         target = default_target(&view, name, RollbackOptions { restore_secrets: true, ..options });
     }

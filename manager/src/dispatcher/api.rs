@@ -53,7 +53,7 @@ pub struct Dispatcher {
 impl Dispatcher {
     /// Creates a dispatcher without sessions. Every agent has to open a new one. `own` is this manager's Raft id.
     pub(crate) fn new(env: Env, writer: StoreWriter, own: u64) -> Self {
-        let expected = writer.view().nodes().filter(|node| node.may_be_there()).map(|node| node.id).collect();
+        let expected = writer.view().nodes().filter(|node| node.may_be_up()).map(|node| node.id).collect();
         let sessions = Arc::new(Sessions::expecting(expected));
         let status = StatusWriter::start(&env, writer.clone());
         let admission = Admission::default();
@@ -280,8 +280,7 @@ impl Dispatcher {
                 let clock_ahead_ms = ahead_ms.unwrap_or(known.status.clock_ahead_ms.min(0));
                 let address = reachable(&arrival.address, known);
                 // Older nodes do not wait for successors, and older managers cannot store that one does.
-                let shutting_down =
-                    arrival.leaving && next.description.data.is_some() && known.may_be_there();
+                let shutting_down = arrival.leaving && next.description.data.is_some() && known.may_be_up();
                 let state =
                     if arrival.leaving && !shutting_down { NodeState::Down } else { NodeState::Ready };
                 let message = if arrival.leaving { NodeMessage::ShuttingDown } else { NodeMessage::None };

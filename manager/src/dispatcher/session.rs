@@ -295,7 +295,7 @@ impl Sessions {
     pub(super) fn all_applied(&self, view: &View, version: u64, except: Option<NodeId>) -> bool {
         let state = self.state.lock();
         // A node may have been removed before it could connect.
-        if state.expected.iter().any(|node| view.node(*node).is_some_and(|it| it.may_be_there())) {
+        if state.expected.iter().any(|node| view.node(*node).is_some_and(|it| it.may_be_up())) {
             return false;
         }
         let mut others = state.open.iter().filter(|(node, _)| Some(**node) != except);

@@ -72,7 +72,7 @@ impl Proxies {
         };
         // A node that shuts down counts as down, but its proxy still serves.
         let counts =
-            |node: NodeId| task.node == Some(node) || view.node(node).is_some_and(|node| node.may_be_there());
+            |node: NodeId| task.node == Some(node) || view.node(node).is_some_and(|node| node.may_be_up());
         self.table.read(is_leaving)
             && self
                 .reports
@@ -95,7 +95,7 @@ impl Proxies {
     /// Whether all nodes that are up serve this version of the table.
     pub(super) fn all_serve(&self, view: &View, version: u64) -> bool {
         let reports = self.reports.lock();
-        let mut nodes = view.nodes().filter(|node| node.may_be_there());
+        let mut nodes = view.nodes().filter(|node| node.may_be_up());
         nodes.all(|node| reports.get(&node.id).is_some_and(|(_, report)| report.applied >= version))
     }
 

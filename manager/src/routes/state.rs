@@ -209,7 +209,7 @@ fn left(time: Duration) -> String {
 /// as that of a removed node does.
 fn wrong_record(view: &View, certificate: &Certificate) -> Option<String> {
     let Certificate { name, addresses, .. } = certificate;
-    if !certificate.looked_up || view.cluster().is_some_and(|cluster| cluster.spec.signs_itself(name)) {
+    if !certificate.looked_up || view.cluster().is_some_and(|cluster| cluster.spec.uses_own_authority(name)) {
         return None;
     } else if addresses.is_empty() {
         return Some(format!("{name} does not resolve"));

@@ -208,8 +208,7 @@ fn rank(view: &View, served: &ServedRoute) -> (bool, u8) {
 
 /// The tasks that take new requests of a route.
 pub(super) fn backends(view: &View, service: &Service, route: &Route) -> Vec<RouteBackend> {
-    let is_there =
-        |task: &Task| task.node.and_then(|id| view.node(id)).is_some_and(|node| node.may_be_there());
+    let is_there = |task: &Task| task.node.and_then(|id| view.node(id)).is_some_and(|node| node.may_be_up());
     backends_among(view, service, route, &|task| task.is_wanted() && is_there(task))
 }
 

@@ -96,7 +96,7 @@ fn of_task(task: &Task) -> u64 {
         status: _,
         timeline: _,
     } = task;
-    Mark(0).add(id.value()).add(desired.index()).add(task.is_given()).0
+    Mark(0).add(id.value()).add(desired.index()).add(task.is_assigned()).0
 }
 
 struct Mark(u64);

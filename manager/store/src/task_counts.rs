@@ -56,7 +56,7 @@ impl TaskCounts {
 /// Whether a task counts as wanted, running, complete and unplaced, as 0 or 1.
 fn shares(task: &Task) -> [u32; 4] {
     let state = task.status.state;
-    let all = [true, state == TaskState::Running, state == TaskState::Complete, !task.is_given()];
+    let all = [true, state == TaskState::Running, state == TaskState::Complete, !task.is_assigned()];
     all.map(|counts| u32::from(counts && task.is_wanted()))
 }
 

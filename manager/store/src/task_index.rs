@@ -122,7 +122,7 @@ impl TaskIndexes {
 
     /// Updates the indexes of the tasks that use nodes.
     fn change_use(&mut self, both: [Option<&Task>; 2]) {
-        let using = both.map(|task| task.filter(|task| task.is_given() && !task.status.state.is_ended()));
+        let using = both.map(|task| task.filter(|task| task.is_assigned() && !task.status.state.is_ended()));
         let [old, new] = using.map(|task| Some((task?.node?, task?.service, task?.spec_version)));
         recount(&mut self.on_node, old, new);
         let [old, new] = using.map(|task| Some((task?.service, task?.node?)));
@@ -209,7 +209,7 @@ fn is_failed(task: &Task) -> bool {
 /// Whether a task can be deleted: it was to be removed and has ended, or it was dismissed before it was
 /// handed to a node.
 fn is_doomed(task: &Task) -> bool {
-    let nowhere = !task.is_given() && !task.status.state.is_ended();
+    let nowhere = !task.is_assigned() && !task.status.state.is_ended();
     match task.desired {
         TaskState::Remove => nowhere || task.status.state.is_ended(),
         TaskState::Shutdown => nowhere,

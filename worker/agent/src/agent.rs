@@ -163,7 +163,7 @@ async fn keep_session(
         }
         let wait = match &error {
             SessionError::Elsewhere(leader) => {
-                managers.leads(leader);
+                managers.note_leader(leader);
                 // Spread over time, as all nodes come at once when the leader has changed.
                 RECONNECT_FIRST.mul_f64(shared.env.random().fraction())
             }

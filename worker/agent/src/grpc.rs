@@ -72,7 +72,7 @@ impl Manager for GrpcManager {
         Ok(Box::pin(updates))
     }
 
-    fn beside(&self) -> Option<Arc<dyn Manager>> {
+    fn separate_connection(&self) -> Option<Arc<dyn Manager>> {
         Some(Arc::new(Self::over(Arc::clone(&self.connect))))
     }
 

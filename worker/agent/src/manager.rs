@@ -65,7 +65,7 @@ pub trait Manager: Send + Sync {
 
     /// The same manager over a separate connection that is served by the calling thread; none if there is
     /// only one connection.
-    fn beside(&self) -> Option<Arc<dyn Manager>> {
+    fn separate_connection(&self) -> Option<Arc<dyn Manager>> {
         None
     }
 
@@ -123,5 +123,5 @@ pub trait Managers: Send + Sync {
     async fn pick(&self) -> Result<Arc<dyn Manager>, SessionError>;
 
     /// Notes that a manager named the leader's address (`host:port`), so that the next pick is that one.
-    fn leads(&self, _address: &str) {}
+    fn note_leader(&self, _address: &str) {}
 }

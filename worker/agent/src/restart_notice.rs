@@ -55,7 +55,7 @@ impl RestartNotice {
                     Some(answer) = attempts.next() => match answer {
                         Ok(()) => return Ok(()),
                         Err(SessionError::Refused(_)) if attempts.is_empty() => return answer,
-                        Err(SessionError::Elsewhere(leader)) => self.managers.leads(&leader),
+                        Err(SessionError::Elsewhere(leader)) => self.managers.note_leader(&leader),
                         Err(_) => {}
                     },
                     () = &mut pause => break,

@@ -177,7 +177,7 @@ async fn apply(
     }
     if let Some(table) = update.endpoints {
         shared.executor.apply_endpoints(&table).await?;
-        shared.outbox.applied(table.version, table.says_services());
+        shared.outbox.applied(table.version, table.mentions_services());
         shared.tables.keep(table);
     }
     // Secrets and configs must be there before the tasks that need them. They are never written to disk.
@@ -261,7 +261,7 @@ fn send_heartbeats(
 ) -> impl Future<Output = SessionError> + Send + 'static {
     let session = first.session;
     async move {
-        let manager = manager.beside().unwrap_or(manager);
+        let manager = manager.separate_connection().unwrap_or(manager);
         beat_until_error(&env, &*manager, &outbox, session.id, session.heartbeat_period).await
     }
 }

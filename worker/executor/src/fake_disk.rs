@@ -203,7 +203,7 @@ impl Disk {
     fn drop_copy(&mut self, group: VolumeGroupId, offered: &[(DataId, Lineage)]) {
         let Some(copy) = self.copies.remove(&group) else { return };
         let held = copy.held(group);
-        if held.may_give_way(offered, &self.expendable) {
+        if held.may_be_replaced(offered, &self.expendable) {
             return;
         }
         for (name, (_, data)) in copy.volumes {

@@ -160,7 +160,7 @@ impl MovePlan {
             return;
         }
         // A global service has no slot to which the volume could be given.
-        if named.is_empty() && (!spec.follows_data() || self.volumes.contains_key(&from.name)) {
+        if named.is_empty() && (!spec.is_placed_by_data() || self.volumes.contains_key(&from.name)) {
             self.obstacles.insert(format!(
                 "the anonymous volume {shown} would not be kept: mount it as the external volume {}",
                 from.name

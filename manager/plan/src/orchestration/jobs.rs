@@ -84,7 +84,8 @@ fn dismiss_earlier(view: &View, now: Timestamp, service: &Service, since: u64, p
 /// Tasks that have not begun get the job's new spec: it may be the old one that keeps them from a node.
 fn renew_waiting(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
     let staleness = Staleness::new(view, service);
-    let waiting = view.wanted_tasks(service.id).filter(|task| !task.is_given() && staleness.is_stale(task));
+    let waiting =
+        view.wanted_tasks(service.id).filter(|task| !task.is_assigned() && staleness.is_stale(task));
     for task in waiting.take(plan.room()) {
         plan.group(dismiss(task, TaskState::Remove, now, &StopReason::JobChanged));
     }

@@ -33,7 +33,7 @@ pub fn created(
     // The command works on the data of the first slot.
     let older = stand_in(view, service).map(|proven| data_owner(view, service, 1).unwrap_or(proven));
     let release = older.map_or(&service.spec, |release| &release.spec);
-    let mut spec = release.of_one_off(service.id, one_off);
+    let mut spec = release.spec_for_one_off(service.id, one_off);
     spec.validate_one_off()?;
     spec.task.placement.constraints.extend(node_with_files(view, service).map(|id| format!("node.id=={id}")));
     let id = service.id.one_offs();
@@ -60,7 +60,7 @@ fn node_with_files(view: &View, service: &Service) -> Option<NodeId> {
 
 /// The change that ends a command. One that had a node stays in the history, with its log.
 pub fn stopped(task: &Arc<Task>, now: Timestamp, why: &StopReason) -> Option<Change> {
-    dismiss(task, if task.is_given() { TaskState::Shutdown } else { TaskState::Remove }, now, why)
+    dismiss(task, if task.is_assigned() { TaskState::Shutdown } else { TaskState::Remove }, now, why)
 }
 
 /// Dismisses the service's one-off commands that have ended, have lost their node, or were never started.
@@ -81,6 +81,6 @@ fn end_reason(view: &View, now: Timestamp, task: &Task) -> Option<StopReason> {
         return Some(reason_to_leave(view, task.node?));
     }
     let waits =
-        !task.is_given() || (task.desired == TaskState::Ready && task.status.state == TaskState::Ready);
+        !task.is_assigned() || (task.desired == TaskState::Ready && task.status.state == TaskState::Ready);
     (waits && now >= task.meta.updated_at.plus(limits::ONE_OFF_WAIT)).then_some(StopReason::CommandNotStarted)
 }

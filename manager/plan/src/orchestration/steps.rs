@@ -64,7 +64,7 @@ fn begin_step(view: &View, now: Timestamp, service: &Service, steps: &PreStart, 
     }
     let Some(step) = service.spec.pre_start.get(steps.done as usize) else { return };
     let spec_version = steps.version_of(steps.done);
-    let spec = Arc::new(service.spec.of_step(service.id, step));
+    let spec = Arc::new(service.spec.spec_for_step(service.id, step));
     // With a slot for each step, the history keeps the output of all. A shared network is found by the slot.
     let slot = if spec.task.network_of.is_empty() { steps.done + 1 } else { 1 };
     let owner = Service { id, spec_version, spec: Arc::clone(&spec), ..service.clone() };
@@ -74,7 +74,7 @@ fn begin_step(view: &View, now: Timestamp, service: &Service, steps: &PreStart, 
 }
 
 fn watch(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan: &mut Plan) {
-    if !task.is_given() {
+    if !task.is_assigned() {
         let is_lost = task.node.is_some_and(|node| view.node(node).is_none());
         if steps_awaiting(service, task).is_none() || is_lost {
             plan.group(dismiss(task, TaskState::Remove, now, &StopReason::StepMoved));

@@ -52,7 +52,8 @@ pub fn unplaceable(
     }
     let end = scratch.view();
     let waiting = |id: &ServiceId| {
-        let mut tasks = end.wanted_tasks(*id).filter(|task| !task.is_given() && task.status.error.is_some());
+        let mut tasks =
+            end.wanted_tasks(*id).filter(|task| !task.is_assigned() && task.status.error.is_some());
         let why = tasks.next()?.status.error_text().to_string();
         Some((*id, (tasks.count() + 1, why)))
     };

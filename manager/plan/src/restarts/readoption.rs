@@ -68,7 +68,7 @@ pub fn readopt_tasks(view: &View, node: &Node, running: &[TaskId], now: Timestam
 /// Whether a successor gives its slot back to the old task. One that has a node does so only if the old task still serves
 /// clients, who would otherwise have no server until the successor is ready.
 fn gives_way(view: &View, service: &Service, next: &Task, old: &Task, running: &[TaskId]) -> bool {
-    if next.is_given() {
+    if next.is_assigned() {
         let has_taken_address = next.networks.iter().any(|place| old.networks.contains(place));
         return running.contains(&old.id)
             && is_on_standby(view, old)

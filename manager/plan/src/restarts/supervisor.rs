@@ -63,7 +63,7 @@ impl Reconciler for Restart {
         let depends_on_others = |id| {
             view.service(id).is_some_and(|service| {
                 service.spec.has_named_volumes()
-                    || service.spec.follows_data()
+                    || service.spec.is_placed_by_data()
                     || !service.spec.depends_on.is_empty()
             })
         };
@@ -239,7 +239,7 @@ fn start(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan:
         // The slot has not been handed over yet.
         return;
     }
-    if task.is_given() && task.node.is_some_and(|node| stopping_writer(view, task, node).is_some()) {
+    if task.is_assigned() && task.node.is_some_and(|node| stopping_writer(view, task, node).is_some()) {
         return;
     }
     let wait_ends_at = |old: &&Arc<Task>| {

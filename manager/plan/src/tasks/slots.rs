@@ -72,12 +72,12 @@ pub(crate) fn is_node_lost(view: &View, task: &Task) -> bool {
 
 /// Whether the task's program may be running on a node that can say when it has ended.
 pub(crate) fn may_be_running(view: &View, task: &Task) -> bool {
-    task.is_given() && !task.status.state.is_ended() && !is_node_lost(view, task)
+    task.is_assigned() && !task.status.state.is_ended() && !is_node_lost(view, task)
 }
 
 /// Whether clients are sent to the task. A node that is only reconnecting keeps its tasks ready.
 pub(crate) fn is_ready(view: &View, task: &Task) -> bool {
-    let is_there = task.node.and_then(|id| view.node(id)).is_some_and(|node| node.may_be_there());
+    let is_there = task.node.and_then(|id| view.node(id)).is_some_and(|node| node.may_be_up());
     task.is_wanted() && task.status.state == TaskState::Running && is_there
 }
 

@@ -30,7 +30,7 @@ impl Reconciler for Orphans {
         for id in view.emptied_nodes().filter(|id| view.active_on_node(*id) > 0) {
             let Some(why) = lost_because(view, id, now, &mut plan) else { continue };
             let left =
-                |task: &&Arc<Task>| task.is_given() && !task.is_wanted() && !task.status.state.is_ended();
+                |task: &&Arc<Task>| task.is_assigned() && !task.is_wanted() && !task.status.state.is_ended();
             for task in view.node_tasks(id).filter(left).take(plan.room()) {
                 plan.group([orphaned(task, now, &why)]);
             }

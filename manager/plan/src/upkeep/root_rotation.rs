@@ -72,7 +72,7 @@ fn may_end(view: &View, cluster: &Cluster) -> bool {
     let issuer = &cluster.issuing_root().issuer;
     let renewed =
         |node: &Node| node.certificate.as_ref().is_some_and(|certificate| certificate.is_of(issuer));
-    view.nodes().filter(|node| node.may_be_there()).all(|node| renewed(node))
+    view.nodes().filter(|node| node.may_be_up()).all(|node| renewed(node))
         && view.managers().filter(|node| renewed(node)).count() * 2 > view.managers().count()
 }
 
@@ -81,7 +81,7 @@ fn may_end(view: &View, cluster: &Cluster) -> bool {
 fn ask_for_renewals(view: &View, cluster: &Cluster, now: Timestamp, plan: &mut Plan) {
     let mut asked = Vec::new();
     let mut waiting = Vec::new();
-    for node in view.nodes().filter(|node| node.may_be_there() && is_behind(node, cluster)) {
+    for node in view.nodes().filter(|node| node.may_be_up() && is_behind(node, cluster)) {
         match node.certificate.as_ref().and_then(|certificate| certificate.renewal_asked_at) {
             Some(at) => asked.push(at.plus(limits::RENEWAL_PERIOD)),
             None => waiting.push(node),

@@ -30,7 +30,7 @@ pub(crate) fn home_of(view: &View, bindings: &[Volume]) -> Result<Option<NodeId>
             return Err(reason);
         }
     }
-    let is_there = |record: &Volume| view.node(record.node).is_some_and(|node| node.may_be_there());
+    let is_there = |record: &Volume| view.node(record.node).is_some_and(|node| node.may_be_up());
     let Some(first) = bindings.iter().min_by_key(|record| (!is_there(record), record.directory.is_empty()))
     else {
         return Ok(None);

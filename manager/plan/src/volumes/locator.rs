@@ -111,7 +111,7 @@ pub(super) fn is_aside(name: &str, earlier: &str) -> bool {
 pub(super) fn present_node(view: &View, id: NodeId) -> Option<&Arc<Node>> {
     let node = view.node(id)?;
     let host = node.description.host_id;
-    if host == 0 || node.may_be_there() {
+    if host == 0 || node.may_be_up() {
         return Some(node);
     }
     let is_same = |other: &&Arc<Node>| {

@@ -61,7 +61,8 @@ impl Reconciler for VolumeRecords {
             None => view.services().collect(),
         };
         for service in services.iter().filter(|service| {
-            service.spec.has_named_volumes() || (service.spec.follows_data() && service.spec.uses_its_host())
+            service.spec.has_named_volumes()
+                || (service.spec.is_placed_by_data() && service.spec.uses_its_host())
         }) {
             for task in view.wanted_tasks(service.id) {
                 plan.group(unrecorded(view, task, now).unwrap_or_default());
@@ -133,7 +134,7 @@ fn is_name_taken(view: &View, renamed: &Volume) -> bool {
 fn unrecorded(view: &View, task: &Task, now: Timestamp) -> Option<Vec<Change>> {
     let node = view
         .node(task.node?)
-        .filter(|node| task.slot != 0 && task.is_given() && still_holds_data(view, node))?;
+        .filter(|node| task.slot != 0 && task.is_assigned() && still_holds_data(view, node))?;
     let slot = Slot::of_task(view, task)?;
     let new = slot.mounts.iter().filter(|mount| slot.record(&mount.name).is_none() && pins_slot(mount, node));
     // Once a task has ended, its volume may have been moved or removed.
@@ -153,7 +154,7 @@ fn anonymous(view: &View, node: &Node, volume: &NodeVolume, now: Timestamp) -> O
     }
     let tasks =
         view.service_named(service).into_iter().flat_map(|service| view.slot_tasks(service.id, *slot));
-    let last = tasks.filter(|task| task.is_given()).max_by_key(|task| task.meta.created_at);
+    let last = tasks.filter(|task| task.is_assigned()).max_by_key(|task| task.meta.created_at);
     // One without an id stands for data that was lost or removed.
     let known = view.anonymous_volumes(service, *slot).find(|known| known.target == *target);
     if known.is_some_and(|known| known.data.is_known() || known.name == volume.name)
@@ -279,5 +280,5 @@ fn unreported(view: &View, record: Volume, now: Timestamp, plan: &mut Plan) -> O
 /// The tasks that were given the record's volume on its node.
 fn users<'a>(view: &'a View, record: &'a Volume) -> impl Iterator<Item = &'a Arc<Task>> {
     view.node_tasks(record.node)
-        .filter(|task| task.is_given() && Slot::names_of(view, task).contains(&record.name))
+        .filter(|task| task.is_assigned() && Slot::names_of(view, task).contains(&record.name))
 }

@@ -52,7 +52,7 @@ impl<'v> Slot<'v> {
     ) -> Self {
         let mut mounts = spec.data_mounts(service, number, current);
         let mut host_paths = Vec::new();
-        if current.follows_data() {
+        if current.is_placed_by_data() {
             for record in view.anonymous_volumes(&current.name, number) {
                 if !spec.hides_anonymous_volume(&record.target) {
                     mounts.push(DataMount {
@@ -344,8 +344,9 @@ pub fn task_data(view: &View, task: &Task) -> TaskData {
         directory: record.directory.clone(),
         target: record.target.clone(),
     };
-    let borrows =
-        slot.service != task.service && slot.current.follows_data() && slot.current.keeps_anonymous_volumes();
+    let borrows = slot.service != task.service
+        && slot.current.is_placed_by_data()
+        && slot.current.keeps_anonymous_volumes();
     let paths = |role| spec.writable_paths(slot.service, slot.number, slot.current, role);
     let has_backups = slot.current.policy_for_all_data().is_some();
     TaskData {

@@ -24,7 +24,7 @@ pub(crate) fn stopping_writer(view: &View, task: &Task, node: NodeId) -> Option<
         !other.is_wanted() || (view.service(other.service).is_none() && !view.is_one_off(other.service))
     };
     let mut stopping =
-        others.filter(|other| other.is_given() && !other.status.state.is_ended() && is_unwanted(other));
+        others.filter(|other| other.is_assigned() && !other.status.state.is_ended() && is_unwanted(other));
     stopping.find_map(|other| {
         let theirs = view.task_spec(other)?;
         let written = written(view, other);

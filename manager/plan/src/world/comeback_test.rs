@@ -55,7 +55,7 @@ impl World {
 
     fn set_status(&mut self, service: u128, status: TaskStatus) {
         let task = self.task_of(service);
-        assert!(task.is_given(), "{task:?}");
+        assert!(task.is_assigned(), "{task:?}");
         self.write(vec![Change::Update(
             Task { status: TaskStatus { at: self.now, ..status }, ..Task::clone(&task) }.into(),
         )]);
@@ -114,7 +114,7 @@ fn after_a_power_cut_a_task_waits_for_its_dependency_whichever_is_reported_first
         world.pass(100);
         assert!(world.waits_for("service db to be healthy"));
         world.becomes(DB, TaskState::Running);
-        assert!(world.task_of(WEB).is_given());
+        assert!(world.task_of(WEB).is_assigned());
     }
 }
 
@@ -130,9 +130,9 @@ fn after_a_long_shutdown_it_waits_too_but_not_for_ever() {
     world.write(vec![Change::Create(crate::placement::scheduler::fixture::node(2).into())]);
     [NodeState::Down, NodeState::Ready].into_iter().for_each(|state| world.set_state(2, state));
     world.pass(19);
-    assert!(world.task_of(DB).is_given() && world.waits_for("service db to be healthy"));
+    assert!(world.task_of(DB).is_assigned() && world.waits_for("service db to be healthy"));
     world.pass(1);
-    assert!(world.task_of(WEB).is_given());
+    assert!(world.task_of(WEB).is_assigned());
 }
 
 #[test]

@@ -170,7 +170,7 @@ impl World {
     /// Makes agents report this state for all matching tasks.
     pub(super) fn report(&mut self, state: TaskState, fits: impl Fn(&Task) -> bool) {
         let view = self.view();
-        let reported = view.tasks().filter(|task| task.is_given() && fits(task)).map(|task| {
+        let reported = view.tasks().filter(|task| task.is_assigned() && fits(task)).map(|task| {
             assert!(task.status.state.may_become(state), "{} -> {state}", task.status.state);
             let container =
                 (state == TaskState::Running).then(Box::default).or_else(|| task.status.container.clone());

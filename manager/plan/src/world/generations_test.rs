@@ -152,7 +152,7 @@ fn a_surplus_copy_is_expendable_only_while_a_node_has_its_descendant() {
     let mut world = World::copied(copies(1, false));
     let may_be_deleted = |world: &World| {
         let duties = world.duties_of(3);
-        duties.unneeded.first().map(|copy| copy.may_give_way(&[], &duties.expendable))
+        duties.unneeded.first().map(|copy| copy.may_be_replaced(&[], &duties.expendable))
     };
     world.connects(3, Some(generation(3)));
     assert_eq!(may_be_deleted(&world), Some(true));
@@ -194,7 +194,7 @@ fn a_removed_volume_takes_only_the_copies_with_it_that_it_descends_from() {
         });
         world.settle();
         let duties = world.duties_of(2);
-        assert_eq!(duties.unneeded[0].may_give_way(&[], &duties.expendable), is_deleted);
+        assert_eq!(duties.unneeded[0].may_be_replaced(&[], &duties.expendable), is_deleted);
     }
 }
 

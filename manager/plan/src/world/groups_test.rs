@@ -308,7 +308,8 @@ fn a_task_on_a_file_server_is_replaced_only_when_its_lease_is_over() {
     let home = world.homes()[0];
     world.set_state(home, NodeState::Down);
     world.wait(60 * MINUTE);
-    let started = |world: &World| world.count(|task| task.desired == TaskState::Running && task.is_given());
+    let started =
+        |world: &World| world.count(|task| task.desired == TaskState::Running && task.is_assigned());
     assert_eq!(started(&world), 0);
     world.change_node(home, |node| node.status.lease_expired = true);
     assert_eq!(started(&world), 1);

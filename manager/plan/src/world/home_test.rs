@@ -109,7 +109,7 @@ fn a_successor_that_has_never_started_draws_no_later_task_to_its_node() {
     let mut next = db.clone();
     next.task.container.image = "web:2".into();
     world.deploy(next);
-    assert_eq!(world.count(|task| task.is_given() && task.node != Some(NodeId::new(2))), 1);
+    assert_eq!(world.count(|task| task.is_assigned() && task.node != Some(NodeId::new(2))), 1);
     world.change_node(2, |node| node.spec.availability = Availability::Active);
     world.prepares = true;
     release(&mut world, &db, 3);

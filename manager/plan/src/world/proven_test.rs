@@ -107,7 +107,7 @@ fn a_dependant_of_a_failed_release_keeps_its_own_old_one() {
         world.finish();
     }
     world.deploy_as(79, ServiceSpec { name: "added".into(), ..worker(2) });
-    assert_eq!(world.count(|task| task.is_given() && is_to_run(task)), 0, "a new dependant waits too");
+    assert_eq!(world.count(|task| task.is_assigned() && is_to_run(task)), 0, "a new dependant waits too");
     operate(&mut world, 78);
 
     let mut eager = worker(3);
@@ -138,7 +138,10 @@ fn a_release_that_is_replaced_while_it_waits_for_its_steps_never_starts() {
     let mut world = World::new(2);
     for tag in 1..=4 {
         world.deploy(migrating(tag));
-        assert_eq!(world.view().service_tasks(ServiceId::new(77)).filter(|task| task.is_given()).count(), 0);
+        assert_eq!(
+            world.view().service_tasks(ServiceId::new(77)).filter(|task| task.is_assigned()).count(),
+            0
+        );
     }
 }
 

@@ -89,7 +89,7 @@ fn a_rollback_lets_the_migration_of_an_added_service_finish() {
     assert_eq!(world.count(|task| task.service == id.steps() && task.is_wanted()), 1);
     world.report(TaskState::Complete, |task| task.service == id.steps());
     assert!(world.view().service(id).is_none());
-    assert_eq!(world.count(|task| task.service == id && task.is_given()), 0);
+    assert_eq!(world.count(|task| task.service == id && task.is_assigned()), 0);
 }
 
 #[test]

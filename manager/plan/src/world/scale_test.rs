@@ -128,7 +128,7 @@ fn tasks_that_publish_nothing_leave_the_last_ingress_addresses_to_those_that_do(
         let mut spec = ServiceSpec { name: format!("s{id}"), ..spec(replicas) };
         (spec.task.networks, spec.endpoint.ports) = (Vec::new(), ports);
         let id = world.deploy_as(id, spec);
-        assert_eq!(world.count(|task| !task.is_given()), 0);
+        assert_eq!(world.count(|task| !task.is_assigned()), 0);
         world.count(|task| task.service == id && !task.networks.is_empty())
     };
     assert!((45..=47).contains(&deploy(1, 500, Vec::new(), "0.2.0")));

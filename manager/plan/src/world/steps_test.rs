@@ -125,7 +125,7 @@ fn steps_and_the_first_slot_share_their_volume() {
     world.deploy(with_volume(2));
     world.work();
     let view = world.view();
-    let home = view.wanted_in_slot(WEB, 1).find(|task| task.is_given()).unwrap().node;
+    let home = view.wanted_in_slot(WEB, 1).find(|task| task.is_assigned()).unwrap().node;
     assert!(view.service_tasks(WEB.steps()).all(|task| task.node == home));
     let step = view.wanted_tasks(WEB.steps()).next().unwrap();
     assert_eq!(view.task_spec(step).unwrap().binding_volumes(WEB.steps(), 1), ["web-1"]);
@@ -249,5 +249,5 @@ fn tasks_that_wait_for_steps_get_no_node_when_their_service_is_removed() {
     world.deploy(version(1));
     world.write(vec![Change::Remove { key: ObjectKey::Service(WEB), version: world.service().meta.version }]);
     world.write(Scheduler.plan(&world.view(), world.now).groups.concat());
-    assert_eq!(world.count(|task| task.service == WEB && !task.is_given()), 2);
+    assert_eq!(world.count(|task| task.service == WEB && !task.is_assigned()), 2);
 }

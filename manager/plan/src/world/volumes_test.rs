@@ -41,7 +41,7 @@ impl World {
     pub(super) fn homes(&self) -> Vec<u128> {
         let view = self.view();
         let tasks = view.services().flat_map(|service| view.wanted_tasks(service.id));
-        tasks.map(|task| task.node.filter(|_| task.is_given()).map_or(0, NodeId::value)).collect()
+        tasks.map(|task| task.node.filter(|_| task.is_assigned()).map_or(0, NodeId::value)).collect()
     }
 
     pub(super) fn waits_for(&self, text: &str) -> bool {
@@ -82,7 +82,7 @@ fn nothing_starts_on_a_volume_while_its_last_writer_stops() {
         let mut world = World::with_data();
         way(&mut world);
         world.wait(Duration::from_secs(3600));
-        assert_eq!(world.count(|task| task.is_given() && is_to_run(task)), 0, "way {number}");
+        assert_eq!(world.count(|task| task.is_assigned() && is_to_run(task)), 0, "way {number}");
         world.work();
         assert_eq!((world.running(), world.homes()), (1, vec![3]), "way {number}");
     }

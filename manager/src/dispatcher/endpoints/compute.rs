@@ -23,7 +23,7 @@ pub(super) fn attached(view: &View, attachment: &Attachment) -> Option<(Endpoint
         name: attachment.name.as_str().into(),
         node: attachment.node,
         addresses: addresses.collect(),
-        ready: view.node(attachment.node).is_some_and(|node| node.may_be_there()),
+        ready: view.node(attachment.node).is_some_and(|node| node.may_be_up()),
         standby: false,
     };
     // Without a virtual address, its names resolve to the backend itself.
@@ -146,7 +146,7 @@ pub(super) fn backend(view: &View, service: &Service, task: &Task) -> Option<Bac
     if has_lost_address(view, service, task) {
         return None;
     }
-    let ready = serves && task.is_wanted() && view.node(task.node?).is_some_and(|node| node.may_be_there());
+    let ready = serves && task.is_wanted() && view.node(task.node?).is_some_and(|node| node.may_be_up());
     Some(Backend {
         task: task.id,
         name: format!("{}.{}.{}", service.spec.name, task.slot, task.id).into(),

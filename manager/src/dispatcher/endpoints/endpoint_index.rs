@@ -275,7 +275,7 @@ impl Pages {
         if !delta {
             return None;
         }
-        if table.says_services() || !backends.is_empty() {
+        if table.mentions_services() || !backends.is_empty() {
             delivered.sent = version;
         }
         Some(EndpointDelta { table, backends })

@@ -28,7 +28,7 @@ impl DirtySet {
         let both = [&event.before, &event.after];
         let nodes = both.map(|object| match object {
             Some(Object::Node(node)) => {
-                Some((node.as_peer(), node.may_be_there(), skep_plan::is_only_silent(node)))
+                Some((node.as_peer(), node.may_be_up(), skep_plan::is_only_silent(node)))
             }
             _ => None,
         });

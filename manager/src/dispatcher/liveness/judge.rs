@@ -94,7 +94,7 @@ pub(super) fn judge(
 ) -> (LivenessState, Vec<(NodeId, Verdict)>) {
     let (period, now) = (heartbeat_period(view), evidence.now);
     let doubted = if may_be_deaf(period, evidence, before) { Some(now) } else { before.doubted };
-    let absent = view.nodes().filter(|node| node.may_be_there() && !evidence.sessions.contains_key(&node.id));
+    let absent = view.nodes().filter(|node| node.may_be_up() && !evidence.sessions.contains_key(&node.id));
     let absent = absent.map(|node| (node.id, absent_since(node, before).unwrap_or(now))).collect();
     let restarts = view.nodes().filter(|node| node.is_restarting());
     let restarts = restarts.map(|node| (node.id, node.status.since)).collect();

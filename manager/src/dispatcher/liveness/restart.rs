@@ -26,7 +26,7 @@ impl Dispatcher {
         let mark = |view: &View| {
             let known = view.node(node).ok_or(DispatchError::UnknownNode(node))?;
             let mut changes = Vec::new();
-            if known.may_be_there() {
+            if known.may_be_up() {
                 // Before the write, because a node with a session is marked as ready again.
                 self.sessions.close(node);
                 if !known.is_restarting() {

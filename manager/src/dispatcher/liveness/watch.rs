@@ -29,7 +29,7 @@ impl Dispatcher {
     /// all tasks to those that came first.
     pub(crate) fn until_most_are_back(&self) -> impl Future<Output = ()> + use<> {
         let (env, sessions) = (self.env.clone(), Arc::clone(&self.sessions));
-        let expected = self.writer.view().nodes().filter(|node| node.may_be_there()).count();
+        let expected = self.writer.view().nodes().filter(|node| node.may_be_up()).count();
         let end = env.uptime() + RETURN_EACH.saturating_mul(u32::try_from(expected).unwrap_or(u32::MAX));
         async move {
             while sessions.begun() + MISSING_FEW < expected && env.uptime() < end {

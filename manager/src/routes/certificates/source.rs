@@ -58,7 +58,7 @@ pub(crate) fn issuer_for(view: &View, name: &str) -> Option<String> {
     let wants =
         |route: &Route| spec.certified_name(&route.host) == name && view.needs_certificate(&route.host);
     if covers_any(view, name, wants) {
-        return Some(if spec.signs_itself(name) { "" } else { spec.acme_server() }.to_owned());
+        return Some(if spec.uses_own_authority(name) { "" } else { spec.acme_server() }.to_owned());
     }
     own_secret(view, name).map(|secret| format!("{SECRET}{}", secret.name))
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use axum::http::{HeaderMap, StatusCode, header};
 use skep_manager::access::Caller;
-use skep_manager::controlapi::proven;
+use skep_manager::controlapi::credential_for;
 use skep_manager::{Binding, Proof, Throttle};
 use skep_model::{Credential, Kind};
 use skep_rest::rfc3339;
@@ -115,14 +115,15 @@ impl Session {
 }
 
 fn find(api: &Api, proof: &Proof) -> Result<Option<Arc<Credential>>, Refusal> {
-    Ok(proven(&api.managing()?.control.view(), proof).cloned())
+    Ok(credential_for(&api.managing()?.control.view(), proof).cloned())
 }
 
 async fn revoked(api: &Api, proof: &Proof) {
     // Only the store is kept: more of the manager would keep its log open.
     while let Ok(store) = api.managing().map(|managing| Arc::clone(managing.control.store())) {
         let (view, now) = (store.view(), api.env.now());
-        let Some(end) = proven(&view, proof).filter(|it| !it.has_expired(now)).map(|it| it.end()) else {
+        let Some(end) = credential_for(&view, proof).filter(|it| !it.has_expired(now)).map(|it| it.end())
+        else {
             return;
         };
         let seen = view.changed_at(Kind::Credential);

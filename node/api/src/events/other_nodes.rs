@@ -119,9 +119,7 @@ impl NodeEvents {
             let mut event = match api.env.timeout(SILENCE_MAX, lines.next()).await {
                 Ok(Some(event)) => event?,
                 Ok(None) if self.until_ns.is_some() => return Ok(None),
-                Err(_)
-                    if self.until_ns.is_none() && self.nodes.find(id).is_some_and(|it| it.may_be_there()) =>
-                {
+                Err(_) if self.until_ns.is_none() && self.nodes.find(id).is_some_and(|it| it.may_be_up()) => {
                     continue;
                 }
                 Ok(None) | Err(_) => return Err(unavailable("the node has stopped answering")),

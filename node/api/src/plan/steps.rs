@@ -74,7 +74,7 @@ pub(crate) fn between_revisions(view: &View, from: &StackServices, to: &StackSer
 pub(crate) fn between_views(before: &View, after: &View, stack: &str, now: Timestamp) -> Vec<PlanStep> {
     let deployed = before
         .stack_revisions(stack)
-        .rfind(|record| record.cause.is_whole())
+        .rfind(|record| record.cause.sets_whole_stack())
         .map(|record| StackServices::of(before, record));
     let is_changed = |service: &&Arc<Service>| before.service(service.id) != Some(*service);
     let changed: Vec<_> = after.services().filter(is_changed).collect();

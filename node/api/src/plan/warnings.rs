@@ -15,7 +15,7 @@ pub(crate) fn deployment_warnings(
     stack: &str,
     done: &StackDeployed,
 ) -> Vec<String> {
-    let last = before.stack_revisions(stack).rfind(|record| record.cause.is_whole());
+    let last = before.stack_revisions(stack).rfind(|record| record.cause.sets_whole_stack());
     let deployed = last.map_or_else(StackServices::none, |record| StackServices::of(before, record));
     let mut warnings = Vec::new();
     for name in &done.updated {

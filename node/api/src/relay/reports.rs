@@ -54,7 +54,7 @@ pub(crate) async fn command(api: &Api, node: NodeId, line: &str) -> Result<(), R
 }
 
 async fn remote(api: &Api, node: NodeId, path: &str) -> Result<Download, Refusal> {
-    if api.managing()?.view().node(node).is_none_or(|node| !node.may_be_there()) {
+    if api.managing()?.view().node(node).is_none_or(|node| !node.may_be_up()) {
         return Err(unavailable("the node is down"));
     }
     let line = match api.swarm.node_call(node, NodeCall::Report(path.to_owned())).await {

@@ -141,7 +141,7 @@ impl HeldCopy {
 
     /// Whether nothing is lost if the `offered` volumes replace this copy or, if none are offered, if it is
     /// deleted. Up to the `expendable` generations, managers know that the data lives on or was removed by a user.
-    pub fn may_give_way(&self, offered: &[(DataId, Lineage)], expendable: &[Generation]) -> bool {
+    pub fn may_be_replaced(&self, offered: &[(DataId, Lineage)], expendable: &[Generation]) -> bool {
         self.generations.iter().all(|held| {
             let descends = |(data, lineage): &(DataId, Lineage)| {
                 if held.is_known() { lineage.includes(*held) } else { data.history == held.data.history }
@@ -212,16 +212,16 @@ mod tests {
         let held = after([1, 1]).newest(DATA);
         let restored = [(DataId { branch: 9, ..DATA }, Lineage::default())];
         let (copy, expendable) = (copy_of(held), [held.whole_run()]);
-        assert!(copy.may_give_way(&[(DATA, after([1, 1, 2]))], &[]));
-        assert!(!copy.may_give_way(&[(DATA, after([1, 2, 2]))], &expendable));
-        assert!(!copy.may_give_way(&restored, &[]) && copy.may_give_way(&restored, &expendable));
-        assert!(!copy.may_give_way(&[], &[]) && copy.may_give_way(&[], &expendable));
+        assert!(copy.may_be_replaced(&[(DATA, after([1, 1, 2]))], &[]));
+        assert!(!copy.may_be_replaced(&[(DATA, after([1, 2, 2]))], &expendable));
+        assert!(!copy.may_be_replaced(&restored, &[]) && copy.may_be_replaced(&restored, &expendable));
+        assert!(!copy.may_be_replaced(&[], &[]) && copy.may_be_replaced(&[], &expendable));
     }
 
     #[test]
     fn the_copy_of_an_older_version_is_renewed_but_not_just_deleted() {
         let copy = copy_of(after([]).newest(DATA));
-        assert!(copy.may_give_way(&[(DATA, after([1]))], &[]) && !copy.may_give_way(&[], &[]));
+        assert!(copy.may_be_replaced(&[(DATA, after([1]))], &[]) && !copy.may_be_replaced(&[], &[]));
     }
 
     #[test]

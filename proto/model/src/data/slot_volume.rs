@@ -25,7 +25,7 @@ impl ServiceSpec {
     /// The named volumes of a slot; 0 is that of a global service.
     pub fn slot_volumes(&self, service: ServiceId, slot: u32) -> Vec<SlotVolume> {
         let of_slot = |(mount, volume): (&Mount, &VolumeMount)| {
-            let name = self.slot_name(service, slot, &volume.name);
+            let name = self.expand_for_slot(service, slot, &volume.name);
             let binds = name.is_some() && volume.options.is_empty();
             SlotVolume { name: name.unwrap_or_else(|| volume.name.clone()), binds, writes: !mount.read_only }
         };
@@ -45,7 +45,7 @@ impl ServiceSpec {
     }
 
     /// A volume's name with its templates filled in; none if that takes the node or the task.
-    pub fn slot_name(&self, service: ServiceId, slot: u32, name: &str) -> Option<String> {
+    pub fn expand_for_slot(&self, service: ServiceId, slot: u32, name: &str) -> Option<String> {
         let value = |term: &Term<'_>| match term {
             Term::Field(".Service.ID") => Some(service.to_string()),
             Term::Field(".Service.Name") => Some(self.name.clone()),

@@ -55,7 +55,7 @@ impl EndpointTable {
     }
 
     /// Whether it says anything about services. Managers wait until nodes use such a table.
-    pub fn says_services(&self) -> bool {
+    pub fn mentions_services(&self) -> bool {
         !self.partial || !self.services.is_empty() || !self.services_gone.is_empty()
     }
 

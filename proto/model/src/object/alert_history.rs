@@ -74,7 +74,13 @@ impl AlertHistory {
     }
 
     /// Notes the outcome of an attempt to send a notice to a receiver.
-    pub fn attempted(&mut self, receiver: &Receiver, sent: &Notice, error: Option<String>, now: Timestamp) {
+    pub fn note_attempt(
+        &mut self,
+        receiver: &Receiver,
+        sent: &Notice,
+        error: Option<String>,
+        now: Timestamp,
+    ) {
         let old = self.deliveries.extract_if(.., |delivery| delivery.receiver == receiver.id).next();
         let old = Delivery { receiver: receiver.id, ..old.unwrap_or_default() };
         self.deliveries.push(match error {

@@ -105,7 +105,7 @@ impl Node {
 
     /// Whether the node may be running: it is neither down nor disconnected.
     #[must_use]
-    pub fn may_be_there(&self) -> bool {
+    pub fn may_be_up(&self) -> bool {
         matches!(self.status.state, NodeState::Ready | NodeState::Unknown)
     }
 

@@ -105,7 +105,7 @@ impl StackRevision {
 
 impl RevisionCause {
     /// Whether it set the whole stack at once.
-    pub fn is_whole(self) -> bool {
+    pub fn sets_whole_stack(self) -> bool {
         matches!(self, Self::Deployment | Self::Rollback | Self::AutomaticRollback)
     }
 }

@@ -160,7 +160,7 @@ impl Task {
     /// Whether the task was handed to its node, so that only the node knows whether anything of it still
     /// runs. Tasks of global services have a node from the start, but like all others they wait until the
     /// scheduler assigns them.
-    pub fn is_given(&self) -> bool {
+    pub fn is_assigned(&self) -> bool {
         self.node.is_some() && self.status.state >= TaskState::Assigned
     }
 

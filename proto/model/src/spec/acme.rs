@@ -61,7 +61,7 @@ impl DnsProviderKind {
 
 impl ClusterSpec {
     /// Whether the swarm's own authority certifies a name, and not the ACME server.
-    pub fn signs_itself(&self, name: &str) -> bool {
+    pub fn uses_own_authority(&self, name: &str) -> bool {
         let host = self.acme_server().split('/').nth(2).unwrap_or_default();
         is_private_name(name)
             || (is_reserved_name(name) && PUBLIC_AUTHORITIES.iter().any(|domain| host.ends_with(domain)))
@@ -75,7 +75,7 @@ impl ClusterSpec {
 
     /// The provider for the certificate of this name; none for HTTP-01. The longest domain wins.
     pub fn dns_provider(&self, name: &str) -> Option<&DnsProvider> {
-        if self.signs_itself(name) {
+        if self.uses_own_authority(name) {
             return None;
         }
         let has_name = |domain: &str| {
@@ -91,7 +91,7 @@ impl ClusterSpec {
 
     /// Whether there is a way to get a certificate of this name. Only DNS-01 proves a wildcard.
     pub fn can_certify(&self, name: &str) -> bool {
-        !name.starts_with('*') || self.signs_itself(name) || self.dns_provider(name).is_some()
+        !name.starts_with('*') || self.uses_own_authority(name) || self.dns_provider(name).is_some()
     }
 
     /// Changes with every setting on which an order depends. It is never 0.
@@ -171,7 +171,7 @@ mod tests {
             ("nas.milan", false, false),
             ("lan.example.com", false, false),
         ] {
-            let found = (ClusterSpec::default().signs_itself(name), own.signs_itself(name));
+            let found = (ClusterSpec::default().uses_own_authority(name), own.uses_own_authority(name));
             assert_eq!(found, (by_default, with_own), "{name}");
         }
     }

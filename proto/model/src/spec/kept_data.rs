@@ -71,7 +71,7 @@ impl ServiceSpec {
     }
 
     /// Whether kept data decides where its tasks run. The tasks of a global service never change nodes.
-    pub fn follows_data(&self) -> bool {
+    pub fn is_placed_by_data(&self) -> bool {
         self.keeps_data() && !self.mode.is_global()
     }
 
@@ -109,7 +109,7 @@ impl ServiceSpec {
             MountKind::Bind { .. } if self.task.container.has_copy_of(mount) => MountRole::Configuration,
             MountKind::Bind { .. } if !self.keeps_data() => MountRole::Unkept,
             MountKind::Bind { .. }
-                if self.is_in_project(mount) && self.follows_data() && !self.is_leased() =>
+                if self.is_in_project(mount) && self.is_placed_by_data() && !self.is_leased() =>
             {
                 MountRole::ProjectPath
             }
@@ -149,8 +149,8 @@ impl ServiceSpec {
                 _ => return None,
             };
             let name = match &mount.kind {
-                MountKind::Volume(volume) => self.slot_name(service, slot, &volume.name)?,
-                _ => directory_volume(&self.slot_name(service, slot, mount.bind_source()?)?),
+                MountKind::Volume(volume) => self.expand_for_slot(service, slot, &volume.name)?,
+                _ => directory_volume(&self.expand_for_slot(service, slot, mount.bind_source()?)?),
             };
             (!name.is_empty()).then_some(DataMount { name, binding })
         };
@@ -170,7 +170,7 @@ impl ServiceSpec {
     ) -> Vec<String> {
         let mounts = self.task.container.mounts.iter();
         let writable = mounts.filter(|mount| !mount.read_only && current.role_of(mount) == role);
-        writable.filter_map(|mount| self.slot_name(service, slot, mount.bind_source()?)).collect()
+        writable.filter_map(|mount| self.expand_for_slot(service, slot, mount.bind_source()?)).collect()
     }
 
     /// The spec, with the backups and copies that `other` gives its volumes, and with its home. A rollback must not undo those.

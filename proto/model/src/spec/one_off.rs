@@ -14,7 +14,7 @@ pub struct OneOff {
 impl ServiceSpec {
     /// The spec of the task that runs the command: that of a step, which waits for no other service.
     #[must_use]
-    pub fn of_one_off(&self, service: ServiceId, one_off: &OneOff) -> Self {
+    pub fn spec_for_one_off(&self, service: ServiceId, one_off: &OneOff) -> Self {
         let given = one_off.process.command.clone();
         let inherits = given.command.is_empty() && one_off.entrypoint.is_empty();
         let step = PreStartStep {
@@ -25,7 +25,7 @@ impl ServiceSpec {
             environment: given.environment,
             ..PreStartStep::default()
         };
-        let mut spec = self.of_step(service, &step);
+        let mut spec = self.spec_for_step(service, &step);
         spec.name = format!("{}-run", self.name);
         spec.depends_on.clear();
         spec.task.container.tty = one_off.process.tty;

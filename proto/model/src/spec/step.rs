@@ -35,7 +35,7 @@ impl ServiceSpec {
     /// The spec of the task that runs one of the steps of this service. It has the volumes of the first slot, and gets no
     /// traffic.
     #[must_use]
-    pub fn of_step(&self, service: ServiceId, step: &PreStartStep) -> Self {
+    pub fn spec_for_step(&self, service: ServiceId, step: &PreStartStep) -> Self {
         let mut task = self.task.clone();
         let container = &mut task.container;
         container.command.clone_from(&step.command);

@@ -108,8 +108,9 @@ impl ServiceSpec {
 
     /// The policy for the volume that has this name in this slot.
     pub fn volume_policy(&self, service: ServiceId, slot: u32, name: &str) -> Option<&VolumePolicy> {
-        let is_for_volume =
-            |policy: &&VolumePolicy| self.slot_name(service, slot, &policy.volume).as_deref() == Some(name);
+        let is_for_volume = |policy: &&VolumePolicy| {
+            self.expand_for_slot(service, slot, &policy.volume).as_deref() == Some(name)
+        };
         self.volume_policies.iter().find(is_for_volume)
     }
 

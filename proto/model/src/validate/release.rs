@@ -42,7 +42,7 @@ pub(super) fn validate_steps(spec: &ServiceSpec) -> Result<(), Invalid> {
         if step.timeout.is_some_and(|timeout| timeout.is_zero()) {
             return Err(wrong("its timeout must be more than 0"));
         }
-        let step_spec = spec.of_step(ServiceId::new(0), step);
+        let step_spec = spec.spec_for_step(ServiceId::new(0), step);
         validate_container(&step_spec.task.container, Some(&spec.labels))
             .map_err(|error| wrong(&error.to_string()))?;
     }
@@ -50,7 +50,7 @@ pub(super) fn validate_steps(spec: &ServiceSpec) -> Result<(), Invalid> {
 }
 
 impl ServiceSpec {
-    /// Checks what the command of a spec from [`Self::of_one_off`] can have changed.
+    /// Checks what the command of a spec from [`Self::spec_for_one_off`] can have changed.
     ///
     /// # Errors
     /// If its container is invalid.

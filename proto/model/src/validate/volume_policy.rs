@@ -35,7 +35,7 @@ fn misuse(spec: &ServiceSpec, policy: &VolumePolicy) -> Option<String> {
     let is_copied = policy.backup.is_some() || policy.copies > 0;
     let reason = if spec.mode.is_global() {
         "a global service has another volume on each node, so it cannot have backups, copies or failover"
-    } else if spec.slot_name(ServiceId::new(0), 1, &volume.name).is_none() {
+    } else if spec.expand_for_slot(ServiceId::new(0), 1, &volume.name).is_none() {
         "its name depends on the node or the task, so it cannot have backups, copies or failover"
     } else if volume.is_directory() && (policy.copies > 0 || (is_copied && spec.is_leased())) {
         "it is a directory of the host, so it can have no copies, and backups only without 'failover: auto'"

@@ -163,7 +163,7 @@ impl Managers for Known {
         Ok(Arc::new(OneConnection(GrpcManager::new(move || client_channel(&identity, address.clone())))))
     }
 
-    fn leads(&self, address: &str) {
+    fn note_leader(&self, address: &str) {
         *self.leader.lock() = Some(address.to_owned());
     }
 }

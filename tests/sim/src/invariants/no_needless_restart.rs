@@ -40,7 +40,8 @@ impl Restarts {
                 .task(task.id)
                 .is_some_and(|it| !it.is_wanted() && it.status.state < skep_model::TaskState::Starting);
             let mut wanted = view.wanted_in_slot(task.service, task.slot);
-            let is_replaced = task.slot != 0 && wanted.any(|other| other.id != task.id && other.is_given());
+            let is_replaced =
+                task.slot != 0 && wanted.any(|other| other.id != task.id && other.is_assigned());
             if is_drained || is_replaced || is_unknown {
                 self.excused.insert(task.id);
             }

@@ -27,7 +27,7 @@ impl Releases {
             for task in view
                 .service_tasks(service.id)
                 .chain(view.service_tasks(service.id.steps()))
-                .filter(|it| it.is_given())
+                .filter(|it| it.is_assigned())
             {
                 let is_finite =
                     view.task_spec(task).is_some_and(|spec| spec.task.container.command == [FINITE]);

@@ -83,8 +83,7 @@ impl Command {
         self.say(format_args!("system drain and reboot on host{host}"));
         let (node, machine) = world.agents.machines().swap_remove(host);
         machine.set_leaving(true);
-        until(world, Duration::from_secs(66), |view| view.node(node).is_none_or(|it| !it.may_be_there()))
-            .await;
+        until(world, Duration::from_secs(66), |view| view.node(node).is_none_or(|it| !it.may_be_up())).await;
         world.agents.crash(host, true);
         machine.set_leaving(false);
     }
@@ -172,7 +171,7 @@ impl Command {
     pub(super) async fn on_volume(&self) {
         let (host, name) = (self.choices.index(self.world.agents.count()), VOLUMES[self.choices.index(2)]);
         let down = |it: &Arc<Volume>| {
-            view(&self.world).is_some_and(|view| view.node(it.node).is_none_or(|it| !it.may_be_there()))
+            view(&self.world).is_some_and(|view| view.node(it.node).is_none_or(|it| !it.may_be_up()))
         };
         if let Some(lost) = self.any_volume().filter(down) {
             self.say(format_args!("volume rm --force --node {} {}", lost.hostname, lost.name));

@@ -163,7 +163,7 @@ impl Swarm {
             let has_planned = self.write(planned.changes);
             let view = self.view();
             let (mut reports, mut started) = (Vec::new(), Vec::new());
-            for task in view.tasks().filter(|task| task.is_given() && !task.status.state.is_ended()) {
+            for task in view.tasks().filter(|task| task.is_assigned() && !task.status.state.is_ended()) {
                 match self.step(&view, task) {
                     Step::Report(state, monitored_ms) => {
                         if state == TaskState::Starting {

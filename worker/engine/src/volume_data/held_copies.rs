@@ -71,7 +71,7 @@ impl VolumeData {
             match held_copy(&turn.directory)? {
                 // The managers have yet to hear of it, or to decide.
                 Some(copy) if !duties.unneeded.contains(&copy) => Ok(()),
-                Some(copy) if !copy.may_give_way(&[], &duties.expendable) => {
+                Some(copy) if !copy.may_be_replaced(&[], &duties.expendable) => {
                     data.set_copy_aside(&turn.directory, &copy)
                 }
                 _ => data.volumes.discard(&turn.directory),
@@ -90,7 +90,11 @@ impl VolumeData {
         // An older version cannot say what its data descends from.
         let Some(copy) = held_copy(directory)?.filter(|_| offer.taken_at.is_some()) else { return Ok(()) };
         let offered = Vec::from_iter(offer.lineages.into_values());
-        if copy.may_give_way(&offered, expendable) { Ok(()) } else { self.set_copy_aside(directory, &copy) }
+        if copy.may_be_replaced(&offered, expendable) {
+            Ok(())
+        } else {
+            self.set_copy_aside(directory, &copy)
+        }
     }
 }
 

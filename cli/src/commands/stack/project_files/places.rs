@@ -102,7 +102,7 @@ impl<'a> KnownPlaces<'a> {
         }
         // A service that keeps its data says at least which of its paths are in the project.
         let was_absolute =
-            known.follows_data() && !known.is_in_project(mount) && !path.relative.starts_with("..");
+            known.is_placed_by_data() && !known.is_in_project(mount) && !path.relative.starts_with("..");
         known.name == path.service && !was_absolute && self.looks_like(source, path)
     }
 

@@ -141,7 +141,7 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
 /// Whether the run was begun with a release that is waiting, as leaders of older versions did.
 fn awaits_blocked_release(view: &View, service: &Service, run: &RunRecord) -> bool {
     stand_in(view, service).is_some_and(|proven| proven.spec_version < run.since_spec_version)
-        && !view.wanted_tasks(service.id).any(|task| task.is_given())
+        && !view.wanted_tasks(service.id).any(|task| task.is_assigned())
 }
 
 /// Takes account of the ticks until now, and returns the one that is to run. Runs never overlap, so a tick waits while

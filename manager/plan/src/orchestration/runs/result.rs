@@ -78,7 +78,7 @@ pub(crate) fn result_of_run(view: &View, service: &Service) -> Option<(RunResult
 pub(crate) fn runs_only_once(service: &Service, task: &Task) -> bool {
     service.spec.schedule.is_some()
         && service.spec.task.restart.condition == RestartCondition::None
-        && task.is_given()
+        && task.is_assigned()
 }
 
 /// Whether it is the task of a job, or of a migration, and may be at work. It is left to finish: half a run is worse than a whole one.

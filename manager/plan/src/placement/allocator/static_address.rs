@@ -71,7 +71,7 @@ pub(crate) fn static_places(view: &View, task: &Task) -> Result<Vec<TaskNetwork>
 
 /// Whether the task was prepared with other addresses than its static ones.
 pub(crate) fn lacks_static_address(view: &View, task: &Task) -> bool {
-    task.is_given()
+    task.is_assigned()
         && view
             .task_spec(task)
             .is_some_and(|spec| spec.static_addresses().any(|address| !holds(task, address)))

@@ -152,7 +152,7 @@ impl<'v> Binder<'v> {
         if let Some(home) = home {
             return group.send_home(nodes, home).map(Some);
         }
-        let has_preference = slot.current.follows_data() || slot.current.home().is_some();
+        let has_preference = slot.current.is_placed_by_data() || slot.current.home().is_some();
         let writing = self.unreported.node_of(view, task, slot);
         let preferred = if has_preference { group.preferred(nodes, task, slot, writing)? } else { None };
         let suits_all = |position: &usize| {

@@ -110,7 +110,7 @@ fn was_rolled_back(view: &View, dependant: ServiceId, dependency: &Service, upda
 fn is_left_behind(view: &View, dependant: ServiceId, dependency: &Service) -> Option<bool> {
     let dependant = view.owner(dependant)?;
     let stack = dependant.spec.stack()?;
-    let deployment = view.stack_revisions(stack).rfind(|revision| revision.cause.is_whole())?;
+    let deployment = view.stack_revisions(stack).rfind(|revision| revision.cause.sets_whole_stack())?;
     let went_back = |service: &Service| {
         let mut since =
             view.stack_revisions(stack).filter(|revision| revision.revision > deployment.revision);
@@ -141,7 +141,7 @@ fn was_let_in(view: &View, service: ServiceId, spec: &ServiceSpec) -> bool {
     let same =
         view.service_releases(service).filter(|release| release.spec.task.container == spec.task.container);
     let same: Vec<u64> = same.map(|release| release.spec_version).collect();
-    view.service_tasks(service).any(|task| task.is_given() && same.contains(&task.spec_version))
+    view.service_tasks(service).any(|task| task.is_assigned() && same.contains(&task.spec_version))
 }
 
 /// The store's version at which the service, or the one whose step it is, was last deployed. None if the spec has served
@@ -163,7 +163,7 @@ pub(crate) fn written_at(view: &View, service: &Service) -> u64 {
 }
 
 fn awaited_step(view: &View, service: &Service, steps: &PreStart) -> Option<TaskError> {
-    let mut running = view.wanted_tasks(service.id.steps()).filter(|task| task.is_given());
+    let mut running = view.wanted_tasks(service.id.steps()).filter(|task| task.is_assigned());
     match running.find(|task| steps.is_running() && task.spec_version != steps.version_of(steps.done)) {
         None => steps.obstacle(),
         Some(earlier) => Some(TaskError::WaitingForEarlierStep {
@@ -243,8 +243,9 @@ fn unready_dependency(
 /// shows that when the rollback itself is forgotten.
 fn went_back_alone(view: &View, dependant: ServiceId, dependency: &Service) -> bool {
     let deployed = |service: &Service| {
-        let record =
-            view.stack_revisions(service.spec.stack()?).rfind(|revision| revision.cause.is_whole())?;
+        let record = view
+            .stack_revisions(service.spec.stack()?)
+            .rfind(|revision| revision.cause.sets_whole_stack())?;
         view.release(service.id, record.service(&service.spec.name)?.spec_version)
     };
     let runs_release = |service: &Service, spec: &ServiceSpec| is_same_release(view, &service.spec, spec);

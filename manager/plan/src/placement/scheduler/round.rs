@@ -75,7 +75,7 @@ impl<'v> Round<'v> {
         let may_have_data = waiting.spec.has_named_volumes()
             || view
                 .owner(waiting.service)
-                .is_some_and(|owner| owner.spec.follows_data() || owner.spec.home().is_some());
+                .is_some_and(|owner| owner.spec.is_placed_by_data() || owner.spec.home().is_some());
         if (may_have_data || shares_network) && group.blocked().is_none() {
             // Tasks whose volume already exists on a node come first, so that no other task takes their
             // place. Each has its own reason for waiting.

@@ -20,7 +20,7 @@ pub(super) struct UnreportedWrites<'v> {
 
 impl<'v> UnreportedWrites<'v> {
     pub(super) fn note_placed(&mut self, task: &Task, slot: &Slot<'_>) {
-        if slot.current.follows_data() {
+        if slot.current.is_placed_by_data() {
             self.placed.insert((task.service, task.slot));
         }
     }
@@ -33,7 +33,7 @@ impl<'v> UnreportedWrites<'v> {
     /// The node on which an earlier task of the slot may be writing its first data.
     pub(super) fn node_of(&self, view: &'v View, task: &Task, slot: &Slot<'v>) -> Option<NodeId> {
         let spec = slot.current;
-        if !spec.follows_data() {
+        if !spec.is_placed_by_data() {
             return None;
         }
         let may_write = spec.task.container.mounts.iter().any(|mount| {
@@ -45,7 +45,7 @@ impl<'v> UnreportedWrites<'v> {
         });
         let alive = view
             .slot_tasks(task.service, task.slot)
-            .filter(|other| other.is_given() && !other.status.state.is_ended());
+            .filter(|other| other.is_assigned() && !other.status.state.is_ended());
         // Until it runs, nobody knows whether its image has a `VOLUME`.
         let writers = alive.filter(|other| may_write || other.status.state < TaskState::Running);
         match writers.min_by_key(|other| (other.meta.created_at, other.id)) {
@@ -63,7 +63,7 @@ impl<'v> UnreportedWrites<'v> {
 fn departing(view: &View) -> BTreeMap<(&str, u32), NodeId> {
     let removed = view.services_with_tasks().filter(|id| view.owner(*id).is_none());
     let mut tasks =
-        Vec::from_iter(removed.flat_map(|id| view.service_tasks(id)).filter(|task| task.is_given()));
+        Vec::from_iter(removed.flat_map(|id| view.service_tasks(id)).filter(|task| task.is_assigned()));
     tasks.sort_by_key(|task| (!task.status.state.is_ended(), task.meta.created_at, task.id));
     tasks
         .into_iter()

@@ -116,7 +116,7 @@ impl Group {
         let view = nodes.view;
         let spec = slot.current;
         let mut earlier: Vec<_> =
-            view.slot_tasks(task.service, task.slot).filter(|task| task.is_given()).collect();
+            view.slot_tasks(task.service, task.slot).filter(|task| task.is_assigned()).collect();
         earlier.sort_by_key(|task| std::cmp::Reverse(task.meta.created_at));
         let (rejected, rest) = earlier
             .split_at(earlier.iter().take_while(|task| task.status.state == TaskState::Rejected).count());

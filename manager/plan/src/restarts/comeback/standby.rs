@@ -43,5 +43,5 @@ pub fn is_on_standby(view: &View, task: &Task) -> bool {
     if next.restarts.as_ref().is_none_or(|history| history.replaces != Some(task.id)) {
         return false;
     }
-    !next.is_given() || (next.status.state < TaskState::Running && !has_data(view, task))
+    !next.is_assigned() || (next.status.state < TaskState::Running && !has_data(view, task))
 }

@@ -27,7 +27,7 @@ pub(super) fn progress(view: &View, record: &StackRevision) -> Progress {
     // If somebody changes one service meanwhile, the others are still rolled back when they fail.
     let is_latest = !view
         .stack_revisions(&record.name)
-        .any(|revision| revision.cause.is_whole() && revision.revision > record.revision);
+        .any(|revision| revision.cause.sets_whole_stack() && revision.revision > record.revision);
     // But after its rollback, those that depend on it would wait forever.
     let is_rolled_back = || {
         let mut changed = record
@@ -119,7 +119,8 @@ fn is_success(state: ReleaseState, record: &StackRevision, recorded: &RecordedSe
 /// The outcome of the last deployment or rollback that has changed the service; none if its stack has no history.
 pub(crate) fn deployment_outcome(view: &View, service: &Service) -> Option<RevisionOutcome> {
     let record = view.stack_revisions(service.spec.stack()?).rfind(|record| {
-        record.cause.is_whole() && record.service(&service.spec.name).is_some_and(|recorded| recorded.watched)
+        record.cause.sets_whole_stack()
+            && record.service(&service.spec.name).is_some_and(|recorded| recorded.watched)
     })?;
     Some(record.outcome)
 }

@@ -35,7 +35,7 @@ impl Reconciler for Pruning {
             // One that has had tasks is not given up because their nodes are lost.
             let only_waited_for_step = || {
                 has_nothing_to_keep(view, service)
-                    && !view.service_tasks(service.id).any(|task| task.is_given())
+                    && !view.service_tasks(service.id).any(|task| task.is_assigned())
             };
             if runs_step(view, service) {
                 continue;
@@ -103,7 +103,7 @@ fn changed_since_pruning<'v>(
 /// Whether the stack's deployment has succeeded, and these services still run. That may have been long ago.
 fn is_replaced(view: &View, pruned: &Service) -> bool {
     let stack = pruned.spec.stack().unwrap_or_default();
-    let deployment = view.stack_revisions(stack).rfind(|record| record.cause.is_whole());
+    let deployment = view.stack_revisions(stack).rfind(|record| record.cause.sets_whole_stack());
     let can_take_over = |service: &Arc<Service>| match release_state(view, service) {
         ReleaseState::Proven if service.spec.mode.is_job() || service.is_finished() => true,
         ReleaseState::Proven => {

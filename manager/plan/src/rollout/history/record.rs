@@ -189,7 +189,7 @@ pub(super) fn successful_retry(view: &View, name: &str, now: Timestamp) -> Vec<C
 
 /// The stack's last deployment or last change, if it did not succeed but all its releases are proven by now.
 pub(super) fn recovered<'v>(view: &'v View, name: &str) -> Option<&'v Arc<StackRevision>> {
-    let whole = view.stack_revisions(name).rfind(|revision| revision.cause.is_whole());
+    let whole = view.stack_revisions(name).rfind(|revision| revision.cause.sets_whole_stack());
     whole.into_iter().chain(view.stack_revisions(name).next_back()).find(|revision| {
         matches!(revision.outcome, RevisionOutcome::Failed | RevisionOutcome::Superseded)
             && is_in_effect(view, revision)
@@ -328,7 +328,7 @@ enum RevisionClass {
 impl RevisionClass {
     fn of(record: &StackRevision) -> Self {
         match (record.cause, record.outcome) {
-            (cause, _) if !cause.is_whole() => Self::ServiceChange,
+            (cause, _) if !cause.sets_whole_stack() => Self::ServiceChange,
             (RevisionCause::AutomaticRollback, _) => Self::FailedAttempt,
             (_, RevisionOutcome::Succeeded | RevisionOutcome::InProgress) => Self::Release,
             _ => Self::FailedAttempt,
@@ -352,7 +352,7 @@ fn with_oldest_dropped(
     let is_basis = |record: &StackRevision| {
         let next = view.stack_revisions(&new.name).find(|revision| revision.revision > record.revision);
         RevisionClass::of(record) == RevisionClass::FailedAttempt
-            && next.is_some_and(|next| !next.cause.is_whole())
+            && next.is_some_and(|next| !next.cause.sets_whole_stack())
     };
     let good = all()
         .find(|revision| revision.outcome == RevisionOutcome::Succeeded)
@@ -360,7 +360,7 @@ fn with_oldest_dropped(
     let oldest = |class| {
         all().filter(move |revision| RevisionClass::of(revision) == class).skip(limits::STACK_REVISIONS_KEPT)
     };
-    let classes = if new.cause.is_whole() {
+    let classes = if new.cause.sets_whole_stack() {
         &[RevisionClass::Release, RevisionClass::FailedAttempt][..]
     } else {
         &[RevisionClass::ServiceChange]

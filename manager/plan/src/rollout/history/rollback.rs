@@ -124,7 +124,7 @@ fn proven_specs<'v>(view: &'v View, stack: &str) -> Vec<&'v ServiceSpec> {
 fn was_released(view: &View, target: &StackRevision, service: &str) -> bool {
     let mut later = view
         .stack_revisions(&target.name)
-        .filter(|revision| revision.cause.is_whole() && revision.revision > target.revision);
+        .filter(|revision| revision.cause.sets_whole_stack() && revision.revision > target.revision);
     later.any(|record| {
         record.service(service).map_or(target.service(service).is_some(), |recorded| recorded.watched)
     })

@@ -51,7 +51,7 @@ pub fn stack_state(view: &View, name: &str) -> StackState {
     let (Some(last), before) = (records.next(), records.next()) else { return StackState::Deployed };
     let failed_deployment = view
         .stack_revisions(name)
-        .rfind(|revision| revision.cause.is_whole())
+        .rfind(|revision| revision.cause.sets_whole_stack())
         .filter(|revision| revision.outcome == RevisionOutcome::Failed);
     let went_back = |service: &Service| {
         service
@@ -101,7 +101,7 @@ fn runs_new_version(view: &View, stack: &str, service: &Service) -> bool {
     if service.update.as_ref().is_some_and(|update| update.state.is_paused()) {
         return has_new_task(view, service);
     }
-    let deployment = view.stack_revisions(stack).rfind(|revision| revision.cause.is_whole());
+    let deployment = view.stack_revisions(stack).rfind(|revision| revision.cause.sets_whole_stack());
     let is_changed = deployment.is_some_and(|record| {
         record.outcome != RevisionOutcome::Succeeded
             && record.service(&service.spec.name).is_some_and(|recorded| recorded.watched)

@@ -62,7 +62,7 @@ fn may_have_worked(view: &View, record: &StackRevision) -> bool {
     // A change of one service during a release may mix two of them.
     !has_failed
         && record.services.iter().all(is_best_known)
-        && (record.cause.is_whole()
+        && (record.cause.sets_whole_stack()
             || basis(view, record).is_none_or(|revision| revision.outcome == RevisionOutcome::Succeeded))
 }
 
@@ -106,7 +106,7 @@ pub(super) fn is_proven(view: &View, record: &StackRevision) -> bool {
 /// The deployment or rollback that a revision is, or builds on.
 fn basis<'v>(view: &'v View, record: &StackRevision) -> Option<&'v Arc<StackRevision>> {
     view.stack_revisions(&record.name)
-        .rfind(|revision| revision.cause.is_whole() && revision.revision <= record.revision)
+        .rfind(|revision| revision.cause.sets_whole_stack() && revision.revision <= record.revision)
 }
 
 /// Whether a user's later rollback has taken one of its services away from the release that it has here.

@@ -13,7 +13,7 @@ use crate::rollout::update::{Staleness, is_interchangeable, may_have_stale_tasks
 use crate::tasks::handover::has_data;
 
 /// The last release that is known to have served, if it can and may still run.
-pub(super) fn proven<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
+pub(super) fn proven_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
     // A deployment lifts a stop only for its own release. The proven one may have been stopped for doing harm.
     let is_stopped = service.releases.as_ref().is_some_and(|releases| {
         releases.scale_reset() == ScaleReset::Applied && releases.settings.replicas == Some(0)
@@ -48,12 +48,13 @@ pub(super) fn is_updating(view: &View, service: &Service) -> bool {
 
 /// The proven release, while the wanted one waits or is halted.
 pub(crate) fn stand_in<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
-    if is_halted(service) || is_waiting(view, service) { proven(view, service) } else { None }
+    if is_halted(service) || is_waiting(view, service) { proven_release(view, service) } else { None }
 }
 
 /// The proven release, while another one is on its way or has failed.
 pub fn serving_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
-    let proven = if service.has_open_update() { proven(view, service) } else { stand_in(view, service) }?;
+    let proven =
+        if service.has_open_update() { proven_release(view, service) } else { stand_in(view, service) }?;
     let is_other = service.awaited_steps().is_some()
         || service.is_on_trial()
         || !is_same_release(view, &proven.spec, &service.spec);
@@ -64,7 +65,7 @@ pub fn serving_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<
 pub fn reached_spec<'v>(view: &'v View, service: &'v Service) -> &'v ServiceSpec {
     let wanted = &service.spec;
     if is_unproven(view, service)
-        && let Some(older) = proven(view, service)
+        && let Some(older) = proven_release(view, service)
     {
         let differs =
             older.spec.task.networks != wanted.task.networks || older.spec.endpoint != wanted.endpoint;
@@ -93,7 +94,7 @@ pub(crate) fn has_new_task(view: &View, service: &Service) -> bool {
 
 /// The proven release, while the wanted one waits, is halted, or has no running task yet.
 pub(crate) fn only_serving_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
-    if is_untried(view, service) { proven(view, service) } else { stand_in(view, service) }
+    if is_untried(view, service) { proven_release(view, service) } else { stand_in(view, service) }
 }
 
 /// The spec version for the first task of a slot. One that may have data needs [`version_in_slot`] too.
@@ -113,7 +114,7 @@ pub(crate) fn version_for_replacement(view: &View, service: &Service, task: &Tas
     let is_behind = task.spec_version != service.spec_version
         && is_updating(view, service)
         && Staleness::new(view, service).is_stale(task);
-    let proven = if is_behind || is_halted(service) { proven(view, service) } else { None };
+    let proven = if is_behind || is_halted(service) { proven_release(view, service) } else { None };
     let version = match proven {
         // A rollback judges the tasks of its own version.
         Some(proven)
@@ -165,7 +166,7 @@ pub(crate) fn waits_for_health_with_data(view: &View, task: &Task) -> bool {
 }
 
 fn replaces_proven(view: &View, service: &Service, task: &Task) -> bool {
-    let specs = view.task_spec(task).zip(proven(view, service));
+    let specs = view.task_spec(task).zip(proven_release(view, service));
     specs.is_some_and(|(spec, proven)| !spec.equals_apart_from_settings(&proven.spec))
 }
 

@@ -102,8 +102,9 @@ fn has_succeeded(view: &View, service: &Service) -> bool {
 /// Formats before 10 have no proven release for a scheduled job. It is that of the last deployment that has succeeded.
 fn proven_schedule(view: &View, service: &Service) -> Option<u64> {
     let mut history = view.stack_revisions(service.spec.stack()?);
-    let succeeded = history
-        .rfind(|revision| revision.cause.is_whole() && revision.outcome == RevisionOutcome::Succeeded)?;
+    let succeeded = history.rfind(|revision| {
+        revision.cause.sets_whole_stack() && revision.outcome == RevisionOutcome::Succeeded
+    })?;
     let recorded = succeeded.service(&service.spec.name).filter(|recorded| recorded.id == service.id)?;
     view.release(service.id, recorded.spec_version)?.spec.schedule.is_some().then_some(recorded.spec_version)
 }

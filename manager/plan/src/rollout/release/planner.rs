@@ -132,7 +132,7 @@ fn needs_deployed_replicas(change: &Transition<'_>) -> bool {
         return false;
     }
     let has_no_node = |task: &Task| {
-        !task.is_given() && task.status.error.as_ref().is_some_and(|error| !error.kind().is_waiting())
+        !task.is_assigned() && task.status.error.as_ref().is_some_and(|error| !error.kind().is_waiting())
     };
     service.spec.mode.replicas() < change.releases.replicas
         || change.view.wanted_tasks(service.id).any(|task| has_no_node(task))

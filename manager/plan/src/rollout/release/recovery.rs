@@ -58,7 +58,7 @@ fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &m
         let is_obsolete = |task: &&Arc<Task>| {
             let is_idle = match task.status.state {
                 TaskState::Failed | TaskState::Rejected => task.spec_version > proven,
-                state => !state.is_ended() && (!task.is_given() || task.desired == TaskState::Ready),
+                state => !state.is_ended() && (!task.is_assigned() || task.desired == TaskState::Ready),
             };
             let owns_data = || {
                 let specs = view.task_spec(task).zip(owner);
@@ -74,7 +74,7 @@ fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &m
         if plan.is_full() {
             return;
         }
-        let is_filled = others.iter().any(|task| task.is_given() || task.spec_version == version);
+        let is_filled = others.iter().any(|task| task.is_assigned() || task.spec_version == version);
         let next = (!is_filled).then(|| Replacement::of_version(view, now, service, last, version).create());
         let why = if has_ended_before_restart(view, last, version) {
             StopReason::ServiceRestarted

@@ -113,7 +113,7 @@ impl<'a> Slot<'a> {
 
     /// Whether its new task waits for a node while the old one runs.
     pub(super) fn waits_for_node(&self) -> bool {
-        let waiting = !self.fresh.is_empty() && !self.fresh.iter().any(|task| task.is_given());
+        let waiting = !self.fresh.is_empty() && !self.fresh.iter().any(|task| task.is_assigned());
         waiting && self.stale.iter().any(|task| is_running(task))
     }
 
@@ -222,7 +222,7 @@ impl<'a> Slot<'a> {
             }
             // The new task was created to start beside the old one. Replace it with one that starts after the
             // old one has ended.
-            UpdateOrder::StopFirst if !waits_for_old && !newest.is_given() => {
+            UpdateOrder::StopFirst if !waits_for_old && !newest.is_assigned() => {
                 self.replace(replacer, plan);
             }
             _ => {}

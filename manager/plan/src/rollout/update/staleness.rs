@@ -49,8 +49,8 @@ impl<'a> Staleness<'a> {
             Difference::Ports => {
                 !crate::placement::scheduler::has_run(task) && task.status.state != TaskState::Complete
             }
-            Difference::Placement => !task.is_given() || task.node.is_none_or(|node| !self.suits(node)),
-            Difference::Rotation => !task.is_given(),
+            Difference::Placement => !task.is_assigned() || task.node.is_none_or(|node| !self.suits(node)),
+            Difference::Rotation => !task.is_assigned(),
             Difference::Task => true,
         }
     }
@@ -69,7 +69,7 @@ pub(crate) fn may_have_stale_tasks(view: &View, service: &Service) -> bool {
             Difference::Rotation
                 if view
                     .wanted_tasks(service.id)
-                    .any(|task| task.spec_version == version && !task.is_given()) =>
+                    .any(|task| task.spec_version == version && !task.is_assigned()) =>
             {
                 return true;
             }

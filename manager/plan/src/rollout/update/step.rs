@@ -114,7 +114,7 @@ fn results<'a>(
 ) -> Vec<SlotResult<'a>> {
     // The update does not wait for a task whose node is paused.
     let newest = slots.iter().filter_map(|slot| {
-        slot.newest().filter(|task| slot.readiness != Readiness::Paused || task.is_given())
+        slot.newest().filter(|task| slot.readiness != Readiness::Paused || task.is_assigned())
     });
     let awaited = awaited_owners(view, service);
     let result = |task: &'a Arc<Task>, added_since| {
@@ -250,7 +250,7 @@ fn free_parallelism_without_health(
     let pause = config.handover_time().max(config.delay);
     let mut busy = 0;
     for task in slots.iter().filter_map(Slot::newest) {
-        let has_had_node = task.is_given() || in_same_slot(view, task).any(|old| old.is_given());
+        let has_had_node = task.is_assigned() || in_same_slot(view, task).any(|old| old.is_assigned());
         let is_done = task.status.state == TaskState::Starting && plan.has_passed(task.status.at, pause, now);
         busy += usize::from(has_had_node && !is_done);
     }

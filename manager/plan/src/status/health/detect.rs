@@ -226,7 +226,7 @@ pub fn volume_records<'a>(
     service: &'a Service,
 ) -> impl Iterator<Item = (&'a Arc<Task>, &'a Arc<Volume>)> {
     let spec = &service.spec;
-    let tasks = (spec.has_named_volumes() || spec.follows_data()).then(|| view.wanted_tasks(service.id));
+    let tasks = (spec.has_named_volumes() || spec.is_placed_by_data()).then(|| view.wanted_tasks(service.id));
     tasks.into_iter().flatten().flat_map(move |task| {
         let mounts = spec.data_mounts(service.id, task.slot, spec).into_iter().map(|mount| mount.name);
         let paths = spec.writable_paths(service.id, task.slot, spec, MountRole::HostPath).into_iter();

@@ -50,7 +50,7 @@ impl Shortfall {
         let last_nodes =
             missing.iter().filter_map(|task| task.node.or_else(|| last_served(view, task)?.node));
         let lost_nodes: BTreeSet<NodeId> =
-            last_nodes.filter(|id| view.node(*id).is_some_and(|node| !node.may_be_there())).collect();
+            last_nodes.filter(|id| view.node(*id).is_some_and(|node| !node.may_be_up())).collect();
         // A host may only be rebooting.
         let has_cause = lost_nodes.is_empty() && problems.iter().any(Problem::keeps_tasks_down);
         let is_overdue = |task: &&Task| {

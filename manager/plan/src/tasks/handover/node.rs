@@ -66,7 +66,7 @@ pub(super) fn finish_drain(view: &View, now: Timestamp, node: &Node, plan: &mut 
 /// Whether the task was stopped for the shutdown, and the next one is still starting.
 fn awaits_successor(view: &View, node: &Node, old: &Task) -> bool {
     let starts = |next: &Task| {
-        next.is_given()
+        next.is_assigned()
             && next.status.state < TaskState::Running
             && next.restarts.as_ref().is_some_and(|history| history.replaces == Some(old.id))
     };

@@ -17,7 +17,7 @@ pub(super) fn forget(view: &View, now: Timestamp, tasks: &[&Arc<Task>], plan: &m
     let unseen = tasks.len().saturating_sub(limits::TASK_RECORDS_KEPT);
     for (index, task) in tasks.iter().enumerate().take(plan.room()) {
         let mut group = vec![Change::Remove { key: ObjectKey::Task(task.id), version: task.meta.version }];
-        if index >= unseen && (task.is_given() || task.desired != TaskState::Remove) {
+        if index >= unseen && (task.is_assigned() || task.desired != TaskState::Remove) {
             group.push(Change::Create(record(view, now, task).into()));
             match room.checked_sub(1) {
                 Some(left) => room = left,

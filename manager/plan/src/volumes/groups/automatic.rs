@@ -17,7 +17,7 @@ const RETRY: Duration = Duration::from_secs(20);
 
 /// Whether the node's volumes are to be moved away.
 pub(super) fn is_being_drained(node: &Node) -> bool {
-    node.spec.availability == Availability::Drain && node.may_be_there() && node.protects_volumes()
+    node.spec.availability == Availability::Drain && node.may_be_up() && node.protects_volumes()
 }
 
 impl GroupPlan<'_> {

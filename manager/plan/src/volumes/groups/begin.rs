@@ -68,7 +68,7 @@ pub fn requested(
             operation.kind
         ));
     }
-    if let Some(old) = plan.home().filter(|home| home.may_be_there() && !home.protects_volumes()) {
+    if let Some(old) = plan.home().filter(|home| home.may_be_up() && !home.protects_volumes()) {
         let host = &old.description.hostname;
         let version = &old.description.engine_version;
         return Err(format!("volume {volume} is on {host}, whose Skep {version} cannot do this: upgrade it"));
@@ -143,7 +143,7 @@ impl GroupPlan<'_> {
     /// How much a failover to a copy of this time loses, counted until the node went down.
     pub(super) fn loss(&self, taken_at: Timestamp) -> std::time::Duration {
         match self.home() {
-            Some(home) if !home.may_be_there() => home.status.since.since(taken_at),
+            Some(home) if !home.may_be_up() => home.status.since.since(taken_at),
             _ => self.now.since(taken_at),
         }
     }
@@ -169,11 +169,11 @@ impl GroupPlan<'_> {
         let records: Vec<_> = self.view.volumes_named(volume, Some(self.group.node)).collect();
         if let Some(home) = self.home() {
             let is_lost = records.iter().any(|record| is_missing(home, record)) || !home.has_volume(volume);
-            if home.may_be_there() && !is_lost {
+            if home.may_be_up() && !is_lost {
                 return Err(format!("volume {volume} is on {}, which is not down", self.group.hostname));
             }
             // A node that is down cannot report the volume's end, so it would still attract tasks.
-            if !home.may_be_there() {
+            if !home.may_be_up() {
                 let mut node = Node::clone(home);
                 node.description.remove_volume(volume);
                 self.changes.push(Change::Update(node.into()));
@@ -380,7 +380,7 @@ impl GroupPlan<'_> {
 
     fn check_present(&self, volume: &str) -> Result<(), String> {
         let host = &self.group.hostname;
-        match self.home().filter(|home| home.may_be_there()) {
+        match self.home().filter(|home| home.may_be_up()) {
             Some(home) if home.has_volume(volume) => Ok(()),
             Some(_) => Err(format!("volume {volume} does not exist on {host} yet")),
             None => Err(format!(

@@ -67,7 +67,7 @@ impl GroupPlan<'_> {
 
     /// Whether a node that has a copy is still a good place for one, however full it is at the moment.
     pub(super) fn keeps_copy(&self, node: &Node) -> bool {
-        let is_lost = !node.may_be_there()
+        let is_lost = !node.may_be_up()
             && node.status.since.wait_end(skep_model::limits::COPY_NODE_WAIT, self.now).is_none();
         let fits = self
             .members

@@ -131,7 +131,7 @@ fn adopted(view: &View, node: NodeId) -> Vec<AdoptedTask> {
     for (id, version, _) in view.specs_on_node(node) {
         let Some(service) = view.service(id).filter(|service| service.spec.keeps_data()) else { continue };
         let kept_less = |spec: &ServiceSpec| {
-            !spec.keeps_data() || (spec.follows_data() && !spec.labels.contains_key(HOME_LABEL))
+            !spec.keeps_data() || (spec.is_placed_by_data() && !spec.labels.contains_key(HOME_LABEL))
         };
         let is_unreported =
             |path: &String| view.node(node).is_some_and(|node| !node.has_volume(&directory_volume(path)));

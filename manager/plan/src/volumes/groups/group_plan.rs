@@ -37,7 +37,7 @@ impl<'v> GroupPlan<'v> {
 
     /// Whether the node may be running.
     pub(super) fn is_there(&self, node: NodeId) -> bool {
-        self.view.node(node).is_some_and(|node| node.may_be_there())
+        self.view.node(node).is_some_and(|node| node.may_be_up())
     }
 
     /// Whether the operator has given up the node with the data.

@@ -73,7 +73,7 @@ pub fn describe_operation(view: &View, group: &VolumeGroup, operation: &VolumeOp
     let awaits_lease = || {
         let is_leased =
             |task: &&Arc<skep_model::Task>| view.task_spec(task).is_some_and(|spec| spec.is_leased());
-        view.node(group.node).is_some_and(|home| !home.may_be_there())
+        view.node(group.node).is_some_and(|home| !home.may_be_up())
             && super::members::tasks_using(view, group.node, &group.names()).iter().any(is_leased)
     };
     if !operation.error.is_empty() {
@@ -97,7 +97,7 @@ pub fn describe_operation(view: &View, group: &VolumeGroup, operation: &VolumeOp
         (None, OperationKind::Failover) => {
             // The old task may have written while the failover waited for it.
             let age = rounded(operation.ended_at.since(operation.data_at));
-            let lost = view.nodes().find(|node| node.description.hostname == *from && !node.may_be_there());
+            let lost = view.nodes().find(|node| node.description.hostname == *from && !node.may_be_up());
             let down_at = lost.map(|node| node.status.since).filter(|at| *at <= operation.ended_at);
             let loss = down_at.map(|at| {
                 format!(

@@ -182,7 +182,7 @@ pub(super) fn judge_copies(view: &View, node: &Node, duties: &mut VolumeDuties) 
         }
         let is_undecided =
             || copy.generations.iter().any(|held| view.nodes().any(|other| may_have(view, other, *held)));
-        if copy.may_give_way(&[], &duties.expendable) || !is_undecided() {
+        if copy.may_be_replaced(&[], &duties.expendable) || !is_undecided() {
             duties.unneeded.push(copy.clone());
         }
     }

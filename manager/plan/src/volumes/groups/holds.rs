@@ -45,7 +45,7 @@ impl Holds {
         if operation.to != group.node {
             hold(operation.to, &group.names(), &busy);
         }
-        let is_there = view.node(group.node).is_some_and(|node| node.may_be_there());
+        let is_there = view.node(group.node).is_some_and(|node| node.may_be_up());
         if !is_there || group.step().is_some_and(|step| step.excludes_tasks()) {
             hold(group.node, &group.names(), &busy);
         }

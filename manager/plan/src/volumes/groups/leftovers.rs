@@ -41,7 +41,7 @@ impl GroupPlan<'_> {
             }
             let is_due =
                 order.step == VolumeStep::Stop || (order.report.done && !self.is_waiting(order.since, RETRY));
-            if is_due && node.may_be_there() && tasks_using(view, order.node, &order.volumes).is_empty() {
+            if is_due && node.may_be_up() && tasks_using(view, order.node, &order.volumes).is_empty() {
                 order.id = self.new_id(order.id.into());
                 order.step = VolumeStep::SetAside;
                 order.since = self.now;

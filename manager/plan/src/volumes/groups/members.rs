@@ -172,7 +172,7 @@ pub fn is_single_file(view: &View, record: &Volume) -> bool {
 
 /// The tasks on the node that mount one of the volumes and have not ended.
 pub(super) fn tasks_using<'v>(view: &'v View, node: NodeId, volumes: &[String]) -> Vec<&'v Arc<Task>> {
-    let live = view.node_tasks(node).filter(|task| task.is_given() && !task.status.state.is_ended());
+    let live = view.node_tasks(node).filter(|task| task.is_assigned() && !task.status.state.is_ended());
     live.filter(|task| Slot::names_of(view, task).iter().any(|name| volumes.contains(name))).collect()
 }
 

@@ -58,7 +58,7 @@ impl GroupPlan<'_> {
             return if is_placing && has_no_other && is_left { None } else { down(to) };
         }
         let has_returned =
-            self.home().is_some_and(|home| home.may_be_there() && home.status.since >= operation.started_at);
+            self.home().is_some_and(|home| home.may_be_up() && home.status.since >= operation.started_at);
         match operation.kind {
             OperationKind::Move if !self.is_there(home) && !is_placing && !self.has_sent(order) => down(home),
             OperationKind::Move
@@ -101,7 +101,7 @@ impl GroupPlan<'_> {
         // The planners of jobs decide what becomes of a run on a lost node.
         for task in users.iter().filter(|task| task.desired < TaskState::Complete) {
             let is_other =
-                |other: &&Arc<Task>| other.is_given() && !users.iter().any(|user| user.id == other.id);
+                |other: &&Arc<Task>| other.is_assigned() && !users.iter().any(|user| user.id == other.id);
             let has_successor = view.wanted_in_slot(task.service, task.slot).find(is_other).is_some();
             match view.service(task.service) {
                 Some(service) if !has_successor && slots.insert((task.service, task.slot)) => {
@@ -111,7 +111,7 @@ impl GroupPlan<'_> {
             }
         }
         match self.home() {
-            Some(home) if home.may_be_there() => users.is_empty(),
+            Some(home) if home.may_be_up() => users.is_empty(),
             // Without a lease there is nothing to wait for: the operator has said that the node is gone.
             Some(home) => {
                 let is_leased = |task: &&Arc<Task>| view.task_spec(task).is_some_and(|spec| spec.is_leased());

@@ -94,7 +94,7 @@ fn needs_group(view: &View, record: &Volume) -> bool {
     };
     let is_wanted = is_being_drained(node) || policies_of(view, service, record).next().is_some();
     is_wanted
-        && node.may_be_there()
+        && node.may_be_up()
         && node.has_volume(&record.name)
         && view.group_of(record.node, &record.name).is_none()
         && user_of(view, record).is_some()

@@ -32,7 +32,7 @@ impl GroupPlan<'_> {
                 self.split();
                 self.gather(home);
             }
-            Some(home) if home.may_be_there() => {}
+            Some(home) if home.may_be_up() => {}
             // Each part fails over to its own copies.
             _ => {
                 while let Some(MergedGroup { id, volumes, copies }) = self.group.merged.pop() {

@@ -129,7 +129,7 @@ fn job(view: &View, service: &Service, state: &str) -> Option<JobOverview> {
     let state = match state {
         "ok" if schedule.is_some() => "scheduled",
         "ok" => "complete",
-        "waiting" if wanted().any(|task| task.is_given() && !task.status.state.is_ended()) => "running",
+        "waiting" if wanted().any(|task| task.is_assigned() && !task.status.state.is_ended()) => "running",
         other => other,
     };
     let is_over = wanted().all(|task| task.status.state.is_ended());

@@ -63,7 +63,7 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
 /// A node that keeps tasks of the service, but can neither report nor stop them now.
 fn absent_node(view: &View, service: &Service) -> Option<String> {
     let mut nodes = view.service_tasks(service.id).filter_map(|task| lost_node(view, task));
-    let node = nodes.find(|node| node.may_be_there())?;
+    let node = nodes.find(|node| node.may_be_up())?;
     Some(format!(
         "changes to its tasks on {} have to wait: {}",
         node.description.hostname, node.status.message

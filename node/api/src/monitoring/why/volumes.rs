@@ -7,7 +7,7 @@ use skep_store::View;
 
 /// What the operator can do for a task that waits for the node with its data.
 pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
-    volume_records(view, service).filter(|(task, _)| !task.is_given()).find_map(|(_, record)| {
+    volume_records(view, service).filter(|(task, _)| !task.is_assigned()).find_map(|(_, record)| {
         let (node, Volume { name, hostname: host, .. }) = (view.node(record.node)?, &**record);
         let group = view.group_of(record.node, name);
         let has_copy = group.is_some_and(|group| group.copies_of(name).next().is_some());

@@ -51,7 +51,7 @@ impl Call {
             return Ok(Self { incoming: ReceiverStream::new(incoming).boxed(), outgoing });
         }
         let name = &node.description.hostname;
-        if !node.may_be_there() {
+        if !node.may_be_up() {
             return Err(unavailable(format!("task {task} is on node {name}, which is down")));
         }
         let Duplex { incoming, outgoing } = match api
@@ -104,7 +104,7 @@ impl Stream for Call {
 /// Returns when a node counts as down. A host that has lost its power or its network closes no connection.
 async fn down(api: Api, node: NodeId) {
     let is_there =
-        || api.managing().is_ok_and(|own| own.view().node(node).is_some_and(|node| node.may_be_there()));
+        || api.managing().is_ok_and(|own| own.view().node(node).is_some_and(|node| node.may_be_up()));
     while is_there() {
         api.env.sleep(LOOK).await;
     }

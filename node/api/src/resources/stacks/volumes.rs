@@ -33,8 +33,7 @@ pub(crate) async fn remove<const IS_PLAN: bool>(
     // Services of other stacks keep a volume too.
     let control = api.reading().await?.control;
     if !IS_PLAN && !names.is_empty() && disposal.volumes(&control.view(), false).is_ok() {
-        let nodes: Vec<NodeId> =
-            control.view().nodes().filter(|it| it.may_be_there()).map(|it| it.id).collect();
+        let nodes: Vec<NodeId> = control.view().nodes().filter(|it| it.may_be_up()).map(|it| it.id).collect();
         let each = stream::iter(nodes).map(Ok);
         each.try_for_each_concurrent(NODES_AT_ONCE, |node| until_reported(&api, node, &names)).await?;
     }
@@ -45,7 +44,7 @@ pub(crate) async fn remove<const IS_PLAN: bool>(
         let hostname = node.description.hostname.clone();
         let operation = view.group_of(id, &name).and_then(|group| group.active());
         let obstacle = match operation {
-            _ if !node.may_be_there() => Some("the node is down".to_owned()),
+            _ if !node.may_be_up() => Some("the node is down".to_owned()),
             operation => operation.map(|it| format!("a {} is in progress", it.kind)),
         };
         if let Some(obstacle) = obstacle.filter(|_| kept.is_none()) {

@@ -36,7 +36,7 @@ pub(crate) async fn remove(
         )));
     }
     let is_reachable =
-        view.node(node).filter(|it| it.may_be_there() && it.has_volume(&name)).is_some_and(|it| {
+        view.node(node).filter(|it| it.may_be_up() && it.has_volume(&name)).is_some_and(|it| {
             records.iter().all(|record| {
                 !record.data.is_known() || it.volume(&name).is_none_or(|own| own.id == record.data)
             })

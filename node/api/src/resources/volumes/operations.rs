@@ -97,7 +97,7 @@ pub(crate) async fn restore(
                 "the swarm has a volume {into} already: choose another name"
             )));
         }
-        let is_there = |id: &NodeId| view.node(*id).is_some_and(|node| node.may_be_there());
+        let is_there = |id: &NodeId| view.node(*id).is_some_and(|node| node.may_be_up());
         chosen.or(home.filter(is_there)).unwrap_or(managing.node)
     };
     if !body.path.is_empty() && body.new_name.is_empty() {

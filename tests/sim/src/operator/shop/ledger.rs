@@ -159,7 +159,9 @@ impl ReleaseLedger {
             view.stack_revision(SHOP, number).is_some_and(|it| it.outcome == RevisionOutcome::Succeeded)
         };
         let new = after.stack_revisions(SHOP).filter(|it| {
-            it.cause.is_whole() && has_succeeded(after, it.revision) && !has_succeeded(before, it.revision)
+            it.cause.sets_whole_stack()
+                && has_succeeded(after, it.revision)
+                && !has_succeeded(before, it.revision)
         });
         for record in new {
             let mut specs = record.services.iter().filter_map(|it| after.release(it.id, it.spec_version));
