@@ -59,7 +59,7 @@ pub(crate) enum Command {
     /// Manage networks.
     #[command(subcommand)]
     Network(network::Command),
-    /// Manage this node's volumes.
+    /// Manage volumes, their backups and their copies.
     #[command(subcommand)]
     Volume(volume::Command),
     #[command(flatten)]

@@ -17,6 +17,8 @@ mod map;
 #[cfg(test)]
 mod packages;
 #[cfg(test)]
+mod plain;
+#[cfg(test)]
 mod sizes;
 #[cfg(test)]
 mod tables;

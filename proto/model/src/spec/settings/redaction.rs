@@ -14,14 +14,18 @@ pub(super) fn variables(environment: &mut [String]) {
 }
 
 pub(super) fn values(map: &mut Labels) {
-    map.values_mut().for_each(hide);
+    for value in map.values_mut() {
+        hide(value);
+    }
 }
 
 /// The options of a volume hold the password of a file server.
 pub(super) fn volume_options(mounts: &mut [Mount]) {
     for mount in mounts {
-        if let MountKind::Volume(volume) = &mut mount.kind {
-            volume.options.get_mut("o").into_iter().for_each(hide);
+        if let MountKind::Volume(volume) = &mut mount.kind
+            && let Some(options) = volume.options.get_mut("o")
+        {
+            hide(options);
         }
     }
 }
