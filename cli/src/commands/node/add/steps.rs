@@ -15,6 +15,8 @@ use crate::commands::node::change;
 
 /// How long a node may take to become ready, or a manager.
 const READY: Duration = Duration::from_secs(120);
+/// How long the other nodes get to connect again, after a repair has let them reach the managers.
+const RECONNECTED: Duration = Duration::from_secs(15);
 const PROMOTABLE: &str = skep_model::Node::PROMOTABLE_LABEL;
 
 pub(super) async fn carry_out(plan: &Plan, hosts: &[Host], target: &mut Target) -> Result<(), Failure> {
@@ -68,7 +70,19 @@ pub(super) async fn carry_out(plan: &Plan, hosts: &[Host], target: &mut Target) 
             node.spec.role, node.description.engine.engine_version
         ))?;
     }
+    until_reconnected(&manager, hosts).await;
     Ok(())
+}
+
+/// Waits a little for the hosts whose daemons run. Those that stay away are left to the closing checks, which say why.
+async fn until_reconnected(manager: &Client, hosts: &[Host]) {
+    let connected = within(RECONNECTED, Duration::ZERO, async || {
+        let nodes: Vec<Node> = manager.get("/nodes").await.map_err(|failure| failure.to_string())?;
+        let mut running =
+            nodes.iter().filter(|node| hosts.iter().any(|host| host.facts.node_id() == node.id));
+        running.find_map(trouble).map_or(Ok(()), Err)
+    });
+    drop(connected.await);
 }
 
 async fn grant_access(own: &HostPlan, host: &Host, nodes: &[Node]) -> Result<(), Failure> {
