@@ -15,8 +15,9 @@ const NAMED_MAX: usize = 6;
 const VALUE_CHARACTERS_MAX: usize = 60;
 /// Characters of a cut value that are shown before the first change.
 const CHARACTERS_BEFORE: usize = 20;
-/// The fields that hold command lines, whose arguments may be passwords.
-const COMMAND_LINES: [&str; 6] = ["Command", "Args", "Healthcheck", "PreStart", "PostStart", "PreStop"];
+/// The fields that hold command lines or options for other programs, either of which may contain passwords.
+const NAMED_ONLY: [&str; 8] =
+    ["Command", "Args", "Healthcheck", "PreStart", "PostStart", "PreStop", "LogDriver", "VolumePolicies"];
 const DURATIONS: [&str; 8] =
     ["Delay", "Monitor", "Window", "StopGracePeriod", "Interval", "Timeout", "StartPeriod", "StartInterval"];
 
@@ -34,7 +35,7 @@ pub(crate) fn change_summary(before: &skep_model::ServiceSpec, after: &skep_mode
     describe("", &before_shown, &after_shown, &mut found);
     for difference in &mut found {
         if let Some((path, _)) = difference.split_once(": ")
-            && path.split('.').any(|key| COMMAND_LINES.contains(&key))
+            && path.split('.').any(|key| NAMED_ONLY.contains(&key))
         {
             *difference = format!("{path} changed");
         }
@@ -190,5 +191,20 @@ mod tests {
         assert_eq!(reported("two"), format!("...{}two{}...", "a".repeat(20), "z".repeat(37)));
         assert_eq!(cut("short", 3), "short");
         assert!(cut(&long("x"), 201).ends_with('z'));
+    }
+
+    #[test]
+    fn options_of_logging_and_commands_of_backups_are_not_shown() {
+        let with = |password: &str| {
+            let json = serde_json::json!({
+                "TaskTemplate": {"ContainerSpec": {"Image": "db"}, "LogDriver": {"Name": "syslog", "Options": {"tag": password}}},
+                "VolumePolicies": [{"Backup": {"Command": ["dump", password]}}],
+            });
+            serde_json::from_value::<ServiceSpec>(json).unwrap().try_into().unwrap()
+        };
+        assert_eq!(
+            change_summary(&with("one"), &with("two")),
+            "LogDriver.Options.tag changed, VolumePolicies changed"
+        );
     }
 }
