@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant};
 
 use skep_client::{Client, Failure, Filters, Query};
-use skep_rest::Task;
+use skep_model::TaskMessageKind;
+use skep_rest::{Service, Task};
 
 use super::assess::ServiceProgress;
 use super::display::ProgressDisplay;
@@ -151,11 +152,34 @@ async fn finish(client: &Client, goal: &Goal) -> Result<(), Failure> {
             ));
         }
     }
+    Box::pin(warn_of_unhealthy(client, goal, &services)).await?;
     let updated = super::skipped::updated(&services, &goal.baseline);
     if !updated.is_empty() {
         Box::pin(super::skipped::warn(client, &updated, &goal.tasks(client).await?)).await?;
     }
     goal.baseline.data.compare(client, &services).await
+}
+
+/// A task that is never restarted still counts as running after it has turned unhealthy.
+async fn warn_of_unhealthy(client: &Client, goal: &Goal, services: &[Service]) -> Result<(), Failure> {
+    let is_never_restarted = |service: &Service| {
+        service.spec.task_template.restart_policy.as_ref().is_some_and(|policy| policy.condition == "none")
+    };
+    if !services.iter().any(is_never_restarted) {
+        return Ok(());
+    }
+    let mut unhealthy = goal.tasks(client).await?;
+    unhealthy.retain(|task| {
+        task.desired_state == "running" && task.status.message_kind() == TaskMessageKind::Unhealthy
+    });
+    for service in services {
+        if let Some(task) = unhealthy.iter().find(|task| task.service_id == service.id) {
+            let name = &service.spec.name;
+            let why = &task.status.message;
+            output::warning(&format!("WARNING: service {name} is not ready: {why}. More: skep why {name}"));
+        }
+    }
+    Ok(())
 }
 
 /// Shows the output of the first task that has failed since the command began. A revision's error does not have it.

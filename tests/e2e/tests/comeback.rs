@@ -111,6 +111,35 @@ mod tests {
     }
 
     #[test]
+    fn an_unhealthy_task_that_is_left_running_is_reported_until_it_recovers() {
+        let host = host_with_busybox();
+        let services = r#"
+  web: {<<: *quick, command: [sleep, "600"], restart: "no", healthcheck: {test: "! busybox cat /sick", interval: 200ms}}
+"#;
+        up(&host, services);
+        let container = skep(&host, "ps -q").ok();
+        skep(&host, "exec -T web busybox touch /sick").ok();
+        until("the stack is down", || {
+            skep(&host, "stack ls").ok().contains("shop_web is down").then_some(())
+        });
+        assert!(skep(&host, "why shop_web").out.contains("is failing: its health check fails"));
+        assert!(
+            skep(&host, "doctor").out.contains("FAULT  shop_web: a task of service shop_web is unhealthy")
+        );
+        let unchanged = skep(&host, "up --pull never");
+        assert!(
+            unchanged.err.contains("service shop_web is not ready: its health check fails"),
+            "{unchanged:?}"
+        );
+
+        skep(&host, "exec -T web busybox rm /sick").ok();
+        until("it has recovered", || {
+            skep(&host, "why shop_web").out.contains("shop_web is ok").then_some(())
+        });
+        assert_eq!(skep(&host, "ps -q").ok(), container);
+    }
+
+    #[test]
     fn a_database_keeps_its_clients_while_only_its_daemon_is_silent() {
         let mut cluster = Cluster::new(1, 1);
         cluster.host(0).import_busybox("busybox");

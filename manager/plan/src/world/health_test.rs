@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use skep_model::{PortConfig, PortMode, Protocol, RestartCondition, ServiceMode, Severity, TaskState};
+use skep_model::{
+    JobHistory, PortConfig, PortMode, Protocol, RestartCondition, Service, ServiceMode, Severity, TaskState,
+};
 
 use super::fixture::{World, spec};
 use crate::status::health::{ServiceHealth, ServiceState};
@@ -185,4 +187,21 @@ fn a_service_that_waits_out_its_window_stays_down_and_names_the_next_attempt() {
     assert_eq!(found(&world), [("crashing".into(), true)]);
     let cause = crate::status::health::problems(&world.view(), &world.service(), world.now)[0].to_string();
     assert!(cause.ends_with("the next attempt is in 40 minutes"), "{cause}");
+}
+
+#[test]
+fn a_deployment_whose_run_succeeds_ends_the_problem_of_an_earlier_run() {
+    let mut world = World::new(1);
+    let mut spec = spec(1);
+    spec.mode = ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions: 1 };
+    spec.task.restart.condition = RestartCondition::None;
+    world.deploy(spec.clone());
+    world.report(TaskState::Failed, |_| true);
+    let failed = crate::current_run(&world.view(), &world.service()).unwrap();
+    spec.task.container.image = "corrected".into();
+    world.deploy(spec);
+    world.report(TaskState::Complete, |task| !task.status.state.is_ended());
+    let mut service = Service::clone(&world.service());
+    service.runs = Some(JobHistory { records: vec![failed], ..JobHistory::default() }.into());
+    assert_eq!(ServiceHealth::of(&world.view(), &service, world.now).problems, []);
 }

@@ -37,6 +37,8 @@ reasons! {
     StartedWithoutPort { awaited: String } = "started-without-port" => ("started without {awaited}");
     ProcessesKilled { count: u64 } = "processes-killed" => ("the kernel has killed {count} of its processes because memory ran out");
     Paused = "paused" => ("its container is paused");
+    /// It has been healthy, and is left running because no other task would take its place.
+    Unhealthy { output: Redactable } = "unhealthy" => ("its health check fails: {output}");
     RestartedLocally { times: u32 } = "restarted-locally" => ("restarted by its node while no manager answered ({times} in all)");
 
     /// A message of another version.

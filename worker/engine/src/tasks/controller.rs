@@ -359,14 +359,6 @@ impl Controller for ContainerController {
                 self.progress.set(TaskMessage::ProcessesKilled { count: reported.unwrap_or_default() });
             }
         };
-        let pauses = async {
-            loop {
-                container.state.wait_for(|state| state.paused).await;
-                self.progress.set(TaskMessage::Paused);
-                container.state.wait_for(|state| !state.paused).await;
-                self.progress.set(TaskMessage::Started);
-            }
-        };
         let end = tokio::select! {
             biased;
             state = container.state.wait_for(|state| state.phase == Phase::Exited) => match state.error == LEASE_EXPIRED {
@@ -376,7 +368,7 @@ impl Controller for ContainerController {
             _ = unhealthy, if self.assignment.spec.stops_unhealthy_tasks() => Err(self.stop_unhealthy(&container).await?),
             never = late_ports => never,
             never = oom_kills => never,
-            never = pauses => never,
+            never = self.report_availability(&container) => match never {},
         };
         self.set_ended(true).await;
         end

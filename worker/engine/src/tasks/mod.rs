@@ -3,11 +3,12 @@
 //! ```text
 //! executor.rs    the node as the agent sees it
 //! controller.rs  one task; task_spec.rs fills in its templates; startup.rs waits until it serves
-//! readiness.rs   whether clients can reach it; listening.rs watches its ports
+//! readiness.rs   whether clients can reach it; listening.rs watches its ports; availability.rs: whether it still serves
 //! imports.rs     whether an unhealthy task may be importing data
 //! calls.rs       logs and commands for users on other nodes
 //! ```
 
+mod availability;
 mod calls;
 mod compose_labels;
 mod connections;

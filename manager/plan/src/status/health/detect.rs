@@ -50,6 +50,7 @@ pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> 
         failing,
         stuck,
         paused_task(view, service),
+        unhealthy_task(view, service),
         out_of_memory(view, service, now),
         has_restart_loop(view, service, now).then_some(Problem::RestartLoop),
         left.map(|(_, warning)| Problem::DataLeftBehind { warning }),
@@ -59,8 +60,12 @@ pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> 
 }
 
 fn last_run(view: &View, service: &Service) -> Option<Problem> {
-    let failed = current_run(view, service).filter(|run| run.result == RunResult::Failed);
-    let record = failed.or_else(|| service.runs.as_ref()?.trouble().cloned())?;
+    // A run that a deployment has started has no record, and is later than all that have one.
+    let record = match current_run(view, service) {
+        Some(run) if run.result == RunResult::Failed => run,
+        Some(run) if run.result == RunResult::Succeeded && service.spec.schedule.is_none() => return None,
+        _ => service.runs.as_ref()?.trouble()?.clone(),
+    };
     Some(match record.result {
         RunResult::Failed => Problem::RunFailed { run: record },
         _ => Problem::RunsMissed { runs: record },
@@ -138,6 +143,13 @@ fn paused_task(view: &View, service: &Service) -> Option<Problem> {
         view.wanted_tasks(service.id).find(|task| task.status.message.kind() == TaskMessageKind::Paused)?;
     let container = task.status.container.as_ref()?.id.chars().take(12).collect();
     Some(Problem::Paused { container, host: view.node(task.node?)?.description.hostname.clone() })
+}
+
+fn unhealthy_task(view: &View, service: &Service) -> Option<Problem> {
+    let task = view
+        .wanted_tasks(service.id)
+        .find(|task| task.status.message.kind() == TaskMessageKind::Unhealthy)?;
+    Some(Problem::Unhealthy { task: task.status.clone() })
 }
 
 fn out_of_memory(view: &View, service: &Service, now: Timestamp) -> Option<Problem> {

@@ -8,8 +8,8 @@ use skep_store::View;
 use super::{Problem, Shortfall, lost_node, problems};
 
 /// The topics of the findings about missing tasks. They are one problem, whose cause may change while it lasts.
-pub(crate) const SHORTFALL_TOPICS: [&str; 7] =
-    ["down", "degraded", "crashing", "not-restarted", "never-healthy", "blocked", "paused"];
+pub(crate) const SHORTFALL_TOPICS: [&str; 8] =
+    ["down", "degraded", "crashing", "not-restarted", "never-healthy", "unhealthy", "blocked", "paused"];
 
 /// A shortfall and the problem that causes it are one finding.
 pub fn findings(view: &View, service: &Service, now: Timestamp) -> Vec<Finding> {

@@ -55,6 +55,10 @@ pub enum Problem {
         /// Whether it has replaced the last task of a release that worked.
         is_outage: bool,
     },
+    /// A task has turned unhealthy, and keeps running because its restart policy would not replace it.
+    Unhealthy {
+        task: TaskStatus,
+    },
     /// A task cannot start, and that will not pass by itself.
     Blocked {
         error: TaskError,
@@ -92,6 +96,7 @@ impl Problem {
             Self::Crashing { .. } => "crashing",
             Self::NotRestarted { .. } => "not-restarted",
             Self::NeverHealthy { .. } => "never-healthy",
+            Self::Unhealthy { .. } => "unhealthy",
             Self::Blocked { .. } | Self::Rejected { .. } => "blocked",
             Self::RestartLoop => "restart-loop",
             Self::OutOfMemory { .. } => "out-of-memory",
@@ -146,6 +151,7 @@ impl Problem {
                 format!("service {name} is down: its new release has never been healthy")
             }
             Self::NeverHealthy { .. } => format!("a task of service {name} has never been healthy"),
+            Self::Unhealthy { .. } => format!("a task of service {name} is unhealthy"),
             Self::Blocked { .. } | Self::Rejected { .. } => format!("a task of service {name} cannot start"),
             Self::RestartLoop => format!("service {name} is restarted again and again"),
             Self::Paused { .. } => format!("a task of service {name} does not answer"),
@@ -192,6 +198,9 @@ impl Problem {
                     "read the check's output with \"skep why {name}\", and correct the program or its healthcheck"
                 )
             }
+            Self::Unhealthy { .. } => format!(
+                "read \"skep service logs {name}\", and run \"skep restart {name}\"; with restart: always, Skep replaces such a task"
+            ),
             Self::OutOfMemory { .. } => "raise its memory limit, or let it start fewer processes".into(),
             Self::Paused { container, host } => format!("run \"skep unpause {container}\" on {host}"),
             Self::Outdated { host } => format!("make room on {host}; the task is then updated"),
@@ -228,7 +237,7 @@ impl fmt::Display for Problem {
             }
             Self::NotRestarted { last } if last.state == TaskState::Complete => out.write_str("its program has exited with code 0"),
             Self::Paused { container, host } => write!(out, "container {container} on {host} is paused"),
-            Self::OutOfMemory { task } => task.message.fmt(out),
+            Self::OutOfMemory { task } | Self::Unhealthy { task } => task.message.fmt(out),
             Self::Rejected { last } | Self::NotRestarted { last } => out.write_str(&failure_summary(last)),
             Self::NeverHealthy { task, .. } => write!(out, "it is {}", task.message),
             Self::Outdated { host } => write!(out, "{host} still runs the old version, with the old secrets, because its disk is full"),

@@ -73,7 +73,9 @@ impl ServiceHealth {
             Some(crash) if matches!(state, ServiceState::Ok | ServiceState::RolledBack) => {
                 let cause = match crash {
                     Problem::NotRestarted { .. } => format!("it is not restarted: {crash}"),
-                    Problem::OutOfMemory { .. } | Problem::Paused { .. } => crash.to_string(),
+                    Problem::OutOfMemory { .. } | Problem::Paused { .. } | Problem::Unhealthy { .. } => {
+                        crash.to_string()
+                    }
                     _ => format!("its tasks keep crashing: {crash}"),
                 };
                 Self { state: ServiceState::Failing, count: String::new(), cause, ..health }
@@ -120,6 +122,7 @@ impl ServiceHealth {
                         | Problem::NotRestarted { .. }
                         | Problem::OutOfMemory { .. }
                         | Problem::Paused { .. }
+                        | Problem::Unhealthy { .. }
                 )
         })
     }

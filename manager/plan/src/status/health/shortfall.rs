@@ -33,8 +33,9 @@ impl Shortfall {
             return None;
         }
         let serves = |task: &Arc<Task>| {
-            let is_paused = task.status.message.kind() == TaskMessageKind::Paused;
-            (is_ready(view, task) && !is_paused) || was_meant_to_end(view, service, task)
+            let is_unavailable =
+                matches!(task.status.message.kind(), TaskMessageKind::Paused | TaskMessageKind::Unhealthy);
+            (is_ready(view, task) && !is_unavailable) || was_meant_to_end(view, service, task)
         };
         if view.wanted_tasks(service.id).all(serves) {
             return None;
