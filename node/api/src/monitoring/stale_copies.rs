@@ -45,6 +45,8 @@ async fn check(api: &Api, view: &View, service: &str, node: NodeId, file: &Proje
         format!("service {service} runs with a stale copy at {}", file.target),
     )
     .cause(format!("{source} on {host} has changed since it was sent"))
-    .fix(format!("run \"skep up\" on {host} to send it again"));
+    .fix(format!(
+        "if that is the version that should run, send it with \"skep up\" on {host}; otherwise undo the edit"
+    ));
     Some(finding.at(service).about(format!("copy {}", file.target)))
 }

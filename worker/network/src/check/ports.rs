@@ -52,7 +52,7 @@ fn judge(Published { service, port, target, .. }: &Published, error: ErrorKind) 
                  logs {service}\""
             )),
         ErrorKind::TimedOut => finding("does not answer")
-            .cause("the program hangs, or packets to the task or its answers are lost between nodes, or in a firewall of this host")
+            .cause("the program hangs, its task is down while no manager answers, or packets to the task or its answers are lost between nodes, or in a firewall of this host")
             .fix(format!(
                 "read \"skep service logs {service}\"; fix the connections between nodes that \"skep doctor\" names; look for other \
                  programs' rules with \"nft list ruleset\""
