@@ -12,12 +12,13 @@ use super::static_address::reserved;
 pub(super) struct AvoidedRanges(Vec<(u32, u32)>);
 
 impl AvoidedRanges {
-    /// If routes cover the whole network, only single addresses are avoided: those of nodes and their routers.
+    /// If routes cover the whole network, only single addresses are avoided: those of nodes and their routers, and static ones.
     /// Otherwise no task on the network could start any more.
     pub(super) fn of(view: &View, network: &Network) -> Self {
         let Some((subnet, assignable)) = network.subnet.zip(network.assignable()) else {
             return Self::default();
         };
+        // A user can choose a static address only in a subnet that is their own choice too.
         let reserved = if network.spec.subnet.is_some() && !network.spec.ingress {
             reserved(view)
         } else {

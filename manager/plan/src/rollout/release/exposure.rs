@@ -183,6 +183,7 @@ pub(crate) fn awaited_successor<'v>(view: &'v View, service: &Service) -> Option
                 ReleaseState::Waiting | ReleaseState::RollingOut | ReleaseState::Failed
             )
         });
+        // A successor that depends on this service is not awaited: they would wait for each other.
         (has_route || has_port)
             && is_in_doubt
             && other.spec.uses_ingress()
@@ -196,8 +197,7 @@ pub fn depends_on(view: &View, dependant: &Service, dependency: &Service) -> boo
     let mut seen = BTreeSet::new();
     let mut open = vec![dependant];
     while let Some(next) = open.pop() {
-        let direct =
-            next.spec.depends_on.iter().filter_map(|dependency| view.service_named(&dependency.service));
+        let direct = next.spec.depends_on.iter().filter_map(|entry| view.service_named(&entry.service));
         open.extend(direct.filter(|service| seen.insert(service.id)).map(|service| &**service));
     }
     seen.contains(&dependency.id)

@@ -60,7 +60,7 @@ pub(super) fn proven_version(view: &View, service: &Service) -> u64 {
         && service.spec.schedule.is_some()
         && stores_releases(view)
     {
-        return proven_schedule(view, service).unwrap_or(0);
+        return proven_version_of_job(view, service).unwrap_or(0);
     }
     if service.proven != 0
         || service.releases.is_some()
@@ -100,7 +100,7 @@ fn has_succeeded(view: &View, service: &Service) -> bool {
 }
 
 /// Formats before 10 have no proven release for a scheduled job. It is that of the last deployment that has succeeded.
-fn proven_schedule(view: &View, service: &Service) -> Option<u64> {
+fn proven_version_of_job(view: &View, service: &Service) -> Option<u64> {
     let mut history = view.stack_revisions(service.spec.stack()?);
     let succeeded = history.rfind(|revision| {
         revision.cause.sets_whole_stack() && revision.outcome == RevisionOutcome::Succeeded

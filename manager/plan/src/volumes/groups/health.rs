@@ -239,6 +239,7 @@ impl GroupPlan<'_> {
         Some(finding)
     }
 
+    /// Reports a volume that lacks writes which one of its copies has, unless an operation is already changing its data.
     fn behind_problem(&self, name: &str) -> Option<Finding> {
         let ahead = copies_ahead(self.view, &self.group, name).into_iter();
         let copy = ahead.max_by_key(|copy| copy.taken_at)?;
