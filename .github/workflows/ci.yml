@@ -34,7 +34,7 @@ jobs:
           path: target/site
 
   test:
-    if: github.event_name != 'schedule'
+    if: github.event_name != 'schedule' && github.ref_type != 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The tests need root on Debian, and make namespaces and control groups. Containers need a /tmp that is no overlay.
@@ -52,9 +52,37 @@ jobs:
           cargo install --locked cargo-nextest
       - run: .ci/run
 
+  qualify:
+    if: github.ref_type == 'tag'
+    runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [tests, upgrade, long, compose, soak, hosts]
+    container:
+      image: rust:1.95-bookworm
+      options: --privileged --cgroupns=host --init
+      volumes: ["/tmp"]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The previous release is built from its commit.
+          fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
+      - run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          rustup component add clippy rustfmt
+          rustup target add aarch64-apple-darwin aarch64-unknown-linux-gnu
+          cargo install --locked cargo-nextest
+      - if: matrix.part == 'hosts'
+        run: |
+          apt-get update
+          apt-get install --yes gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user-static qemu-system-arm binfmt-support
+      - run: tests/qualify ${{ matrix.part }}
+
   release:
     if: github.ref_type == 'tag'
-    needs: [advisories, test]
+    needs: [advisories, qualify]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
