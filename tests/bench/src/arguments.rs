@@ -19,7 +19,8 @@ pub struct Arguments {
     pub rounds: u32,
     /// Only run these measures.
     #[arg(long, value_name = "NAME", value_delimiter = ',',
-          value_parser = ["idle", "pending", "list", "task", "cpu", "hundred", "pull", "run", "edit", "stream"])]
+          value_parser = ["idle", "pending", "list", "task", "cpu", "hundred", "pull", "run", "checks", "rebuild",
+                          "unchanged", "edit", "stream"])]
     pub only: Vec<String>,
     /// Use a twentieth of the containers, nodes and bytes, to see that the measures work.
     #[arg(long)]

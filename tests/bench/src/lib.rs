@@ -18,6 +18,7 @@
 //! skep.rs           starts Skep's daemon
 //! docker.rs         starts Docker's daemon; docker_host.rs: as one of several hosts
 //! podman.rs, crun.rs, nomad.rs   the other peers
+//! distant_server.rs sshd in front of a daemon, behind a slow link
 //! command.rs        runs and times command lines
 //! workload.rs       services, created with the same calls on both sides
 //! image.rs          the image, the same on both sides
@@ -41,6 +42,7 @@ mod command;
 mod crun;
 mod daemon;
 pub mod day;
+mod distant_server;
 mod docker;
 mod docker_host;
 pub mod failover;

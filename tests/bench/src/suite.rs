@@ -49,7 +49,10 @@ pub fn run(arguments: &Arguments) -> Result<Outcome> {
     if arguments.asks_for("list") {
         outcome.rows.extend(measure::list(arguments)?);
     }
-    if ["task", "cpu", "hundred", "pull", "run"].iter().any(|name| arguments.asks_for(name)) {
+    if ["task", "cpu", "hundred", "pull", "run", "checks", "rebuild", "unchanged"]
+        .iter()
+        .any(|name| arguments.asks_for(name))
+    {
         running(arguments, &Sides::start(&arguments.peers)?, &mut outcome)?;
     }
     if arguments.asks_for("edit") {
@@ -86,6 +89,15 @@ fn running(arguments: &Arguments, sides: &Sides, outcome: &mut Outcome) -> Resul
         let (row, notes) = measure::run(sides, arguments)?;
         outcome.rows.push(row);
         outcome.notes.extend(notes);
+    }
+    if arguments.asks_for("checks") {
+        outcome.rows.push(measure::checks(sides, arguments)?);
+    }
+    if arguments.asks_for("rebuild") {
+        outcome.rows.extend(measure::rebuild(sides, arguments)?);
+    }
+    if arguments.asks_for("unchanged") {
+        outcome.rows.push(measure::unchanged(sides, arguments)?);
     }
     Ok(())
 }

@@ -37,6 +37,14 @@ impl<'a> Service<'a> {
         Self::of(api, spec)
     }
 
+    /// Creates a service with one task, whose health check always passes.
+    pub(crate) fn create_checked(api: &'a Api, name: &str, interval: Duration) -> Result<Self> {
+        let mut spec = spec(name, 1);
+        spec["TaskTemplate"]["ContainerSpec"]["Healthcheck"] =
+            json!({ "Test": ["CMD", "/bin/true"], "Interval": interval.as_nanos() });
+        Self::of(api, spec)
+    }
+
     fn of(api: &'a Api, spec: Value) -> Result<Self> {
         let created = api.post("/services/create", &spec)?;
         let id = created["ID"].as_str().context("the new service has no ID")?.to_owned();

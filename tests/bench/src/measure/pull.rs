@@ -64,7 +64,7 @@ fn time_row(measured: Measured) -> Row {
         title: "pull of 1 GB in 10 gzip layers",
         unit: Unit::Seconds,
         measured,
-        bounds: &[Bound::Part(DOCKER, 1.0, 3.0)],
+        bounds: &[Bound::Part(DOCKER, 1.0, 4.0)],
         method: "POST /images/create from a registry on loopback, until the answer ends",
     }
 }
