@@ -304,6 +304,13 @@ impl Dispatcher {
                 changes.extend(super::identities::paused_targets(view, known, arrival.description.host_id));
                 changes.extend(skep_plan::groups::reported_copies(view, &next));
                 changes.extend((next != **known).then(|| Change::Update(next.into())));
+                let changes = skep_plan::groups::without_tasks_on_old_disk(
+                    view,
+                    known,
+                    changes,
+                    &arrival.running_tasks,
+                    now,
+                );
                 Ok((Transaction { changes }, ()))
             })
             .await

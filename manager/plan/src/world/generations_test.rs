@@ -9,7 +9,7 @@ use skep_model::{
 
 use super::fixture::World;
 use super::groups_test::{copies, hourly};
-use crate::groups::{Request, duties, reported_copies};
+use crate::groups::{Request, duties, reported_copies, without_tasks_on_old_disk};
 
 const MINUTE: Duration = Duration::from_secs(60);
 const DATA: DataId = DataId { history: 1, branch: 0 };
@@ -95,6 +95,31 @@ fn a_volume_that_is_behind_its_copy_waits_for_the_operator() {
         world.go_to(None);
         world.work();
         assert_eq!((world.running(), world.homes()), (1, vec![home]));
+    }
+}
+
+#[test]
+fn a_node_with_an_old_disk_does_not_start_the_task_that_it_had() {
+    for (number, was_known, keeps_task) in [(4, false, false), (5, false, true), (4, true, true)] {
+        let mut world = World::copied(copies(1, false));
+        let lineage = Lineage { runs: vec![generation(number)] }.with_open_run(DATA, 2);
+        if was_known {
+            world.set_lineage(lineage.clone());
+        }
+        let view = world.view();
+        let known = view.node(NodeId::new(1)).unwrap();
+        let mut node = Node::clone(known);
+        node.description.data.as_mut().unwrap().volumes[0].lineage = lineage;
+        world.write(without_tasks_on_old_disk(
+            &view,
+            known,
+            vec![Change::Update(node.into())],
+            &[],
+            world.now,
+        ));
+        assert_eq!(world.count(|task| task.is_wanted() && task.is_assigned()), usize::from(keeps_task));
+        world.work();
+        assert!(keeps_task || world.waits_for("skep volume keep data"));
     }
 }
 

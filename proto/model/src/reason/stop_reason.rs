@@ -43,6 +43,7 @@ reasons! {
     AddressOfNode { address: Ipv4Addr } = "address-of-node" => ("its address {address} belongs to a node");
     NetworkMoved { network: String, subnet: String } = "network-moved" => ("its network {network} was moved to {subnet}");
     SharedNetworkStopped = "shared-network-stopped" => ("the task whose network it shares has stopped");
+    VolumeBehindCopy = "volume-behind-copy" => ("its node came back with a volume that is behind its copy");
     VolumeOperation { operation: String } = "volume-operation" => ("its volume is part of a {operation}");
 
     // Jobs, steps and one-off commands.

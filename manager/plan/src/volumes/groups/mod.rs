@@ -17,7 +17,7 @@
 //! members.rs       which volumes, services and tasks belong to a group; regroup.rs: when that changes
 //! destination.rs   which nodes can take it
 //! routine.rs       scheduled copies and backups; cost.rs: their freezes and their room
-//! holders.rs       compares the generations of volumes and copies
+//! holders.rs       compares the generations of volumes and copies; old_disk.rs: when a node returns
 //! begin.rs         starts operations; automatic.rs: those that nobody has to ask for
 //! operation.rs     takes them from step to step; completion.rs: the last write; leftovers.rs: what remains on other nodes
 //! holds.rs         keeps tasks off data that is being moved or replaced
@@ -37,6 +37,7 @@ mod holders;
 mod holds;
 mod leftovers;
 mod members;
+mod old_disk;
 mod operation;
 mod planner;
 mod regroup;
@@ -50,6 +51,7 @@ pub(crate) use holders::newer_copy;
 pub use holders::reported_copies;
 pub(crate) use holds::{Holds, stays_for_move};
 pub use members::is_single_file;
+pub use old_disk::without_tasks_on_old_disk;
 pub use planner::VolumeGroups;
 pub(crate) use planner::is_recoverable;
 pub use unsaved::unsaved_data;
