@@ -16,5 +16,5 @@ mod verify;
 
 pub use client::{OrderedRepository, locate};
 pub(crate) use swarm::keep_saving;
-pub use vault::{Vault, Verification};
+pub use vault::{Vault, Verification, VerifiedRepository};
 pub(crate) use verify::keep_verifying;

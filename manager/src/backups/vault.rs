@@ -5,8 +5,16 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use skep_model::{BackupTarget, Cluster, Timestamp};
 
-/// For the path of each repository: the history and time of its backups, or what is wrong with it.
-pub type Verification = BTreeMap<String, Result<Vec<(u64, Timestamp)>, String>>;
+/// What a verification has found, by the path of each repository.
+pub type Verification = BTreeMap<String, VerifiedRepository>;
+
+#[derive(Clone, Debug, Default)]
+pub struct VerifiedRepository {
+    /// The history and time of the backups that are there, and were not found damaged.
+    pub intact: Vec<(u64, Timestamp)>,
+    /// What is wrong with it; empty if nothing is.
+    pub error: String,
+}
 
 /// Derives keys, signs requests and writes to targets. Errors are written for users.
 #[async_trait]

@@ -1,9 +1,8 @@
 //! Verifies the targets that have a schedule for it.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_model::{BackupState, BackupTarget, Timestamp};
+use skep_model::{BackupTarget, Timestamp};
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View};
 
@@ -46,28 +45,30 @@ async fn verify(
     target: &BackupTarget,
 ) -> Result<(), ControlError> {
     let (control, name, began) = (ControlApi::new(env.clone(), writer.clone()), &target.name, env.now());
-    let faults = match vault.verify(target).await {
-        Ok(found) => faults(&writer.view(), name, began, &found),
+    let all = match vault.verify(target).await {
+        Ok(found) => with_missing(&writer.view(), name, began, found),
         Err(error) => return control.note_verified(name, &error).await,
     };
-    for (path, error) in &faults {
-        let failed = |state: &mut BackupState| state.ended(name, Timestamp::NEVER, error, env.now());
-        control.correct_backups(name, path, failed).await?;
+    for (path, found) in &all {
+        control.note_repository(name, path, began, found).await?;
     }
-    let first = faults.first_key_value().map(|(path, error)| format!("{path}: {error}"));
+    let first = all
+        .iter()
+        .find(|(_, found)| !found.error.is_empty())
+        .map(|(path, found)| format!("{path}: {}", found.error));
     control.note_verified(name, &first.unwrap_or_default()).await
 }
 
-/// What is damaged or missing, by repository. Backups that were made since it `began` need not have been found.
-fn faults(view: &View, target: &str, began: Timestamp, found: &Verification) -> BTreeMap<String, String> {
+/// Adds an error for each backup that is missing. Backups that were made since it `began` need not have been found.
+fn with_missing(view: &View, target: &str, began: Timestamp, mut all: Verification) -> Verification {
     let volumes = view.volume_groups().flat_map(|group| &group.volumes);
-    let saved = volumes.filter(|it| it.backup.target == target && it.backup.tried_at < began);
-    let missing = saved.filter_map(|volume| {
-        let path = volume.repository();
-        let backups = found.get(&path).cloned().unwrap_or(Ok(Vec::new())).ok()?;
-        Some((path, volume.backup.missing_from(&backups)?))
-    });
-    found.iter().filter_map(|(path, own)| Some((path.clone(), own.clone().err()?))).chain(missing).collect()
+    for volume in volumes.filter(|it| it.backup.target == target && it.backup.tried_at < began) {
+        let found = all.entry(volume.repository()).or_default();
+        if found.error.is_empty() {
+            found.error = volume.backup.missing_from(&found.intact).unwrap_or_default();
+        }
+    }
+    all
 }
 
 #[cfg(test)]

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{BackupState, Change, GroupVolume, NodeId, Transaction, VolumeGroup};
+use skep_model::{BackupState, Change, Cluster, GroupVolume, NodeId, Timestamp, Transaction, VolumeGroup};
 use skep_plan::groups::{Request, requested};
 use skep_store::View;
 
 use super::{ControlApi, ControlError};
+use crate::backups::VerifiedRepository;
 
 impl ControlApi {
     /// Begins the work on the volume with this name on this node. Returns the id of the operation; 0 for a backup.
@@ -55,13 +56,39 @@ impl ControlApi {
                 volume.backup.target == target && volume.repository() == repository
             };
             correct(&mut group.volumes.iter_mut().find(is_in_repository)?.backup);
-            Some(Change::Update(group.into()))
+            (group != **known).then(|| Change::Update(group.into()))
         };
         self.writer
             .change(|view| {
                 Ok((Transaction { changes: view.volume_groups().filter_map(corrected).collect() }, ()))
             })
             .await
+    }
+
+    /// Stores what a verification that `began` then has found, so that `skep backup status`, `skep doctor` and alerts tell of it
+    /// until the next good backup.
+    ///
+    /// # Errors
+    /// If the store cannot be written.
+    pub async fn note_repository(
+        &self,
+        target: &str,
+        path: &str,
+        began: Timestamp,
+        found: &VerifiedRepository,
+    ) -> Result<(), ControlError> {
+        let is_storable = self.view().has_format(Cluster::FORMAT_RELEASE_STATES);
+        let note = |state: &mut BackupState| {
+            let is_newer = state.failures == 0 && state.tried_at >= began;
+            let is_in_doubt = !found.error.is_empty() || state.intact_at.is_some();
+            if is_storable && is_in_doubt && !is_newer {
+                state.note_intact(&found.intact);
+            }
+            if !found.error.is_empty() {
+                state.ended(target, Timestamp::NEVER, &found.error, self.env.now());
+            }
+        };
+        self.correct_backups(target, path, note).await
     }
 }
 

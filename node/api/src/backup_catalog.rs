@@ -48,6 +48,11 @@ fn read(place: &Target, key: &TargetKey, path: String, verifying: Option<&Progre
             .map_or(0, |it| it.bytes);
         Ok(())
     });
+    if let Err(Error::FailedVerification { intact, .. }) = &done {
+        for backup in &mut shown.backups {
+            backup.damaged = !intact.contains(&backup.id);
+        }
+    }
     BackupRepository { path, error: done.err().map(|error| error.to_string()).unwrap_or_default(), ..shown }
 }
 
@@ -59,6 +64,7 @@ pub fn backups(place: &Target, key: &TargetKey, path: &str) -> Result<Vec<Backup
     let shown = place.open(key, path)?.snapshots()?.into_iter().map(|snapshot| Backup {
         manual: snapshot.is_manual(),
         dump: snapshot.is_dump(),
+        damaged: false,
         first: snapshot.tags.iter().any(|tag| tag == Snapshot::FIRST),
         data_id: snapshot.tag(Snapshot::DATA).unwrap_or_default().to_owned(),
         swarm_id: snapshot.swarm().unwrap_or_default().to_owned(),

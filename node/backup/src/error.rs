@@ -38,6 +38,9 @@ pub enum Error {
     Refused(String),
     #[error("the backup target is damaged: {0}")]
     Damaged(String),
+    /// The result of a verification that has found damage. `intact` has the ids of the backups that can still be restored.
+    #[error("the backup target is damaged: {findings}")]
+    FailedVerification { findings: String, intact: Vec<String> },
     /// The files that are backed up or restored cannot be read or written.
     #[error("{0}")]
     Local(String),
@@ -56,7 +59,7 @@ impl Error {
     }
 
     /// Whether the target answered, but without the bytes that should be there.
-    pub(crate) fn is_damage(&self) -> bool {
+    pub fn is_damage(&self) -> bool {
         matches!(self, Self::Damaged(_) | Self::Missing(_))
     }
 }

@@ -4,10 +4,12 @@ use std::path::PathBuf;
 use std::sync::Weak;
 
 use async_trait::async_trait;
-use skep_backup::{Address, BucketSigner, CancelGuard, Error, Owner, Progress, Signer, Target, TargetKey};
+use skep_backup::{
+    Address, BucketSigner, CancelGuard, Error, Owner, Progress, Repository, Signer, Target, TargetKey,
+};
 use skep_engine::SwarmImages;
 use skep_image::ImageStore;
-use skep_manager::backups::{Vault, Verification};
+use skep_manager::backups::{Vault, Verification, VerifiedRepository};
 use skep_model::{BackupTarget, Cluster, is_builtin_image};
 use skep_runtime::{Env, Latest};
 use tokio::runtime::Handle;
@@ -116,19 +118,27 @@ impl SwarmVault {
 fn verify_all(target: &Target, key: &TargetKey, progress: &Progress) -> Result<Verification, Error> {
     let mut all = Verification::new();
     for path in target.repositories()? {
-        let read = target.open(key, &path).and_then(|repository| {
-            progress.once_unlocked(|| repository.verify(progress))?;
-            repository.snapshots()
-        });
-        let found = match read {
-            Ok(snapshots) => Ok(snapshots.iter().map(origin).map(|(data, at)| (data.history, at)).collect()),
+        let found = match target.open(key, &path).and_then(|repository| verify(&repository, progress)) {
+            Ok(found) => found,
             // It is just being created.
             Err(Error::NoRepository) => continue,
-            Err(error) => Err(error.to_string()),
+            Err(error) => VerifiedRepository { intact: Vec::new(), error: error.to_string() },
         };
         all.insert(path, found);
     }
     Ok(all)
+}
+
+fn verify(repository: &Repository, progress: &Progress) -> Result<VerifiedRepository, Error> {
+    let mut snapshots = repository.snapshots()?;
+    let error = progress.once_unlocked(|| repository.verify(progress)).err();
+    if let Some(Error::FailedVerification { intact, .. }) = &error {
+        snapshots.retain(|snapshot| intact.contains(&snapshot.id));
+    }
+    Ok(VerifiedRepository {
+        intact: snapshots.iter().map(origin).map(|(data, at)| (data.history, at)).collect(),
+        error: error.map(|error| error.to_string()).unwrap_or_default(),
+    })
 }
 
 fn key_of(target: &BackupTarget) -> Result<TargetKey, Error> {

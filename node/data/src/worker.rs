@@ -234,7 +234,7 @@ impl DataWorker {
             let mut staging =
                 self.data.staging(&bound(order, &place.volume)).await.map_err(|error| error.to_string())?;
             staging.backup.clone_from(&snapshot.id);
-            tokio::select! {
+            let damage = tokio::select! {
                 biased;
                 read = self.download(order, place, snapshot.id, staging.path().to_owned(), show) => read?,
                 () = self.until_full(&staging) => return Err(format!(
@@ -242,6 +242,11 @@ impl DataWorker {
                      \"Restore a volume\" in docs/backups.md",
                     self.hostname
                 )),
+            };
+            if let Some(damage) = damage {
+                report.data_at = damage.intact_at;
+                report.failures.insert(place.repository.clone(), damage.error.clone());
+                return Err(format!("volume {}: {}", place.volume, damage.error));
             }
             let time = Timestamp::from_nanos(snapshot.time.as_nanosecond().try_into().unwrap_or_default());
             self.downloads().insert(key(place), (staging, time));

@@ -40,6 +40,9 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
             (true, _) if has_copy => {
                 format!("{service}.{slot} starts from its newest copy or backup, WITHOUT the writes since")
             }
+            (true, _) if protection.backup.damaged && !protection.backup.dump => {
+                format!("{service}.{slot} waits, because its last backup is damaged: see \"skep doctor\"")
+            }
             (true, _) if has_backup && protection.backup.dump => {
                 format!(
                     "{service}.{slot} starts EMPTY on another node: load its dump with \"skep backup cat\""

@@ -29,7 +29,7 @@ impl Repository {
     /// Like `restic check --read-data`. Damaged packs get a note, so that the next backup stores their blobs again.
     ///
     /// # Errors
-    /// [`Error::Damaged`] names the damaged files and the snapshots that they affect.
+    /// [`Error::FailedVerification`] names the damaged files and the snapshots that they affect.
     pub fn verify(&self, progress: &Progress) -> Result<Verified> {
         let (lock, files) = (Lock::for_reading(self, progress)?, self.files(progress));
         self.check_config()?;
@@ -67,15 +67,19 @@ impl Repository {
             // The damage matters more than a failure to note it.
             drop(index.note_damage(files));
         }
-        Err(report(&problems, &broken))
+        let intact = snapshots.whole.iter().filter(|snapshot| !broken.contains(&snapshot.label()));
+        Err(Error::FailedVerification {
+            findings: report(&problems, &broken),
+            intact: intact.map(|snapshot| snapshot.id.to_string()).collect(),
+        })
     }
 }
 
-fn report(problems: &[String], broken: &[String]) -> Error {
+fn report(problems: &[String], broken: &[String]) -> String {
     let what =
         if problems.is_empty() { "data is missing or not valid".to_owned() } else { some_of(problems) };
-    Error::Damaged(match broken {
+    match broken {
         [] => format!("{what}; all backups can still be restored"),
         _ => format!("{what}; these backups cannot be restored: {}", some_of(broken)),
-    })
+    }
 }

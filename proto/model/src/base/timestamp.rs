@@ -54,6 +54,11 @@ impl Timestamp {
         let ms = |span: Duration| i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
         ms(ahead) - ms(behind)
     }
+
+    /// As flags such as `--at` accept it, to the nanosecond.
+    pub fn to_rfc3339(self) -> String {
+        jiff::Timestamp::from_nanosecond(self.as_nanos().into()).unwrap_or_default().to_string()
+    }
 }
 
 #[cfg(test)]

@@ -53,6 +53,9 @@ pub struct BackupState {
     pub is_dump: bool,
     /// Whether it has no files.
     pub is_empty: bool,
+    /// Set once it was found damaged or missing: the time of the newest one that is intact, or never. `succeeded_at` stays, so that
+    /// a task whose node is lost waits for the operator, and does not start on older data or none.
+    pub intact_at: Option<Timestamp>,
 }
 
 impl BackupTarget {
@@ -117,10 +120,24 @@ impl BackupState {
         if error.is_empty() {
             self.target = target.to_owned();
             self.succeeded_at = at;
+            self.intact_at = None;
             self.failures = 0;
         } else {
             self.failures = self.failures.saturating_add(1);
         }
+    }
+
+    /// The point in time to which the data can be restored, as far as is known.
+    pub fn restorable_at(&self) -> Timestamp {
+        self.intact_at.unwrap_or(self.succeeded_at)
+    }
+
+    /// Notes which backups a verification has found intact, each with its history and time.
+    pub fn note_intact(&mut self, intact: &[(u64, Timestamp)]) {
+        let usable =
+            intact.iter().filter(|(history, at)| self.matches_history(*history) && *at <= self.succeeded_at);
+        let newest = usable.map(|&(_, at)| at).max().unwrap_or_default();
+        self.intact_at = (newest < self.succeeded_at).then_some(newest);
     }
 
     /// What to report if the last good backup is not among these, each with its history and time.
@@ -130,7 +147,7 @@ impl BackupState {
         if is_there || self.succeeded_at == Timestamp::NEVER {
             return None;
         }
-        let at = jiff::Timestamp::from_nanosecond(self.succeeded_at.as_nanos().into()).unwrap_or_default();
+        let at = self.succeeded_at.to_rfc3339();
         Some(format!("the backup of {at} is missing: something else has deleted it"))
     }
 
@@ -141,6 +158,9 @@ impl BackupState {
                 .iter()
                 .filter(|(history, at)| self.matches_history(*history) && *at <= self.succeeded_at);
             self.succeeded_at = earlier.map(|&(_, at)| at).max().unwrap_or_default();
+        }
+        if let Some(intact_at) = self.intact_at {
+            self.note_intact(&Vec::from_iter(left.iter().copied().filter(|(_, at)| *at <= intact_at)));
         }
     }
 
@@ -169,5 +189,21 @@ mod tests {
         assert!(state.missing_from(&left).is_some());
         state.removed(&[(7, at(3))], &left);
         assert_eq!((state.succeeded_at, state.missing_from(&left)), (at(1), None));
+    }
+
+    #[test]
+    fn a_damaged_backup_does_not_count_until_it_is_replaced_or_removed() {
+        let [first, second, third] = [1, 2, 3].map(Timestamp::from_nanos);
+        let mut state = BackupState { history: 7, succeeded_at: second, ..BackupState::default() };
+        state.note_intact(&[(8, second)]);
+        assert_eq!((state.restorable_at(), state.succeeded_at), (Timestamp::NEVER, second));
+        state.note_intact(&[(7, first)]);
+        assert_eq!(state.restorable_at(), first);
+
+        let mut replaced = state.clone();
+        replaced.ended("s3", third, "", third);
+        assert_eq!(replaced.restorable_at(), third);
+        state.removed(&[(7, second)], &[(7, first)]);
+        assert_eq!((state.intact_at, state.succeeded_at), (None, first));
     }
 }

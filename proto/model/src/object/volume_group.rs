@@ -216,7 +216,9 @@ impl VolumeGroup {
             || self.cost != SnapshotCost::default()
             || self.orders().any(is_new)
             || self.all_copies().any(|copy| !copy.generations.is_empty())
-            || self.volumes.iter().any(|volume| volume.backup.is_dump || volume.backup.is_empty)
+            || self.volumes.iter().any(|volume| {
+                volume.backup.is_dump || volume.backup.is_empty || volume.backup.intact_at.is_some()
+            })
     }
 
     /// All nodes that have something to do with it. Some may be listed twice.

@@ -67,6 +67,8 @@ pub struct BackupStatus {
     pub target: String,
     /// The point in time that it shows.
     pub last_success: String,
+    /// Whether a backup after that one was found damaged or missing.
+    pub damaged: bool,
     /// Whether it is the output of a command.
     pub dump: bool,
     /// Whether it has no files.
@@ -127,6 +129,8 @@ pub struct Backup {
     pub first: bool,
     /// Whether it is the output of a command, which `GET /backups/{id}/dump` returns.
     pub dump: bool,
+    /// Whether this verification has found that it cannot be restored.
+    pub damaged: bool,
 }
 
 impl Backup {
@@ -144,6 +148,7 @@ impl From<&skep_model::BackupState> for BackupStatus {
         Self {
             target: state.target.clone(),
             last_success: known_time(state.succeeded_at),
+            damaged: state.intact_at.is_some(),
             last_attempt: known_time(state.tried_at),
             dump: state.is_dump,
             empty: state.is_empty,

@@ -21,6 +21,7 @@ message!(BackupState {
     requested,
     history,
     repository,
+    intact_at,
     is_dump,
     is_empty
 });

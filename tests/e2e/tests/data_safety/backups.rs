@@ -107,6 +107,30 @@ mod tests {
     }
 
     #[test]
+    fn a_backup_that_is_found_damaged_no_longer_counts() {
+        let journal = Journal::start(Cluster::new(1, 0), 0, "backup: yearly");
+        let target = tempfile::tempdir().unwrap();
+        journal.skep(&format!("backup target add {}", target.path().display())).ok();
+        let is_saved = || journal.skep("backup status").ok().contains("backup in default");
+        for finder in ["volume restore shop_data", "backup verify shop_data"] {
+            journal.skep("backup now shop_data").ok();
+            assert!(is_saved());
+            for directory in fs::read_dir(target.path().join("volumes/shop_data/1/data")).unwrap() {
+                for pack in
+                    fs::read_dir(directory.unwrap().path()).unwrap().map(|entry| entry.unwrap().path())
+                {
+                    fs::write(&pack, vec![0; fs::read(&pack).unwrap().len()]).unwrap();
+                }
+            }
+            assert!(journal.skep(finder).failed().contains("damaged"));
+            assert!(!is_saved(), "after {finder}");
+            assert!(journal.skep("doctor").out.contains("none can be restored"));
+        }
+        journal.skep("backup now shop_data").ok();
+        journal.skep("volume restore --as other shop_data").ok();
+    }
+
+    #[test]
     fn a_new_target_gets_a_backup_at_once_whatever_its_name() {
         let journal = Journal::start(Cluster::new(1, 0), 0, "backup: yearly");
         let targets = tempfile::tempdir().unwrap();

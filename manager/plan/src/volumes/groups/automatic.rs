@@ -69,7 +69,7 @@ impl GroupPlan<'_> {
         let is_left =
             |node| self.view.node(node).is_some_and(|node| crate::volumes::still_holds_data(self.view, node));
         let has_newer_copy = |volume: &GroupVolume| {
-            let saved_at = is_restorable(self.view, volume).then_some(volume.backup.succeeded_at);
+            let saved_at = is_restorable(self.view, volume).then_some(volume.backup.restorable_at());
             self.group
                 .copies_of(&volume.name)
                 .any(|copy| is_left(copy.node) && Some(copy.taken_at) >= saved_at)
@@ -77,6 +77,10 @@ impl GroupPlan<'_> {
         if self.used().any(has_newer_copy) {
             let (data_at, to) = self.newest_copy()?;
             return Some(VolumeOperation { data_at, ..self.operation(OperationKind::Failover, to) });
+        }
+        // An older backup loses more than the operator has agreed to.
+        if self.used().any(|volume| is_restorable(self.view, volume) && volume.backup.intact_at.is_some()) {
+            return None;
         }
         let last = |volume: &GroupVolume| BackupPlace {
             until: if volume.data.is_known() { volume.backup.succeeded_at } else { Timestamp::NEVER },

@@ -56,7 +56,7 @@ pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &Gro
     let problems = problems.into_iter().flatten().chain(leftovers);
     Protection {
         schedule: backup.map(|backup| backup.schedule().to_string()).unwrap_or_default(),
-        backed_up_at: if is_saved(view, volume) { volume.backup.succeeded_at } else { Timestamp::NEVER },
+        backed_up_at: if is_saved(view, volume) { volume.backup.restorable_at() } else { Timestamp::NEVER },
         backup_due_at,
         copies_wanted: policy.copies,
         copy_period: plan.copy_period(),
@@ -141,6 +141,19 @@ pub(super) fn rounded(time: Duration) -> String {
     if text.is_empty() { "0s".into() } else { text }
 }
 
+/// What an operator can do for a lost volume whose last backup cannot be restored.
+fn way_past_damage(name: &str, host: &str, intact_at: Timestamp) -> String {
+    let otherwise = if intact_at == Timestamp::NEVER {
+        format!("start empty with \"skep volume rm --force --node {host} {name}\"")
+    } else {
+        format!(
+            "go back to the newest intact one with \"skep volume restore --at {} {name}\"",
+            intact_at.to_rfc3339()
+        )
+    };
+    format!("repair the target and run \"skep backup verify {name}\", or {otherwise}")
+}
+
 impl GroupPlan<'_> {
     /// What managers should do by themselves, and cannot.
     fn stuck(&self, name: &str) -> Option<Finding> {
@@ -166,6 +179,15 @@ impl GroupPlan<'_> {
             };
             let fix = format!("fix the cause, or run \"skep node update --availability active {host}\"");
             (format!("volume {name} cannot leave the drained node {host}"), cause, fix)
+        } else if self.needs_recovery()
+            && let Some(intact_at) = self.group.volume(name).and_then(|volume| volume.backup.intact_at)
+        {
+            let cause = "its last backup is damaged or missing".to_owned();
+            (
+                format!("volume {name} was lost with {host}, and is not recovered yet"),
+                cause,
+                way_past_damage(name, host, intact_at),
+            )
         } else if self.needs_recovery() {
             let copies: Vec<_> =
                 self.group.whole_copies().filter(|copy| self.view.node(copy.node).is_some()).collect();
@@ -192,7 +214,8 @@ impl GroupPlan<'_> {
         let name = &volume.name;
         let state = &volume.backup;
         let policy = self.members.backup(&volume.name)?;
-        let last = match state.succeeded_at {
+        let last = match state.restorable_at() {
+            Timestamp::NEVER if state.intact_at.is_some() => "none can be restored".to_owned(),
             Timestamp::NEVER => "it has never been backed up".to_owned(),
             _ if !is_saved(self.view, volume) => {
                 format!("the last one is in the removed target {}", state.target)

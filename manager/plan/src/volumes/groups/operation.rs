@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{OperationKind, StopReason, Task, TaskState, VolumeOperation, VolumeOrder, VolumeStep};
+use skep_model::{
+    Cluster, OperationKind, StopReason, Task, TaskState, Timestamp, VolumeOperation, VolumeOrder, VolumeStep,
+};
 
 use super::group_plan::GroupPlan;
 use super::members::tasks_using;
@@ -148,7 +150,24 @@ impl GroupPlan<'_> {
                 self.group.copies.retain(|copy| copy.node != operation.to);
             }
         }
+        self.note_damaged_backups(order);
         self.end_operation(error);
+    }
+
+    /// A backup that a restore has found damaged no longer counts as the last good one.
+    fn note_damaged_backups(&mut self, order: &VolumeOrder) {
+        for place in &order.backups {
+            let Some(error) = order.report.failures.get(&place.repository) else { continue };
+            for volume in &mut self.group.volumes {
+                let is_last = volume.repository() == place.repository
+                    && volume.backup.target == place.target
+                    && volume.backup.succeeded_at == place.until;
+                if is_last && self.view.has_format(Cluster::FORMAT_RELEASE_STATES) {
+                    volume.backup.ended(&place.target, Timestamp::NEVER, error, self.now);
+                    volume.backup.intact_at = Some(order.report.data_at);
+                }
+            }
+        }
     }
 
     pub(super) fn end_operation(&mut self, error: String) {

@@ -7,6 +7,7 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use skep_backup::{Address, CancelGuard, Error, Progress, Repository, Target, TargetKey};
+use skep_manager::backups::VerifiedRepository;
 use skep_manager::find_backup_target;
 use skep_model::{BackupState, BackupTarget, GroupVolume, Timestamp};
 use skep_rest::{Backup, BackupRepository};
@@ -26,11 +27,14 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<BackupRepo
 
 /// `POST /backups/verify`: reads all data.
 pub(crate) async fn verify(api: Api, params: Params) -> Result<Json<Vec<BackupRepository>>, Refusal> {
-    let (all, control) = (repositories(&api, &params, true).await?, api.managing()?.control);
-    // So that `skep doctor` and alerts tell of it until the next good backup.
-    for BackupRepository { target, path, error, .. } in all.iter().filter(|own| !own.error.is_empty()) {
-        let failed = |state: &mut BackupState| state.ended(target, Timestamp::NEVER, error, api.env.now());
-        control.correct_backups(target, path, failed).await?;
+    let control = api.managing()?.control;
+    let began = api.env.now();
+    let all = repositories(&api, &params, true).await?;
+    for BackupRepository { target, path, error, backups, .. } in &all {
+        let intact = backups.iter().filter(|backup| !backup.damaged).map(Backup::origin).collect();
+        control
+            .note_repository(target, path, began, &VerifiedRepository { intact, error: error.clone() })
+            .await?;
     }
     if params.get("volume").unwrap_or_default().is_empty() {
         let targets: BTreeSet<String> = all.iter().map(|own| own.target.clone()).collect();
@@ -134,11 +138,11 @@ pub(crate) async fn forget_absent_backups(api: &Api, target: &BackupTarget) -> R
 /// Reports the backups that a target lacks at its new address, which has them made again.
 pub(super) async fn report_unmoved_backups(api: &Api, target: &BackupTarget) -> Result<(), Refusal> {
     let control = api.managing()?.control;
-    for (volume, _) in absent_backups(api, target).await? {
+    let began = api.env.now();
+    for (volume, found) in absent_backups(api, target).await? {
         let error = format!("its last backup is not at the target's new address, {}", target.url);
-        let failed =
-            |state: &mut BackupState| state.ended(&target.name, Timestamp::NEVER, &error, api.env.now());
-        control.correct_backups(&target.name, &volume.repository(), failed).await?;
+        let found = VerifiedRepository { intact: origins(&found), error };
+        control.note_repository(&target.name, &volume.repository(), began, &found).await?;
     }
     Ok(())
 }
