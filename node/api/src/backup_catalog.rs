@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use skep_backup::{Error, Progress, Snapshot, Target, TargetKey};
-use skep_model::{BackupTarget, Timestamp};
+use skep_model::{BackupTarget, GroupVolume, Timestamp};
 use skep_rest::{Backup, BackupRepository, from_rfc3339};
 
 use crate::http::time_parameter::parse_time;
@@ -79,6 +79,13 @@ pub fn backups(place: &Target, key: &TargetKey, path: &str) -> Result<Vec<Backup
 
 pub(crate) fn has_id(backup: &Backup, start: &str) -> bool {
     start.len() >= SHORT_ID && backup.id.starts_with(start)
+}
+
+/// Whether a restore or a failover has taken the volume back to a time before this backup. To bring a lost volume back must not undo that.
+pub(crate) fn was_left_behind(volume: &GroupVolume, backup: &Backup) -> bool {
+    let last_good = volume.backup.succeeded_at;
+    let is_of_earlier_branch = backup.data_id.parse().is_ok_and(|data| volume.data.supersedes(data));
+    is_of_earlier_branch && last_good != Timestamp::NEVER && backup.origin().1 > last_good
 }
 
 /// Whose data the backups under a volume's name may hold.
@@ -196,5 +203,18 @@ mod tests {
         assert!(histories.warning(&all, &all[2]).unwrap().ends_with("--at 1.11.11."));
         assert_eq!(histories.warning(&all[..2], &all[0]), None);
         assert!(histories.warning(&all[..3], &all[0]).unwrap().ends_with("--at 2.02.02."));
+    }
+
+    #[test]
+    fn a_restore_leaves_the_later_backups_of_its_branch_behind() {
+        let day = |number| format!("2026-01-0{number}T00:00:00Z");
+        let mut volume = GroupVolume { data: "7.1".parse().unwrap(), ..GroupVolume::default() };
+        volume.backup.succeeded_at = from_rfc3339(&day(2));
+        for (data, number, wanted) in
+            [("7.0", 2, false), ("7.0", 3, true), ("7.1", 4, false), ("8.0", 3, false)]
+        {
+            let backup = Backup { data_id: data.into(), time: day(number), ..Backup::default() };
+            assert_eq!(was_left_behind(&volume, &backup), wanted, "{data} of day {number}");
+        }
     }
 }

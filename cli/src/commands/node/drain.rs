@@ -87,6 +87,15 @@ impl Drain {
         )))
     }
 
+    fn move_failed(&self, volume: &str, reason: &str) -> Failure {
+        let node = &self.node;
+        let reason = format!(
+            "{reason}\n{node} stays drained and the move is tried again. If the task ends meanwhile, it is not restarted. To undo the \
+             drain: skep node update --availability active {node}"
+        );
+        Failure::Operation { doing: format!("volume {volume}"), reason }
+    }
+
     fn report(&self, outstanding: &PendingSlots) -> Result<(), Failure> {
         if outstanding.is_outage {
             let (node, slots) = (&self.node, outstanding.unplaced.join("\n"));
@@ -126,10 +135,7 @@ impl Drain {
                 {
                     lines.insert(key, operation_line(&volume.name, operation));
                     if !operation.error.is_empty() {
-                        return Err(Failure::Operation {
-                            doing: format!("volume {}", volume.name),
-                            reason: operation.message.clone(),
-                        });
+                        return Err(self.move_failed(&volume.name, &operation.message));
                     }
                 } else if is_here(&volume) {
                     lines.insert(key, format!("{}: waiting", volume.name));

@@ -77,7 +77,7 @@ fn warn_of_others(all: &[SwarmVolume], volume: &str, chosen: &[String]) {
             (false, false) => "is not restored; name it too if they belong together",
             (true, false) => "is restored too, because its node is down",
             (true, true) if other.node_state == "down" => {
-                "has no backup, so the task waits until its node is back or removed"
+                "has no backup, so the task waits until its node is removed, or is back and you fetch it with \"skep volume move\""
             }
             (true, true) => "has no backup and its node was removed, so the task starts with an EMPTY one",
         };

@@ -12,7 +12,8 @@ pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
         let group = view.group_of(record.node, name);
         let has_copy = group.is_some_and(|group| group.copies_of(name).next().is_some());
         let failed = group.filter(|it| it.draining).and_then(|it| it.operation.as_ref()).filter(|it| !it.error.is_empty());
-        let is_saved = group.and_then(|group| group.volume(name)).is_some_and(|own| !own.backup.target.is_empty());
+        let backup = group.and_then(|group| group.volume(name)).map(|volume| &volume.backup);
+        let is_saved = backup.is_some_and(|backup| !backup.target.is_empty());
         match (node.status.state, node.spec.availability) {
             _ if group.is_some_and(|group| group.active().is_some()) => None,
             // To give up its data would start nothing.
@@ -33,6 +34,10 @@ pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
             )),
             (NodeState::Down, _) if has_copy => Some(format!(
                 "the task starts when {host} is back and active. To start it from the newest copy: skep volume failover {name}"
+            )),
+            (NodeState::Down, _) if backup.is_some_and(|backup| backup.is_dump) => Some(format!(
+                "the task starts when {host} is back and active. To start it elsewhere with an empty volume {name}: skep node rm \
+                 {host}. Then load its last dump with: skep backup cat"
             )),
             (NodeState::Down, _) if is_saved => Some(format!(
                 "the task starts when {host} is back and active. To start it from the last backup: skep volume restore {name}"

@@ -11,7 +11,7 @@ use skep_rest::{VolumeOperation, VolumeRequest};
 use skep_store::View;
 
 use super::backups::read_backups;
-use crate::backup_catalog::Histories;
+use crate::backup_catalog::{Histories, was_left_behind};
 use crate::context::api::{Api, Managing};
 use crate::http::body::JsonBody;
 use crate::http::refusal::Refusal;
@@ -149,6 +149,17 @@ async fn source(
     let mut backups = read_backups(api, target, &usual).await?;
     backups.extend_from_slice(&in_former);
     backups.sort_by_key(|backup| backup.origin().1);
+    let is_lost = !home.and_then(|home| view.node(home)).is_some_and(|node| node.may_be_up());
+    let mut left_behind = None;
+    if is_lost
+        && body.at.is_empty()
+        && let Some(volume) = known
+    {
+        left_behind = backups.last().filter(|newest| was_left_behind(volume, newest)).map(|newest| {
+            format!("backup {0:.8} is newer, but the volume has gone on without its writes. To restore it, use --at {0:.8}", newest.id)
+        });
+        backups.retain(|backup| !was_left_behind(volume, backup));
+    }
     let mut histories = histories(view, name, home);
     histories
         .own
@@ -167,7 +178,7 @@ async fn source(
     let (history, until) = chosen.origin();
     let place =
         BackupPlace { target: target.name.clone(), repository, history, until, ..BackupPlace::default() };
-    Ok((place, histories.warning(&backups, &chosen).unwrap_or_default()))
+    Ok((place, histories.warning(&backups, &chosen).or(left_behind).unwrap_or_default()))
 }
 
 fn histories(view: &View, name: &str, home: Option<NodeId>) -> Histories {
