@@ -53,6 +53,16 @@ pub struct DaemonOptions {
 }
 
 impl DaemonOptions {
+    /// Checks the settings that are still text, as a start would.
+    ///
+    /// # Errors
+    /// If one is malformed.
+    pub fn validate(&self) -> Result<(), DaemonError> {
+        labels(&self.labels)?;
+        skep_registry::Registries::new(self.registries.clone())?;
+        Ok(())
+    }
+
     /// The lowest level of messages that are logged.
     pub(crate) fn lowest_level(&self) -> &str {
         if self.debug { "debug" } else { &self.log_level }

@@ -23,7 +23,7 @@ impl Successor {
         Self { program, wanted: Latest::new(false) }
     }
 
-    /// Requests a restart, if the installed program works and is not older than this one.
+    /// Requests a restart, if the installed program works, is not older than this one, and accepts the configuration.
     pub(crate) async fn request(&self, env: &Env) -> Result<String, HostError> {
         let program = &self.program;
         let refused = |reason: String| HostError::new(HostErrorKind::Conflict, reason);
@@ -37,6 +37,9 @@ impl Successor {
                  read this node's data. Install {own} or a newer one",
                 program.display()
             )));
+        }
+        if let Some(error) = configuration_error(env, program).await {
+            return Err(refused(format!("the daemon would not start again: {error}")));
         }
         self.wanted.set(true);
         Ok(installed)
@@ -60,6 +63,15 @@ async fn installed_version(env: &Env, program: &Path) -> Result<String, String> 
     let text = String::from_utf8_lossy(&answer.stdout);
     let version = text.strip_prefix("skep ").map(|version| version.trim().to_owned());
     version.ok_or_else(|| "it is not Skep".to_owned())
+}
+
+/// The installed program judges, because it may know more settings than this one.
+async fn configuration_error(env: &Env, program: &Path) -> Option<String> {
+    let mut command = tokio::process::Command::new(program);
+    command.args(std::env::args_os().skip(1)).arg("--validate").kill_on_drop(true);
+    let answer = env.timeout(VERSION_SAID, command.output()).await.ok()?.ok()?;
+    let is_refused = answer.status.code() == Some(crate::INVALID_CONFIGURATION.into());
+    is_refused.then(|| String::from_utf8_lossy(&answer.stderr).trim().to_owned())
 }
 
 /// A version as numbers that can be compared.

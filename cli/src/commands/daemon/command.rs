@@ -116,6 +116,9 @@ pub(crate) struct Daemon {
     /// Detach from the terminal's session.
     #[arg(long, hide = true)]
     background: bool,
+    /// Only check the flags and the configuration file.
+    #[arg(long, hide = true)]
+    validate: bool,
 }
 
 /// The configuration file.
@@ -161,6 +164,15 @@ impl Daemon {
             self.hosts.extend(host.filter(|host| !host.is_empty()));
         }
         self.debug |= debug;
+        if self.validate {
+            let checked = self
+                .read()
+                .and_then(|options| options.validate().map_err(|error| Failure::Invalid(error.to_string())));
+            return checked.map_err(|failure| {
+                crate::output::warning(&failure.to_string());
+                Failure::Ended(skep_node::INVALID_CONFIGURATION)
+            });
+        }
         let options = self.clone().read()?;
         let reread = || self.clone().read().map_err(|failure| failure.to_string());
         skep_node::run(options, &reread).map_err(|error| Failure::Invalid(format!("skep daemon: {error}")))

@@ -66,15 +66,16 @@ impl Reboot {
         if !problems.is_empty() {
             return Err(refuse(&problems));
         }
+        for node in &chosen {
+            for (service, why) in stranded(client, node).await? {
+                output::warning(&format!(
+                    "WARNING: {service} is down while {} reboots: {why}",
+                    node.description.hostname
+                ));
+            }
+        }
         let members = Members::reach(client, chosen, &self.ssh, Logins::default()).await?;
-        let lost = members.all.iter().filter(|member| !member.host.facts.has("enabled"));
-        problems.extend(lost.map(|it| {
-            format!(
-                "{}: its daemon would not start again: first run \"skep node add {}\"",
-                it.name(),
-                it.host.facts.destination
-            )
-        }));
+        problems.extend(members.all.iter().filter_map(why_daemon_stays_down));
         if !problems.is_empty() {
             return Err(refuse(&problems));
         }
@@ -157,13 +158,30 @@ fn shortfall(before: &Counts, now: &Counts) -> Option<String> {
     })
 }
 
+fn why_daemon_stays_down(member: &Member) -> Option<String> {
+    let facts = &member.host.facts;
+    let reason = if facts.has("misconfigured") {
+        facts.get("misconfigured").to_owned()
+    } else if !facts.has("enabled") {
+        format!("first run \"skep node add {}\"", facts.destination)
+    } else {
+        return None;
+    };
+    Some(format!("{}: its daemon would not start again: {reason}", member.name()))
+}
+
+/// The services that no other node can take, each with the reason.
+async fn stranded(client: &Client, node: &Node) -> Result<BTreeMap<String, String>, Failure> {
+    match client.get(&format!("/nodes/{}/stranded", node.id)).await {
+        // An older daemon cannot tell.
+        Err(failure) if failure.is_not_found() => Ok(BTreeMap::new()),
+        answer => answer,
+    }
+}
+
 /// A paused node starts no tasks, so those that no other node can take would stay down.
 async fn outage_while_paused(client: &Client, node: &Node) -> Result<Option<String>, Failure> {
-    let stranded: BTreeMap<String, String> = match client.get(&format!("/nodes/{}/stranded", node.id)).await {
-        // An older daemon cannot tell.
-        Err(failure) if failure.is_not_found() => BTreeMap::new(),
-        answer => answer?,
-    };
+    let stranded = stranded(client, node).await?;
     let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
     let held =
         volumes.into_iter().filter(|volume| volume.node_id == node.id && (volume.in_use || volume.host_path));
