@@ -47,7 +47,7 @@ mod wireguard;
 
 pub use check::{
     check_basics, check_client_port, check_host, check_node_ports, check_port, check_published_ports,
-    check_web_ports, try_kernel, unlisted_web_ports,
+    check_web_ports, restricted_ports, try_kernel, unlisted_web_ports,
 };
 #[doc(hidden)]
 pub use dns::fuzzing;

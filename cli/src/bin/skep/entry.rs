@@ -18,7 +18,7 @@ pub(crate) fn hidden(arguments: impl Iterator<Item = OsString>) -> Option<ExitCo
         skep_network::WIREGUARD_ARGUMENT => Some(skep_network::run_wireguard()),
         skep_network::DNS_ARGUMENT => Some(skep_network::run_dns()),
         "try-kernel" => Some(try_kernel()),
-        "try-firewall" => Some(try_firewall()),
+        "try-firewall" => Some(try_firewall(&rest())),
         "try-paths" => Some(crate::try_paths::run(&rest())),
         _ => None,
     }
@@ -69,8 +69,18 @@ fn try_kernel() -> ExitCode {
     if missing.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// Tells `skep node add` which ports of routes it may open, and that this version has `try-paths`.
-fn try_firewall() -> ExitCode {
+/// Tells `skep node add` which ports of routes it may open, and that this version has `try-paths`. Also which of the `published`
+/// ports, such as `5432/tcp`, are restricted.
+fn try_firewall(published: &[String]) -> ExitCode {
+    let ports = published.iter().filter_map(|word| {
+        let (port, protocol) = word.split_once('/')?;
+        Some((protocol.parse().ok()?, port.parse().ok()?))
+    });
+    if !published.is_empty() {
+        for (protocol, port) in skep_network::restricted_ports(ports.collect()) {
+            skep::warning(&format!("restricted={port}/{protocol}"));
+        }
+    }
     skep::warning("tester=");
     skep_network::unlisted_web_ports().iter().for_each(|port| skep::warning(&format!("unlisted={port}")));
     ExitCode::SUCCESS

@@ -18,6 +18,8 @@ pub(crate) const INSTALL: &str = script!("install.sh");
 pub(crate) const NETWORK: &str = script!("network.sh");
 pub(crate) const PATHS: &str =
     script!(text r#"find_daemon; find_tester; timeout 120 "$tester" try-paths $words 2>&1"#);
+pub(crate) const RESTRICTED_PORTS: &str =
+    script!(text r#"find_daemon; find_tester; timeout 120 "$tester" try-firewall $ports 2>&1 || true"#);
 pub(crate) const GRANT: &str = script!("grant.sh");
 pub(crate) const FIREWALL: &str = script!("firewall.sh");
 pub(crate) const SWARM: &str = script!("swarm.sh");

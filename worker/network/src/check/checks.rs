@@ -58,6 +58,13 @@ pub fn unlisted_web_ports() -> Vec<u16> {
         .collect()
 }
 
+/// Those of these published ports that a rule closes to some clients, or to all. Blocks.
+pub fn restricted_ports(mut ports: Vec<(Protocol, u16)>) -> Vec<(Protocol, u16)> {
+    let survey = DetectedFirewalls::take();
+    ports.retain(|port| firewall_ports::is_restricted(&survey, *port));
+    ports
+}
+
 /// Finds published ports that are closed, or open although the host's firewall does not list them.
 pub async fn check_published_ports(mut ports: Vec<(Protocol, u16)>, mode: FirewallMode) -> Vec<Finding> {
     if ports.is_empty() {

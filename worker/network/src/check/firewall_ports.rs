@@ -81,6 +81,13 @@ pub(super) fn is_closed_by_default(survey: &DetectedFirewalls, port: Port) -> bo
         && listings(survey, &[port]).any(|listed| listed.pick(is_unlisted).is_some())
 }
 
+/// Whether a rule of the operator keeps clients from this published port. firewalld's zones do not apply to those.
+pub(super) fn is_restricted(survey: &DetectedFirewalls, port: Port) -> bool {
+    let keeps_clients_out = |listing: &Listing| matches!(listing, Listing::Restricted | Listing::Denied(_));
+    listings(survey, &[port])
+        .any(|listed| listed.filter.is_some() && listed.pick(keeps_clients_out).is_some())
+}
+
 /// Finds ports of other nodes that a firewall keeps this host from sending to.
 fn outgoing(survey: &DetectedFirewalls, ports: &[Port]) -> Vec<Finding> {
     let filters = survey.filters.iter().filter(|(backend, _)| backend.family == Family::V4);

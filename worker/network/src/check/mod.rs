@@ -11,7 +11,7 @@ mod sessions;
 
 pub use checks::{
     check_basics, check_client_port, check_host, check_node_ports, check_published_ports, check_web_ports,
-    unlisted_web_ports,
+    restricted_ports, unlisted_web_ports,
 };
 pub(crate) use checks::{check_member, check_routinely, check_unheard};
 pub(crate) use firewall::judge_firewall_failure;

@@ -26,6 +26,7 @@ mod paths;
 mod plan;
 #[cfg(test)]
 mod plan_test;
+mod restricted_ports;
 mod roles;
 mod selection;
 mod steps;

@@ -120,7 +120,7 @@ pub(super) fn new_address(host: &Facts, network: Option<&str>, entry: Entry) -> 
     })
 }
 
-/// The address of a host that is one of so many nodes. It never changes, so another `network` is refused.
+/// The address of a host that is one of so many nodes. This command never changes it, so another `network` is refused.
 pub(super) fn kept_address(
     host: &Facts,
     node: &Node,
@@ -128,6 +128,10 @@ pub(super) fn kept_address(
     nodes: usize,
 ) -> Result<Ipv4Addr, String> {
     let address = addresses(node).next().unwrap_or(Ipv4Addr::LOCALHOST);
+    // The managers learn of an address that the provider has changed only when their firewalls let it in.
+    if node.status.state != "ready" && host.addresses().all(|(_, present)| present != address) {
+        return new_address(host, network, Entry::Joins).or(Ok(address));
+    }
     if network.is_none_or(|network| addresses_in(host, network).any(|own| own == address)) {
         return Ok(address);
     }

@@ -99,6 +99,17 @@ fn a_second_run_does_what_is_left() {
 }
 
 #[test]
+fn a_node_that_has_lost_its_address_is_let_in_with_the_new_one() {
+    for (state, wanted) in [("down", "10.0.0.2"), ("ready", "10.0.0.99")] {
+        let ((_, manager), (host, mut node)) = (member(1, "manager"), member(2, "worker"));
+        node.status.addr = "10.0.0.99".into();
+        node.status.state = state.into();
+        let plan = plan_with(&[host], vec![manager, node], |_| {}).unwrap();
+        assert_eq!(plan.hosts[0].address.to_string(), wanted);
+    }
+}
+
+#[test]
 fn one_public_address_turns_encryption_on() {
     assert!(!plan(&[host(1, ""), host(2, "reached=100.100.0.2")]).unwrap().network.encrypts);
     let hosts = [host(1, ""), host(2, "reached=203.0.113.2")];

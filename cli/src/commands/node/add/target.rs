@@ -3,6 +3,7 @@
 use futures::future::select_ok;
 use skep_client::contexts::{CONTEXT_VARIABLE, Context, Contexts, HOST_VARIABLE};
 use skep_client::{Client, Failure, Shell};
+use skep_model::limits::CLUSTER_PORT_DEFAULT;
 use skep_rest::{Info, Node, Swarm, SwarmInfo};
 
 use super::plan::Existing;
@@ -212,7 +213,9 @@ pub(super) async fn existing(manager: &Client) -> Result<Existing, Failure> {
     let advice = |failure| {
         let place = manager.host();
         refuse(&[format!(
-            "The swarm at {place} cannot take new nodes: {failure}\n\"skep doctor\" on its managers may tell why. For a new swarm, add --name CONTEXT."
+            "The swarm at {place} cannot take new nodes: {failure}\n\"skep doctor\" on its managers may tell why. If a new firewall \
+             has come between them, allow TCP port {CLUSTER_PORT_DEFAULT} from each other there, and run this again for the other ports. \
+             For a new swarm, add --name CONTEXT."
         )])
     };
     let swarm: Swarm = manager.get("/swarm").await.map_err(advice)?;

@@ -5,7 +5,7 @@ use skep_client::Failure;
 
 use super::plan::{HostPlan, Plan};
 use super::target::Target;
-use super::{firewall, paths};
+use super::{firewall, paths, restricted_ports};
 use crate::commands::hosts::{Host, Lines, refuse, scripts, together};
 
 /// A host may have been late for the first trial.
@@ -15,7 +15,10 @@ const PATH_TRIALS: usize = 2;
 pub(super) async fn try_hosts(plan: &mut Plan, hosts: &mut [Host], target: &Target) -> Result<(), Failure> {
     let new = plan.hosts.iter_mut().zip(&mut *hosts).filter(|(own, _)| own.is_new());
     let outcome = match together(new.map(|(own, host)| try_host(own, host))).await {
-        Ok(()) => try_paths(plan, hosts, target).await,
+        Ok(()) => match restricted_ports::check(plan, hosts, target).await {
+            Ok(()) => try_paths(plan, hosts, target).await,
+            refused => refused,
+        },
         Err(failure) => Err(refuse(&[failure.to_string()])),
     };
     let staged = plan.hosts.iter().zip(&*hosts).filter(|(own, _)| own.upload.is_some());
@@ -26,7 +29,7 @@ pub(super) async fn try_hosts(plan: &mut Plan, hosts: &mut [Host], target: &Targ
 }
 
 /// The variable that tells a script which program is to try the host.
-fn staged(own: &HostPlan) -> (&'static str, &'static str) {
+pub(super) fn staged(own: &HostPlan) -> (&'static str, &'static str) {
     ("staged", if own.upload.is_some() { "yes" } else { "" })
 }
 
