@@ -182,6 +182,18 @@ fn a_failed_release_adds_its_restrictions_and_opens_nothing() {
 }
 
 #[test]
+fn a_redirect_does_not_begin_before_its_target() {
+    let mut world = proven(routed(1, &["/old"]));
+    let mut moved = routed(2, &["/old", "/new"]);
+    moved.routes[0].redirect = "https://shop.test/new".into();
+    world.deploy(moved.clone());
+    world.work();
+    assert_eq!(world.service().served_routes(), routed(1, &["/old"]).routes);
+    world.finish();
+    assert_eq!(world.service().served_routes(), moved.routes);
+}
+
+#[test]
 fn a_rollback_that_would_only_open_a_path_is_refused() {
     let mut world = proven(routed(1, &["/"]));
     world.deploy(routed(1, &["/", "/admin!"]));

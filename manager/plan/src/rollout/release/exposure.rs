@@ -44,7 +44,9 @@ pub(super) fn routes_in_force(
     let mut routes = Vec::new();
     for old in &before.routes {
         let route = match wanted.iter().find(|new| new.has_same_name(old)) {
-            Some(new) if is_serving => new.clone().restricted_by(old),
+            Some(new) if is_serving && !must_defer_redirect(old, new, wanted) => {
+                new.clone().restricted_by(old)
+            }
             _ => old.clone(),
         };
         routes.push(match old.covering(all_new()) {
@@ -65,6 +67,14 @@ pub(super) fn routes_in_force(
         }
     }
     routes
+}
+
+/// Before the success, the URL to which a new redirect leads may not be served. So the old route stays, as long as the new tasks
+/// can take its requests: they report a port only if one of their `wanted` routes leads there.
+fn must_defer_redirect(old: &Route, new: &Route, wanted: &[Route]) -> bool {
+    let is_new_redirect = !new.redirect.is_empty() && new.redirect != old.redirect;
+    let can_stay = !old.forwards() || wanted.iter().any(|route| route.forwards() && route.port == old.port);
+    is_new_redirect && can_stay
 }
 
 /// The other services of its stack that have a route on one of these routes' hosts.
