@@ -1,8 +1,10 @@
-//! Verifies the targets that have a schedule for it.
+//! Verifies the targets that have a schedule for it, and those in which a restore has found damage.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{BackupTarget, Timestamp};
+use skep_model::{BackupTarget, GroupVolume, OperationKind, Timestamp};
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View};
 
@@ -16,10 +18,17 @@ const PAUSE: Duration = Duration::from_secs(300);
 
 /// Runs until it is dropped. Only the leader runs it.
 pub(crate) async fn keep_verifying(env: &Env, writer: &StoreWriter, vault: &dyn Vault) {
+    let mut examined = BTreeSet::new();
     loop {
         let view = writer.view();
-        let (next, seen) =
-            (view.backup_targets().find(|own| is_due(own, env.now())).cloned(), view.version());
+        let has_new_damage =
+            |target: &&Arc<BackupTarget>| failed_restores(&view, target).any(|id| !examined.contains(&id));
+        let next =
+            view.backup_targets().find(|target| is_due(target, env.now()) || has_new_damage(target)).cloned();
+        if let Some(target) = &next {
+            examined.extend(failed_restores(&view, target));
+        }
+        let seen = view.version();
         drop(view);
         let Some(target) = next else {
             let _ = env.timeout(PAUSE, changed(writer, seen)).await;
@@ -36,6 +45,18 @@ pub(crate) async fn keep_verifying(env: &Env, writer: &StoreWriter, vault: &dyn 
 fn is_due(target: &BackupTarget, now: Timestamp) -> bool {
     let days = if target.verified.failures > 0 { 1 } else { target.verify_days };
     target.verify_days > 0 && !target.paused && now.since(target.verified.tried_at) >= DAY * days
+}
+
+/// The ids of the restores that have failed on damage in this target. A node that restores may only read, so it cannot mark the damage.
+/// Without marks, the next backup would build on it.
+fn failed_restores(view: &View, target: &BackupTarget) -> impl Iterator<Item = u64> {
+    view.volume_groups().filter_map(|group| {
+        let last = group.operation.as_ref()?;
+        let has_failed = last.kind == OperationKind::Restore && !last.error.is_empty();
+        let is_damaged =
+            |volume: &GroupVolume| volume.backup.target == target.name && volume.backup.intact_at.is_some();
+        (has_failed && !target.paused && group.volumes.iter().any(is_damaged)).then_some(last.id)
+    })
 }
 
 async fn verify(

@@ -193,17 +193,14 @@ impl DataWorker {
         snapshot: String,
         into: PathBuf,
         show: ShowProgress<'_>,
-    ) -> Result<Option<Damage>, String> {
-        let (access, wanted) = (RepositoryAccess::new(&self.links, order, place), place.clone());
+    ) -> Result<Option<Error>, String> {
+        let (access, path) = (RepositoryAccess::new(&self.links, order, place), place.path.clone());
         let read = self.blocking(show, move |progress| {
             let (storage, key) = access.open()?;
             let repository = Repository::open(storage, &key)?;
-            match repository.restore_path(&snapshot, &wanted.path, &into, progress) {
+            match repository.restore_path(&snapshot, &path, &into, progress) {
                 Ok(()) => Ok(None),
-                Err(error) if error.is_damage() => match newest_intact(&repository, &wanted, progress) {
-                    Some(intact_at) => Ok(Some(Damage { error: error.to_string(), intact_at })),
-                    None => Err(error),
-                },
+                Err(error) if error.is_damage() => Ok(Some(error)),
                 Err(error) => Err(error),
             }
         });
@@ -221,21 +218,6 @@ impl DataWorker {
         let done = watched(env, counts, env.spawn_waiting("backup", move || work(&own))).await;
         done.map_err(|lost| lost.to_string())?.map_err(|error| error.to_string())
     }
-}
-
-/// What a restore has run into.
-pub(crate) struct Damage {
-    pub(crate) error: String,
-    /// The time of the newest backup that it could read in place of that one; never if there is none.
-    pub(crate) intact_at: Timestamp,
-}
-
-/// Verifies the repository, which also keeps the next backup from building on the damage. None if that does not confirm it.
-fn newest_intact(repository: &Repository, place: &BackupPlace, progress: &Progress) -> Option<Timestamp> {
-    let Err(Error::FailedVerification { intact, .. }) = repository.verify(progress) else { return None };
-    let mut usable = ranked(place, repository.snapshots().ok()?);
-    usable.retain(|snapshot| intact.contains(&snapshot.id) && !snapshot.is_dump());
-    Some(usable.last().map_or(Timestamp::NEVER, |snapshot| origin(snapshot).1))
 }
 
 fn directory(source: PathBuf) -> impl Fn(&Repository, &SnapshotMetadata, &Progress) -> Result<Upload, Error> {

@@ -244,9 +244,8 @@ impl DataWorker {
                 )),
             };
             if let Some(damage) = damage {
-                report.data_at = damage.intact_at;
-                report.failures.insert(place.repository.clone(), damage.error.clone());
-                return Err(format!("volume {}: {}", place.volume, damage.error));
+                report.failures.insert(place.repository.clone(), damage.to_string());
+                return Err(format!("volume {}: {damage}", place.volume));
             }
             let time = Timestamp::from_nanos(snapshot.time.as_nanosecond().try_into().unwrap_or_default());
             self.downloads().insert(key(place), (staging, time));

@@ -103,7 +103,7 @@ pub struct OrderReport {
     /// Why all of it failed.
     pub error: String,
     /// Why parts of it failed: for a copy by the id of the node, for a backup by the name of the volume. A restore names the
-    /// repository that is damaged, and `data_at` is then the time of its newest intact backup.
+    /// repository that is damaged.
     pub failures: Labels,
     /// The time of the backup that was read.
     pub data_at: Timestamp,

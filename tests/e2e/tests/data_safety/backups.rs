@@ -124,7 +124,12 @@ mod tests {
             }
             assert!(journal.skep(finder).failed().contains("damaged"));
             assert!(!is_saved(), "after {finder}");
-            assert!(journal.skep("doctor").out.contains("none can be restored"));
+            until("the target is verified", || {
+                let said = journal.skep("doctor").out;
+                (said.contains("none is known to be intact")
+                    && said.contains("these backups cannot be restored"))
+                .then_some(())
+            });
         }
         journal.skep("backup now shop_data").ok();
         journal.skep("volume restore --as other shop_data").ok();

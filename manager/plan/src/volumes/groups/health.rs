@@ -151,7 +151,7 @@ fn way_past_damage(name: &str, host: &str, intact_at: Timestamp) -> String {
             intact_at.to_rfc3339()
         )
     };
-    format!("repair the target and run \"skep backup verify {name}\", or {otherwise}")
+    format!("check the target with \"skep backup verify {name}\", or {otherwise}")
 }
 
 impl GroupPlan<'_> {
@@ -215,7 +215,7 @@ impl GroupPlan<'_> {
         let state = &volume.backup;
         let policy = self.members.backup(&volume.name)?;
         let last = match state.restorable_at() {
-            Timestamp::NEVER if state.intact_at.is_some() => "none can be restored".to_owned(),
+            Timestamp::NEVER if state.intact_at.is_some() => "none is known to be intact".to_owned(),
             Timestamp::NEVER => "it has never been backed up".to_owned(),
             _ if !is_saved(self.view, volume) => {
                 format!("the last one is in the removed target {}", state.target)

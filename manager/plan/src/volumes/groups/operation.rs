@@ -154,7 +154,7 @@ impl GroupPlan<'_> {
         self.end_operation(error);
     }
 
-    /// A backup that a restore has found damaged no longer counts as the last good one.
+    /// A backup that a restore has found damaged no longer counts. The leader then verifies the target, and finds those that do.
     fn note_damaged_backups(&mut self, order: &VolumeOrder) {
         for place in &order.backups {
             let Some(error) = order.report.failures.get(&place.repository) else { continue };
@@ -164,7 +164,7 @@ impl GroupPlan<'_> {
                     && volume.backup.succeeded_at == place.until;
                 if is_last && self.view.has_format(Cluster::FORMAT_RELEASE_STATES) {
                     volume.backup.ended(&place.target, Timestamp::NEVER, error, self.now);
-                    volume.backup.intact_at = Some(order.report.data_at);
+                    volume.backup.intact_at = Some(Timestamp::NEVER);
                 }
             }
         }
