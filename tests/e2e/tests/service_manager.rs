@@ -72,9 +72,24 @@ mod tests {
         manager.hear("READY=1");
         assert!(host.skep(&["info"]).ok().contains("site=b"));
         assert!(host.daemon_log().contains("10.0.0.0/99"));
+        for mistake in [r#"{"debug": true,}"#, r#"{"insecure-registries": ["10.0.0.0/99"]}"#] {
+            set(mistake);
+            assert!(host.skep(&["system", "restart"]).failed().contains("the daemon would not start again"));
+        }
 
         signal(daemon.id(), "TERM");
         manager.hear("STOPPING=1");
         assert!(until("the daemon has ended", || daemon.try_wait().unwrap()).success());
+    }
+
+    #[test]
+    fn another_data_directory_is_refused_while_containers_use_the_former_one() {
+        let mut host = Host::started();
+        let id = host.skep(&["run", "-d", "skep/whoami"]).ok();
+        host.stop_daemon();
+        let said = host.skep(&["daemon", "--data-root", host.path("moved").to_str().unwrap()]).failed();
+        assert!(said.contains("the data directory has changed"), "{said}");
+        host.start();
+        assert_eq!(host.skep(&["ps", "-q", "--no-trunc"]).ok(), id);
     }
 }
