@@ -1,8 +1,9 @@
 //! Tests that a project stays on one node, and which one that is.
 
 use skep_model::{
-    Availability, HOME_LABEL, KEEP_DATA_LABEL, Mount, MountKind, NodeId, NodeState, PortConfig, PortMode,
-    Protocol, STACK_LABEL, ServiceMode, ServiceSpec, StackSpec, TaskState,
+    Availability, HOME_LABEL, KEEP_DATA_LABEL, Mount, MountKind, NodeId, NodeState, PROJECT_NODE_LABEL,
+    PROJECT_PATHS_LABEL, PortConfig, PortMode, ProjectFile, Protocol, STACK_LABEL, ServiceMode, ServiceSpec,
+    StackSpec, TaskState,
 };
 
 use super::fixture::{World, spec};
@@ -64,6 +65,34 @@ fn a_single_task_stays_home_through_releases_and_crashes() {
         world.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
         world.finish();
         assert_eq!(world.homes(), [2]);
+    }
+}
+
+#[test]
+fn only_a_path_that_is_not_sent_keeps_a_task_from_its_home() {
+    for (is_sent, wanted) in [(true, 2), (false, 1)] {
+        let checkout = NodeId::new(1);
+        let mut web = mounting(service("shop", "web"), "/srv/shop/conf");
+        web.labels.extend([
+            (PROJECT_PATHS_LABEL.into(), "/d".into()),
+            (PROJECT_NODE_LABEL.into(), checkout.to_string()),
+        ]);
+        web.task.container.mounts[0].read_only = true;
+        if is_sent {
+            let file = ProjectFile {
+                target: "/d".into(),
+                source: "/srv/shop/conf".into(),
+                node: Some(checkout),
+                ..ProjectFile::default()
+            };
+            web.task.container.project_files.push(file);
+        }
+        let mut world = World::new(3);
+        for id in 1..=3 {
+            world.change_node(id, |node| node.description.data = Some(Default::default()));
+        }
+        release(&mut world, &at_home(web, 2), 1);
+        assert_eq!(world.homes(), [wanted]);
     }
 }
 

@@ -31,6 +31,16 @@ impl ServiceSpec {
         has_devices || self.bind_sources().any(|source| !DOCKER_SOCKETS.contains(&source))
     }
 
+    /// Whether all that it uses of its host are read-only files of its project, of which any node can get a copy.
+    pub fn uses_only_sent_files(&self) -> bool {
+        let container = &self.task.container;
+        let has_devices = !container.devices.is_empty() || !container.host_settings.vendor_devices.is_empty();
+        let mut binds = container.mounts.iter().filter(|mount| mount.bind_source().is_some());
+        self.uses_its_host()
+            && !has_devices
+            && binds.all(|mount| mount.read_only && container.has_copy_of(mount))
+    }
+
     pub fn mounts_docker_socket(&self) -> bool {
         self.bind_sources().any(|source| DOCKER_SOCKETS.contains(&source))
     }

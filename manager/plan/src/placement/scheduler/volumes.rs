@@ -120,11 +120,12 @@ impl Group {
         earlier.sort_by_key(|task| std::cmp::Reverse(task.meta.created_at));
         let (rejected, rest) = earlier
             .split_at(earlier.iter().take_while(|task| task.status.state == TaskState::Rejected).count());
+        let follows_home = spec.stays_home() && spec.uses_only_sent_files();
         let has_files = |last: &&&Arc<Task>| {
             let data = last.node.and_then(|id| view.node(id)?.description.data.as_ref());
             let mut owners =
                 data.into_iter().flat_map(|data| &data.volumes).filter_map(|volume| volume.owner.as_ref());
-            spec.labels.contains_key(PROJECT_PATHS_LABEL)
+            (spec.labels.contains_key(PROJECT_PATHS_LABEL) && !follows_home)
                 || view.task_spec(last).is_some_and(|before| !before.keeps_data())
                 || owners.any(|owner| owner.service == spec.name && owner.slot == slot.number)
         };
@@ -139,7 +140,12 @@ impl Group {
         let is_first_task = slot.number == 1 && rest.is_empty();
         let project = if is_first_task || was_rejected { spec.project_node() } else { None };
         let home = if spec.stays_home() || was_rejected { spec.home() } else { None };
-        for node in [writing, with_files, of_host, project, home].into_iter().flatten() {
+        let candidates = if follows_home {
+            [writing, with_files, home, of_host, project]
+        } else {
+            [writing, with_files, of_host, project, home]
+        };
+        for node in candidates.into_iter().flatten() {
             let Some(position) = nodes.position(node) else { continue };
             if rejected.iter().any(|task| task.node == Some(node)) || !self.may_fit(nodes, position) {
                 continue;
