@@ -82,7 +82,12 @@ impl ControlApi {
             let is_newer = state.failures == 0 && state.tried_at >= began;
             let is_in_doubt = !found.error.is_empty() || state.intact_at.is_some();
             if is_storable && is_in_doubt && !is_newer {
+                let known = state.intact_at;
                 state.note_intact(&found.intact);
+                // A verification that has broken off may not have come to the damage.
+                if !found.error.is_empty() {
+                    state.intact_at = state.intact_at.or(known);
+                }
             }
             if !found.error.is_empty() {
                 state.ended(target, Timestamp::NEVER, &found.error, self.env.now());

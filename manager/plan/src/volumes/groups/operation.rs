@@ -162,7 +162,8 @@ impl GroupPlan<'_> {
                 let is_last = volume.repository() == place.repository
                     && volume.backup.target == place.target
                     && volume.backup.succeeded_at == place.until;
-                if is_last && self.view.has_format(Cluster::FORMAT_RELEASE_STATES) {
+                let is_news = is_last && volume.backup.intact_at.is_none();
+                if is_news && self.view.has_format(Cluster::FORMAT_RELEASE_STATES) {
                     volume.backup.ended(&place.target, Timestamp::NEVER, error, self.now);
                     volume.backup.intact_at = Some(Timestamp::NEVER);
                 }
