@@ -17,6 +17,8 @@ use crate::commands::node::change;
 const READY: Duration = Duration::from_secs(120);
 /// How long the other nodes get to connect again, after a repair has let them reach the managers.
 const RECONNECTED: Duration = Duration::from_secs(15);
+/// How long they must stay connected. The return of a manager that was cut off can cause an election.
+const SETTLED: Duration = Duration::from_secs(2);
 const PROMOTABLE: &str = skep_model::Node::PROMOTABLE_LABEL;
 
 pub(super) async fn carry_out(plan: &Plan, hosts: &[Host], target: &mut Target) -> Result<(), Failure> {
@@ -70,17 +72,27 @@ pub(super) async fn carry_out(plan: &Plan, hosts: &[Host], target: &mut Target) 
             node.spec.role, node.description.engine.engine_version
         ))?;
     }
-    until_reconnected(&manager, hosts).await;
+    until_reconnected(&manager, plan, hosts).await;
     Ok(())
 }
 
 /// Waits a little for the hosts whose daemons run. Those that stay away are left to the closing checks, which say why.
-async fn until_reconnected(manager: &Client, hosts: &[Host]) {
-    let connected = within(RECONNECTED, Duration::ZERO, async || {
-        let nodes: Vec<Node> = manager.get("/nodes").await.map_err(|failure| failure.to_string())?;
-        let mut running =
-            nodes.iter().filter(|node| hosts.iter().any(|host| host.facts.node_id() == node.id));
-        running.find_map(trouble).map_or(Ok(()), Err)
+async fn until_reconnected(manager: &Client, plan: &Plan, hosts: &[Host]) {
+    let repaired =
+        plan.hosts.iter().zip(hosts).filter(|(own, _)| own.entry == Entry::IsThere && own.is_manager());
+    // A manager's agent may be back before its Raft is, so each is asked itself.
+    let repaired = Vec::from_iter(repaired.map(|(_, host)| &host.client));
+    let steady = if repaired.is_empty() || hosts.len() == 1 { Duration::ZERO } else { SETTLED };
+    let connected = within(RECONNECTED, steady, async || {
+        for client in repaired.iter().copied().chain([manager]) {
+            let nodes: Vec<Node> = client.get("/nodes").await.map_err(|failure| failure.to_string())?;
+            let mut running =
+                nodes.iter().filter(|node| hosts.iter().any(|host| host.facts.node_id() == node.id));
+            if let Some(reason) = running.find_map(trouble) {
+                return Err(reason);
+            }
+        }
+        Ok(())
     });
     drop(connected.await);
 }
