@@ -4,8 +4,9 @@ find_tester
 [ -z "$manager" ] || ip -4 route get "$manager" 2>/dev/null | sed -n 's/.* src \([^ ]*\).*/source=\1/p'
 
 # The ports of other programs than Skep's proxy. Listening sockets have the state 0A, and their ports are hexadecimal.
+# readlink fails if a connection closes meanwhile, and dash would then end the loop.
 own=$(for process in $(grep -lszx proxy /proc/[0-9]*/cmdline); do
-  case $(readlink "${process%/*}/exe") in *skep*) readlink "${process%/*}"/fd/* ;; esac
+  case $(readlink "${process%/*}/exe") in *skep*) readlink "${process%/*}"/fd/* || true ;; esac
 done 2>/dev/null) || true
 grep -hs ' 0A ' /proc/net/tcp /proc/net/tcp6 | while read -r _ address _ _ _ _ _ _ _ inode _; do
   case $own in *"socket:[$inode]"*) ;; *) echo "listening=${address#*:}" ;; esac
