@@ -77,6 +77,14 @@ fn a_written_path_holds_its_task_through_a_reboot_but_not_for_ever() {
 }
 
 #[test]
+fn a_written_path_holds_its_task_although_the_last_leaders_clock_was_ahead() {
+    let mut world = World::with_written_path(UpdateOrder::StopFirst);
+    let ahead = world.now.plus(Duration::from_secs(5));
+    world.change_node(1, |node| (node.status.state, node.status.since) = (NodeState::Down, ahead));
+    assert_eq!(world.homes(), [0]);
+}
+
+#[test]
 fn a_path_that_was_never_written_holds_nothing() {
     let mut world = World::has_written(with_path(UpdateOrder::StopFirst), None);
     let view = world.view();
