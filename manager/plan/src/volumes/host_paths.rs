@@ -40,9 +40,7 @@ impl<'v> HoldingPath<'v> {
         if self.node.status.state != NodeState::Down {
             return None;
         }
-        // Not `Timestamp::wait_end`, which gives up at once if an earlier leader's clock was ahead. That would leave the data behind.
-        let end = self.node.status.since.plus(limits::HOST_PATH_WAIT);
-        (now < end).then_some(end)
+        self.node.status.since.full_wait_end(limits::HOST_PATH_WAIT, now)
     }
 
     pub(crate) fn holds_at(self, now: Timestamp) -> bool {

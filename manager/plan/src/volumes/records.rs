@@ -269,7 +269,7 @@ fn unreported(view: &View, record: Volume, now: Timestamp, plan: &mut Plan) -> O
         return Some(record);
     }
     let times = statuses().map(|status| status.at).chain([record.since]);
-    let end = times.filter_map(|at| at.wait_end(limits::VOLUME_REPORT_WAIT, now)).max()?;
+    let end = times.filter_map(|at| at.full_wait_end(limits::VOLUME_REPORT_WAIT, now)).max()?;
     // Otherwise the record is in nobody's way, and goes with the next change.
     if view.waiting_groups().next().is_some() {
         plan.wake(end);

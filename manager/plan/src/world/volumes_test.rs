@@ -263,3 +263,19 @@ fn a_state_from_before_a_move_follows_the_data() {
     world.finish();
     assert_eq!(world.homes(), [2]);
 }
+
+#[test]
+fn an_unreported_volume_holds_its_slot_although_the_last_leaders_clock_was_ahead() {
+    let mut world = World::new(3);
+    let true_time = world.now;
+    world.wait(Duration::from_secs(5));
+    (1..=2).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Pause));
+    world.deploy(db("data", 1));
+    world.work();
+    world.deploy(db("data", 0));
+    world.work();
+    world.now = true_time;
+    (1..=2).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Active));
+    world.deploy(db("data", 1));
+    assert_eq!(world.homes(), [3]);
+}

@@ -39,8 +39,17 @@ impl Timestamp {
     /// began in the future: a leader whose clock was ahead wrote that time, and waiting for it could take
     /// hours.
     pub fn wait_end(self, length: Duration, now: Self) -> Option<Self> {
+        if self.since(now) >= limits::CLOCK_SKEW_SHOWN {
+            return None;
+        }
+        self.full_wait_end(length, now)
+    }
+
+    /// The same for a wait that keeps a task with its data. No earlier leader's clock cuts it short: to wait too long delays a
+    /// task, but to give up early starts it without its data.
+    pub fn full_wait_end(self, length: Duration, now: Self) -> Option<Self> {
         let end = self.plus(length);
-        (now < end && self.since(now) < limits::CLOCK_SKEW_SHOWN).then_some(end)
+        (now < end).then_some(end)
     }
 
     /// How far this reading of a node's clock is ahead of `now`, in milliseconds. Small differences give 0, because they include

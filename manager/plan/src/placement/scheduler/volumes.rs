@@ -34,7 +34,7 @@ pub(super) fn from_history(view: &View, task: &Task, now: Timestamp) -> Option<H
     let begun = earlier.filter(|other| other.id != task.id && other.status.state > TaskState::Accepted);
     let last = begun.max_by_key(|other| (other.meta.created_at, other.id))?;
     let node = view.node(last.node?).filter(|node| still_holds_data(view, node))?;
-    let is_recent = last.status.at.wait_end(limits::VOLUME_REPORT_WAIT, now).is_some();
+    let is_recent = last.status.at.full_wait_end(limits::VOLUME_REPORT_WAIT, now).is_some();
     let mut names = view.task_spec(task)?.binding_volumes(task.service, task.slot).into_iter();
     Some((node.id, names.find(|name| is_recent || node.has_volume(name))?))
 }
