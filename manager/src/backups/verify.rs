@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{BackupTarget, GroupVolume, OperationKind, Timestamp};
+use skep_model::{BackupTarget, OperationKind, Timestamp};
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View};
 
@@ -47,18 +47,14 @@ fn is_due(target: &BackupTarget, now: Timestamp) -> bool {
     target.verify_days > 0 && !target.paused && now.since(target.verified.tried_at) >= DAY * days
 }
 
-/// The ids of the restores that have found new damage in this target. A node that restores may only read, so it cannot mark the damage.
+/// The ids of the restores that have found damage in this target. A node that restores may only read, so it cannot mark the damage.
 /// Without marks, the next backup would build on it.
 fn failed_restores(view: &View, target: &BackupTarget) -> impl Iterator<Item = u64> {
     view.volume_groups().filter_map(|group| {
         let last = group.operation.as_ref()?;
         let has_failed = last.kind == OperationKind::Restore && !last.error.is_empty();
-        let was_found_damaged = |volume: &GroupVolume| {
-            volume.backup.target == target.name
-                && volume.backup.intact_at.is_some()
-                && volume.backup.tried_at == last.ended_at
-        };
-        (has_failed && !target.paused && group.volumes.iter().any(was_found_damaged)).then_some(last.id)
+        let has_found_damage = target.verified.failures > 0 && target.verified.tried_at == last.ended_at;
+        (has_failed && has_found_damage && !target.paused).then_some(last.id)
     })
 }
 

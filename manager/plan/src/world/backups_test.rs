@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use skep_model::{
-    BackupTarget, Change, Mount, ObjectKey, OrderReport, Retention, ServiceSpec, SnapshotCost, Timestamp,
-    VolumePolicy, VolumeStep,
+    BackupPlace, BackupTarget, Change, Cluster, Mount, ObjectKey, OrderReport, Retention, ServiceSpec,
+    SnapshotCost, Timestamp, VolumeGroup, VolumePolicy, VolumeStep,
 };
 
 use super::fixture::World;
 use super::groups_test::{copies, hourly};
 use super::volumes_test::db;
-use crate::groups::{Request, protection, unsaved_data};
+use crate::groups::{Request, protection, requested, unsaved_data};
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -204,4 +204,27 @@ fn the_command_of_a_volume_may_run_in_a_global_service_of_its_stack() {
     world.work();
     world.wait(MINUTE);
     assert!(world.group().order.as_ref().unwrap().backups[0].runs_in.contains(&"agent".into()));
+}
+
+#[test]
+fn damage_that_a_restore_into_a_new_volume_finds_counts_against_the_original() {
+    let mut world = World::protected(Some(hourly()));
+    let cluster = Cluster::clone(world.view().cluster().unwrap());
+    world.write(vec![Change::Update(Cluster { format: Cluster::FORMAT_RELEASE_STATES, ..cluster }.into())]);
+    world.request(Request::Backup(String::new())).unwrap();
+    let saved = world.group().order.clone().unwrap().backups.remove(0);
+    world.go_to(None);
+    let (original, at) = (world.group().id, world.group().volumes[0].backup.succeeded_at);
+    let place = BackupPlace { volume: "trial".into(), until: at, ..saved.clone() };
+    let request = Request::Restore { place: place.into(), at, others: Vec::new(), to: None };
+    world.write(requested(&world.view(), world.now, world.group().node, "trial", &request).unwrap().0);
+
+    let mut trial = VolumeGroup::clone(&world.group());
+    let failures = [(saved.repository, "a pack is damaged".to_owned())].into();
+    trial.order.as_mut().unwrap().report = OrderReport { failures, ..OrderReport::ended("damaged") };
+    world.write(vec![Change::Update(trial.into())]);
+    world.settle();
+    let view = world.view();
+    assert_eq!(view.volume_group(original).unwrap().volumes[0].backup.restorable_at(), Timestamp::NEVER);
+    assert!(view.backup_target("s3").unwrap().verified.error.ends_with("a pack is damaged"));
 }

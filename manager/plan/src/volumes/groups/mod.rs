@@ -20,6 +20,7 @@
 //! holders.rs       compares the generations of volumes and copies; old_disk.rs: when a node returns
 //! begin.rs         starts operations; automatic.rs: those that nobody has to ask for
 //! operation.rs     takes them from step to step; completion.rs: the last write; leftovers.rs: what remains on other nodes
+//! damage.rs        what a failed restore says about the backups
 //! holds.rs         keeps tasks off data that is being moved or replaced
 //! duties.rs        what each node is told
 //! health.rs        what users are told; unsaved.rs: data that backups miss
@@ -29,6 +30,7 @@ mod automatic;
 mod begin;
 mod completion;
 mod cost;
+mod damage;
 mod destination;
 mod duties;
 mod group_plan;

@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{
-    Cluster, OperationKind, StopReason, Task, TaskState, Timestamp, VolumeOperation, VolumeOrder, VolumeStep,
-};
+use skep_model::{OperationKind, StopReason, Task, TaskState, VolumeOperation, VolumeOrder, VolumeStep};
 
 use super::group_plan::GroupPlan;
 use super::members::tasks_using;
@@ -150,25 +148,8 @@ impl GroupPlan<'_> {
                 self.group.copies.retain(|copy| copy.node != operation.to);
             }
         }
-        self.note_damaged_backups(order);
+        self.note_damage(order);
         self.end_operation(error);
-    }
-
-    /// A backup that a restore has found damaged no longer counts. The leader then verifies the target, and finds those that do.
-    fn note_damaged_backups(&mut self, order: &VolumeOrder) {
-        for place in &order.backups {
-            let Some(error) = order.report.failures.get(&place.repository) else { continue };
-            for volume in &mut self.group.volumes {
-                let is_last = volume.repository() == place.repository
-                    && volume.backup.target == place.target
-                    && volume.backup.succeeded_at == place.until;
-                let is_news = is_last && volume.backup.intact_at.is_none();
-                if is_news && self.view.has_format(Cluster::FORMAT_RELEASE_STATES) {
-                    volume.backup.ended(&place.target, Timestamp::NEVER, error, self.now);
-                    volume.backup.intact_at = Some(Timestamp::NEVER);
-                }
-            }
-        }
     }
 
     pub(super) fn end_operation(&mut self, error: String) {
