@@ -90,7 +90,7 @@ impl Drain {
     fn move_failed(&self, volume: &str, reason: &str) -> Failure {
         let node = &self.node;
         let reason = format!(
-            "{reason}\n{node} stays drained and the move is tried again. If the task ends meanwhile, it is not restarted. To undo the \
+            "{reason}\n{node} stays drained and the move is tried again. The task runs there meanwhile. To undo the \
              drain: skep node update --availability active {node}"
         );
         Failure::Operation { doing: format!("volume {volume}"), reason }

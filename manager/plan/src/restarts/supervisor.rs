@@ -18,6 +18,7 @@ use crate::tasks::handover::{stays_for_now, update_config_of};
 use crate::tasks::new_task::{dismiss, running_state};
 use crate::tasks::replacement::{Replacement, start_afresh};
 use crate::tasks::slots::{in_same_slot, is_stopped, may_be_running, reason_to_leave};
+use crate::volumes::groups::stays_for_move;
 use crate::volumes::stopping_writer;
 
 /// Creates replacements (with desired state `Ready`) for tasks that ended or lost their node. Lets them start
@@ -86,7 +87,8 @@ impl Reconciler for Restart {
 
 /// Replaces a task that has ended, or starts a replacement that was waiting.
 fn settle(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan: &mut Plan) {
-    let emptied = |id: NodeId| !view.node(id).is_some_and(|node| node.keeps_tasks());
+    let emptied =
+        |id: NodeId| !view.node(id).is_some_and(|node| node.keeps_tasks()) && !stays_for_move(view, task, id);
     if task.status.state.is_ended() {
         restart(view, now, service, task, plan);
     } else if !task.node.is_some_and(emptied) {

@@ -197,6 +197,25 @@ fn a_drain_keeps_the_task_running_until_a_node_has_taken_its_volume() {
 }
 
 #[test]
+fn a_task_that_ends_before_its_volume_has_left_starts_again_on_the_drained_node() {
+    let mut world = World::protected(None);
+    world.change_node(3, |node| node.spec.availability = Availability::Drain);
+    world.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
+    world.wait(MINUTE);
+    world.work();
+    assert_eq!((world.running(), world.homes()), (1, vec![3]), "after a crash");
+    world.go_to(Some(VolumeStep::Send));
+    assert_eq!((world.running(), world.homes()), (0, vec![0]), "nothing writes during the last pass");
+    world.order_ends("the disk is full");
+    world.work();
+    assert_eq!((world.running(), world.homes()), (1, vec![3]), "after a failed move");
+    world.wait(MINUTE);
+    world.go_to(None);
+    world.work();
+    assert!(world.running() == 1 && world.homes() != [3]);
+}
+
+#[test]
 fn a_drain_that_is_taken_back_stops_nothing() {
     let mut world = World::protected(None);
     for availability in [Availability::Drain, Availability::Active] {

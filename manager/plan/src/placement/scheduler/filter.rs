@@ -36,6 +36,15 @@ impl Candidate<'_, '_> {
         ALL.iter().find_map(|filter| filter(self))
     }
 
+    /// Whether nothing but its availability speaks against the node.
+    pub(super) fn would_fit_if_active(&mut self) -> bool {
+        let node = self.info.node;
+        let [_ready, others @ ..] = ALL;
+        node.status.state == NodeState::Ready
+            && !node.description.disk_full
+            && others.iter().all(|filter| filter(self).is_none())
+    }
+
     /// Whether the node is suitable apart from what other tasks use.
     pub(super) fn may_fit(&mut self) -> bool {
         LASTING.iter().all(|filter| filter(self).is_none())

@@ -154,7 +154,10 @@ impl<'v> Round<'v> {
             }
             (Some(node), ..) => group.check(&mut self.nodes, node)?,
             (None, Some(owner), home) => group.follow(&mut self.nodes, owner, home)?,
-            (None, None, Some(home)) => group.send_home(&mut self.nodes, home)?,
+            (None, None, Some(home)) => match group.drained_home(&mut self.nodes, task, home.0) {
+                Some(position) => position,
+                None => group.send_home(&mut self.nodes, home)?,
+            },
             (None, None, None) => self.position(group, task, bound)?,
         };
         let chosen = self.nodes.all.get(position).ok_or_else(Refusals::default)?.node;

@@ -9,11 +9,13 @@ use std::sync::Arc;
 use skep_model::{DataMount, NodeId, PROJECT_PATHS_LABEL, Task, TaskError, TaskState, Timestamp, limits};
 use skep_store::View;
 
+use super::filter::Candidate;
 use super::group::{Group, hostname};
 use super::node_set::{NodeInfo, NodeSet};
 use super::refusal::Refusal;
 use super::refusals::Refusals;
 use crate::placement::project_home::{has_started, last_node};
+use crate::volumes::groups::stays_for_move;
 use crate::volumes::{Slot, still_holds_data};
 
 /// A node, and the name of a volume on it.
@@ -58,6 +60,20 @@ impl Group {
         let host = hostname(nodes, position).into();
         let refusal = refusal.to_string();
         Err(TaskError::VolumeNodeUnsuitable { volume, host, refusal, movable })
+    }
+
+    /// The position of a drained node that still takes this task, because the task's volumes have not left it yet.
+    pub(super) fn drained_home(&self, nodes: &mut NodeSet<'_>, task: &Task, home: NodeId) -> Option<usize> {
+        let view = nodes.view;
+        if !stays_for_move(view, task, home) {
+            return None;
+        }
+        let position = nodes.position(home)?;
+        let active = self.node_loads.get(position)?.active;
+        let info = nodes.all.get_mut(position)?;
+        Candidate { view, info, requirements: &self.requirements, active }
+            .would_fit_if_active()
+            .then_some(position)
     }
 
     /// The node that should get a task of a new slot because it has some of these volumes, if any.

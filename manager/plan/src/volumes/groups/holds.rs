@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use skep_model::{NodeId, Task, TaskError, VolumeGroup};
+use skep_model::{NodeId, Task, TaskError, TaskState, VolumeGroup};
 use skep_store::View;
 
 use super::automatic::is_being_drained;
@@ -52,12 +52,14 @@ impl Holds {
     }
 }
 
-/// Whether the task runs on although its node is drained, until its volumes are ready to move.
+/// Whether the task may run on this node although that is drained, because its volumes have yet to move. That includes the successor
+/// of a task that ends meanwhile: a move may take hours, or keep failing.
 pub(crate) fn stays_for_move(view: &View, task: &Task, node: NodeId) -> bool {
+    let Some(node) = view.node(node).filter(|node| is_being_drained(node)) else { return false };
+    let state = task.status.state;
+    let may_start = state < TaskState::Running && task.slot != 0 && !node.status.shutting_down;
     let is_moving = |name: &String| {
-        view.group_of(node, name).is_some_and(|group| group.draining || group.active().is_some())
+        view.group_of(node.id, name).is_some_and(|group| group.draining || group.active().is_some())
     };
-    task.status.state == skep_model::TaskState::Running
-        && view.node(node).is_some_and(|node| is_being_drained(node))
-        && Slot::names_of(view, task).iter().any(is_moving)
+    (state == TaskState::Running || may_start) && Slot::names_of(view, task).iter().any(is_moving)
 }
