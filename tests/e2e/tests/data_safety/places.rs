@@ -155,4 +155,22 @@ mod tests {
         shop.write();
         assert_eq!(nodes(&shop)[2..], ["host1"; 2]);
     }
+
+    #[test]
+    fn doctor_names_a_directory_that_was_replaced_under_its_task() {
+        let (cluster, project) = (Cluster::new(1, 0), TempDir::new().unwrap());
+        let (host, data) = (cluster.host(0), project.path().join("data"));
+        fs::create_dir(&data).unwrap();
+        on(host, &format!("volume create -o type=none -o o=bind -o device={} rows", data.display())).ok();
+        on(host, "service create --name db --mount src=rows,dst=/data skep/whoami").ok();
+        let is_named =
+            || on(host, "doctor").out.contains("was deleted or replaced while a container uses it");
+        assert!(!is_named());
+        fs::rename(&data, data.with_extension("old")).unwrap();
+        assert!(is_named());
+        fs::create_dir(&data).unwrap();
+        assert!(is_named());
+        fs::rename(data.with_extension("old"), &data).unwrap();
+        assert!(!is_named());
+    }
 }

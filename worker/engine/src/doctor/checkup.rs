@@ -64,6 +64,7 @@ impl Engine {
         );
         findings.extend(network.into_iter().chain(web).chain(disk));
         findings.extend(self.check_volume_disks().await);
+        findings.extend(self.check_volume_directories().await);
         findings.extend(self.downtime.finding(self.env.now()));
         findings.extend(check_confinement(&self.env).await);
         findings.extend(check_start_at_boot());
@@ -82,6 +83,7 @@ impl Engine {
         let (mut found, room) = tokio::join!(self.host_network().check_routinely(), room);
         found.extend(room);
         found.extend(self.check_volume_disks().await);
+        found.extend(self.check_volume_directories().await);
         found.extend(self.downtime.finding(self.env.now()));
         found.extend(self.unreadable_containers().chain(unreadable_images(&self.images.store)));
         found

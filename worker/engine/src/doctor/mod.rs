@@ -3,4 +3,5 @@
 pub(crate) mod boot;
 pub(crate) mod checkup;
 pub(crate) mod confinement;
+mod volume_directories;
 mod volume_disks;

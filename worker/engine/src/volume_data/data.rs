@@ -134,20 +134,20 @@ impl VolumeData {
         if wanted.is_empty() {
             return Ok(());
         }
-        let check = |data: &Self, one: &BoundVolume| {
-            let is_in_use = || {
-                data.users(std::slice::from_ref(&one.name))
-                    .iter()
-                    .any(|it| it.state.get().phase == Phase::Running)
-            };
-            match data.volumes.store.replaced_directory(&one.name).filter(|_| is_in_use()) {
-                Some(directory) => Err(EngineError::State(format!(
-                    "{directory} was replaced while a container uses it: put the old directory back, or restart the service"
-                ))),
-                None => data.volumes.store.check(one),
-            }
+        let check = |data: &Self, one: &BoundVolume| match data.directory_replaced_in_use(&one.name) {
+            Some(directory) => Err(EngineError::State(format!(
+                "{directory} was replaced while a container uses it: put the old directory back, or restart the service"
+            ))),
+            None => data.volumes.store.check(one),
         };
         self.blocking(move |data, _| wanted.iter().try_for_each(|one| check(data, one))).await
+    }
+
+    /// The directory of a volume, if it was deleted or replaced under a running container. That still has the old one. Blocks.
+    pub(crate) fn directory_replaced_in_use(&self, name: &str) -> Option<String> {
+        let directory = self.volumes.store.replaced_directory(name)?;
+        let users = self.users(&[name.to_owned()]);
+        users.iter().any(|container| container.state.get().phase == Phase::Running).then_some(directory)
     }
 
     /// The first of these paths that a container of this host could not bind.

@@ -21,6 +21,11 @@ pub(super) fn is_on_disk(path: &Path, own: &Path) -> bool {
     is_on_disk_with(&mount_table(), path, own)
 }
 
+/// Whether the path leads to nothing, and not through a file server.
+pub(super) fn is_absent(path: &Path) -> bool {
+    resolved(&mount_table(), path).is_some_and(|real| !real.exists())
+}
+
 /// Whether something is mounted at this path, which has no links, or below it.
 pub(super) fn has_mounts(path: &Path) -> bool {
     let path = escaped(&path.to_string_lossy());

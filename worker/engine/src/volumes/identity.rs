@@ -6,7 +6,7 @@ use parking_lot::MutexGuard;
 use skep_model::{BoundVolume, DataId, Lineage, NodeData, NodeVolume, SlotPath};
 
 use super::data_ids::{DataNotes, NOTES_KEY, REMOVED_FOR_NS, REMOVED_MAX, VolumeReport, read_id, write_id};
-use super::disks::{inode_of, is_on_disk, is_unmounted, other_disk};
+use super::disks::{inode_of, is_absent, is_on_disk, is_unmounted, other_disk};
 use super::store::{VolumeStore, encoded};
 use super::{Owner, Volume, data_of};
 use crate::error::EngineError;
@@ -69,11 +69,14 @@ impl VolumeStore {
         }
     }
 
-    /// The directory to which a volume is bound, if another one has been put in its place.
+    /// The directory to which a volume is bound, if it is gone or another one has been put in its place.
     pub(crate) fn replaced_directory(&self, name: &str) -> Option<String> {
-        let volume = self.get(name).filter(|volume| volume.inode.is_some() && !self.is_elsewhere(volume))?;
+        let volume = self.get(name).filter(|volume| volume.inode.is_some())?;
         let directory = volume.directory()?;
-        (inode_of(Path::new(directory)) != volume.inode).then(|| directory.to_owned())
+        let path = Path::new(directory);
+        let is_other =
+            if self.is_elsewhere(&volume) { is_absent(path) } else { inode_of(path) != volume.inode };
+        is_other.then(|| directory.to_owned())
     }
 
     /// None for a file system that Skep mounts itself.
