@@ -70,7 +70,14 @@ impl Directories {
             remove(&self.data_root.join(part))?;
         }
         let sign_of_life = self.data_root.join(skep_engine::SIGN_OF_LIFE);
-        let files = [self.keys(), self.firewall(), self.audit_position(), self.membership(), sign_of_life];
+        let files = [
+            self.keys(),
+            self.firewall(),
+            self.audit_position(),
+            self.membership(),
+            self.location(),
+            sign_of_life,
+        ];
         for file in files.into_iter().flat_map(|file| [skep_files::temporary_path(&file), file]) {
             ignore_missing(fs::remove_file(&file)).map_err(DaemonError::file("remove", &file))?;
         }
@@ -99,6 +106,11 @@ impl Directories {
     /// The copy of the node's record as a member, which outlasts the loss of the database.
     pub(crate) fn membership(&self) -> PathBuf {
         self.data_root.join("membership.json")
+    }
+
+    /// The file with the paths that both directories had at the daemon's last start.
+    pub(crate) fn location(&self) -> PathBuf {
+        self.data_root.join("location")
     }
 
     /// The logs of tasks, by service.

@@ -80,7 +80,7 @@ async fn serve(
     let mut signals = Signals::listen()?;
     let _pidfile = PidFile::take(&options.pidfile)?;
     let directories = Directories::open(&options.data_root, &options.exec_root)?;
-    super::moved_data::refuse_moved_data(&directories.exec_root, &directories.instance())?;
+    super::moved_data::refuse_moved_data(&directories)?;
     let (api_listeners, of_containers) = tokio::sync::mpsc::channel(LISTENERS_QUEUED);
     let (clients, mut of_managers) = tokio::sync::mpsc::channel(CLIENTS_QUEUED);
     let node = Node::open(options, directories, api_listeners, clients)?;
