@@ -38,6 +38,4 @@ pub use skep_logstore::LogLimits;
 pub use skep_registry::Settings as RegistrySettings;
 pub use skep_transfer::TransferSettings;
 
-/// The exit code with which `skep daemon --validate` refuses a configuration: `EX_CONFIG` of sysexits.h. Older versions fail with another
-/// one, because they lack the flag.
-pub const INVALID_CONFIGURATION: u8 = 78;
+pub use skep_engine::INVALID_CONFIGURATION;

@@ -76,7 +76,8 @@ async fn as_member(
 
 async fn alone(node: &Node, took: impl Fn() -> Duration) -> Diagnosis {
     let (engine, firewall) = (node.engine.running(), node.setup.engine.firewall);
-    let found = check_host(&node.env, &node.directories.data_root, firewall, engine.as_deref()).await;
+    let mut found = check_host(&node.env, &node.directories.data_root, firewall, engine.as_deref()).await;
+    found.extend(skep_engine::check_configuration(&node.env, &node.setup.engine.binary).await);
     let found = found.into_iter().chain(unreadable_images(&node.images)).chain(judge_state(node));
     let mut findings: Vec<_> = found.map(|finding| finding.at(&node.facts.hostname)).collect();
     findings.sort();

@@ -38,7 +38,7 @@ impl Successor {
                 program.display()
             )));
         }
-        if let Some(error) = configuration_error(env, program).await {
+        if let Some(error) = skep_engine::configuration_error(env, program, VERSION_SAID).await {
             return Err(refused(format!("the daemon would not start again: {error}")));
         }
         self.wanted.set(true);
@@ -63,15 +63,6 @@ async fn installed_version(env: &Env, program: &Path) -> Result<String, String> 
     let text = String::from_utf8_lossy(&answer.stdout);
     let version = text.strip_prefix("skep ").map(|version| version.trim().to_owned());
     version.ok_or_else(|| "it is not Skep".to_owned())
-}
-
-/// The installed program judges, because it may know more settings than this one.
-async fn configuration_error(env: &Env, program: &Path) -> Option<String> {
-    let mut command = tokio::process::Command::new(program);
-    command.args(std::env::args_os().skip(1)).arg("--validate").kill_on_drop(true);
-    let answer = env.timeout(VERSION_SAID, command.output()).await.ok()?.ok()?;
-    let is_refused = answer.status.code() == Some(crate::INVALID_CONFIGURATION.into());
-    is_refused.then(|| String::from_utf8_lossy(&answer.stderr).trim().to_owned())
 }
 
 /// A version as numbers that can be compared.

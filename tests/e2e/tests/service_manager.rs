@@ -75,6 +75,7 @@ mod tests {
         for mistake in [r#"{"debug": true,}"#, r#"{"insecure-registries": ["10.0.0.0/99"]}"#] {
             set(mistake);
             assert!(host.skep(&["system", "restart"]).failed().contains("the daemon would not start again"));
+            assert!(host.skep(&["doctor"]).out.contains("its configuration is invalid"));
         }
 
         signal(daemon.id(), "TERM");

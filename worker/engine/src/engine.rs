@@ -40,6 +40,8 @@ pub struct Engine {
     pub(crate) env: Env,
     pub(crate) data_root: PathBuf,
     pub(crate) exec_root: PathBuf,
+    /// Where the daemon's program is installed.
+    pub(crate) binary: PathBuf,
     pub(crate) labels: Latest<Labels>,
     pub(crate) generic: Vec<GenericResource>,
     pub(crate) api_calls: ApiCalls,
@@ -69,7 +71,7 @@ impl Engine {
             VolumeData::open(volumes.clone(), containers.table.clone(), containers.exec.clone()).await?;
         volumes.start_watching().await;
         let downtime = DowntimeLog::open(&options.data_root, events, env.now());
-        let EngineOptions { env, data_root, exec_root, labels, generic, api_calls, .. } = options;
+        let EngineOptions { env, data_root, exec_root, binary, labels, generic, api_calls, .. } = options;
         let engine = Arc::new(Self {
             host_id: crate::host::id::read_host_id(&data_root.join("volumes")),
             containers,
@@ -80,6 +82,7 @@ impl Engine {
             env,
             data_root,
             exec_root,
+            binary,
             labels,
             generic,
             api_calls,

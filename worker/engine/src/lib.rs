@@ -66,6 +66,7 @@ pub use containers::standalone::{AssignedAddresses, Attachments, LimitsUpdate};
 pub use containers::store::records::ContainerStore;
 pub use doctor::boot::check_start_at_boot;
 pub use doctor::checkup::{check_host, unreadable_images};
+pub use doctor::configuration::{INVALID_CONFIGURATION, check_configuration, configuration_error};
 pub use doctor::confinement::check_confinement;
 pub use engine::Engine;
 pub use error::{AttachError, EngineError};

@@ -17,6 +17,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::doctor::boot::check_start_at_boot;
+use crate::doctor::configuration::check_configuration;
 use crate::doctor::confinement::check_confinement;
 use crate::engine::Engine;
 use crate::host::disk_space::DiskSpace;
@@ -55,14 +56,15 @@ impl Engine {
         let mut findings = self.check_network(checkup.repair).await;
         let web =
             async { if checkup.has_routes { skep_network::check_web_ports().await } else { Vec::new() } };
-        let (web, paths, network, disk, managers) = tokio::join!(
+        let (web, paths, network, disk, managers, configuration) = tokio::join!(
             web,
             self.host_network().measure_paths(),
             self.host_network().check(),
             check_disk(&self.env, &self.data_root, Some(self)),
             reach(&checkup.managers),
+            check_configuration(&self.env, &self.binary),
         );
-        findings.extend(network.into_iter().chain(web).chain(disk));
+        findings.extend(network.into_iter().chain(web).chain(disk).chain(configuration));
         findings.extend(self.check_volume_disks().await);
         findings.extend(self.check_volume_directories().await);
         findings.extend(self.downtime.finding(self.env.now()));

@@ -2,6 +2,7 @@
 
 pub(crate) mod boot;
 pub(crate) mod checkup;
+pub(crate) mod configuration;
 pub(crate) mod confinement;
 mod volume_directories;
 mod volume_disks;
