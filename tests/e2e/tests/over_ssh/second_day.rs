@@ -42,10 +42,15 @@ fn hosts_are_added_one_at_a_time(site: &Site) {
     let rules = first.run("ufw show added").ok();
     assert!(rules.contains("allow 443/tcp") && !rules.contains("allow 80"), "{rules}");
 
+    assert!(add("host2").failed().contains("host2: it would open port 80/tcp to everyone"));
+    for server in [second, third] {
+        server.run("iptables -A INPUT -p tcp --dport 80 -j DROP").ok();
+    }
+
     second.run("iptables -A INPUT -p udp --dport 4790 -j DROP").ok();
     let said = add("host2").failed();
     assert!(said.contains("host1 cannot reach host2 at 203.0.113.12: 4790/udp\n"), "{said}");
-    second.run("iptables -F INPUT; test ! -e /usr/bin/skep").ok();
+    second.run("iptables -D INPUT -p udp --dport 4790 -j DROP; test ! -e /usr/bin/skep").ok();
     assert!(add("host2").ok().contains("encrypted from now on"));
 
     first.run("ufw delete allow 443/tcp").ok();

@@ -58,7 +58,7 @@ pub fn unlisted_web_ports() -> Vec<u16> {
         .collect()
 }
 
-/// Those of these published ports that a rule closes to some clients, or to all. Blocks.
+/// Those of these ports of services and routes that a rule closes to some clients, or to all. Blocks.
 pub fn restricted_ports(mut ports: Vec<(Protocol, u16)>) -> Vec<(Protocol, u16)> {
     let survey = DetectedFirewalls::take();
     ports.retain(|port| firewall_ports::is_restricted(&survey, *port));

@@ -81,11 +81,12 @@ pub(super) fn is_closed_by_default(survey: &DetectedFirewalls, port: Port) -> bo
         && listings(survey, &[port]).any(|listed| listed.pick(is_unlisted).is_some())
 }
 
-/// Whether a rule of the operator keeps clients from this published port. firewalld's zones do not apply to those.
+/// Whether a rule of the operator keeps clients from this port. firewalld's zones apply to routes, but not to published ports.
 pub(super) fn is_restricted(survey: &DetectedFirewalls, port: Port) -> bool {
     let keeps_clients_out = |listing: &Listing| matches!(listing, Listing::Restricted | Listing::Denied(_));
+    let is_of_routes = port.0 == Protocol::Tcp && WEB_PORTS.contains(&port.1);
     listings(survey, &[port])
-        .any(|listed| listed.filter.is_some() && listed.pick(keeps_clients_out).is_some())
+        .any(|listed| (listed.filter.is_some() || is_of_routes) && listed.pick(keeps_clients_out).is_some())
 }
 
 /// Finds ports of other nodes that a firewall keeps this host from sending to.

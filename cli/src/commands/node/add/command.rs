@@ -92,7 +92,7 @@ impl Add {
         if !self.consent.to(&describe(&plan, &request))? {
             return Ok(());
         }
-        trials::try_hosts(&mut plan, &mut hosts, &target).await?;
+        trials::try_hosts(&mut plan, &mut hosts, &target, &binaries).await?;
         Box::pin(steps::carry_out(&plan, &hosts, &mut target)).await.map_err(|failure| match failure {
             Failure::OutputClosed => failure,
             _ => Failure::Invalid(format!("{failure}\nAfter fixing that, run the same command again.")),

@@ -6,16 +6,21 @@ use skep_client::Failure;
 use super::plan::{HostPlan, Plan};
 use super::target::Target;
 use super::{firewall, paths, restricted_ports};
-use crate::commands::hosts::{Host, Lines, refuse, scripts, together};
+use crate::commands::hosts::{Binaries, Host, Lines, refuse, scripts, together};
 
 /// A host may have been late for the first trial.
 const PATH_TRIALS: usize = 2;
 
 /// Leaves a program staged only where it is to be installed.
-pub(super) async fn try_hosts(plan: &mut Plan, hosts: &mut [Host], target: &Target) -> Result<(), Failure> {
+pub(super) async fn try_hosts(
+    plan: &mut Plan,
+    hosts: &mut [Host],
+    target: &Target,
+    binaries: &Binaries,
+) -> Result<(), Failure> {
     let new = plan.hosts.iter_mut().zip(&mut *hosts).filter(|(own, _)| own.is_new());
     let outcome = match together(new.map(|(own, host)| try_host(own, host))).await {
-        Ok(()) => match restricted_ports::check(plan, hosts, target).await {
+        Ok(()) => match restricted_ports::check(plan, hosts, target, binaries).await {
             Ok(()) => try_paths(plan, hosts, target).await,
             refused => refused,
         },
