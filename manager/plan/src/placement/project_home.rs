@@ -9,11 +9,12 @@ use std::sync::Arc;
 
 use skep_model::{
     Availability, DOCKER_SOCKETS, HOME_LABEL, MountKind, NetworkId, NetworkMode, NetworkTarget, Node, NodeId,
-    Service, ServiceId, ServiceSpec, StackSpec, Task, TaskState,
+    Service, ServiceId, ServiceSpec, StackSpec, Task, TaskState, Volume,
 };
 use skep_store::View;
 
 use crate::tasks::slots::takes_tasks;
+use crate::volumes::user_of;
 
 /// The value of the label with which a file lets the scheduler choose freely.
 const NO_HOME: &str = "none";
@@ -44,12 +45,42 @@ pub fn give_homes(view: &View, stack: &mut StackSpec, origin: ProjectOrigin) -> 
                 )),
             }
         }
+        warnings.extend(overruled_home(view, spec));
         let of_service = view.service_named(&spec.name).and_then(|deployed| own_home(view, deployed));
         if let Some(home) = of_service.or(of_project) {
             spec.labels.entry(HOME_LABEL.into()).or_insert_with(|| home.to_string());
         }
     }
     warnings
+}
+
+/// A warning if the file names a home on which the service will not run, because its data or its directories are elsewhere.
+fn overruled_home(view: &View, spec: &ServiceSpec) -> Option<String> {
+    if !spec.stays_home() {
+        return None;
+    }
+    let home = view.node(spec.home()?)?;
+    let name = &spec.name;
+    let is_elsewhere = |node: NodeId| node != home.id && may_stay_home(view, node);
+    let is_mounted = |record: &Volume| view.service_named(name).is_none() || user_of(view, record).is_some();
+    let mut records = view.volumes().filter(|record| record.service == *name && is_mounted(record));
+    let reason = if let Some(record) = records.find(|record| is_elsewhere(record.node)) {
+        if record.directory.is_empty() {
+            format!("its volume {} is on {}. \"skep volume move\" moves it", record.name, record.hostname)
+        } else {
+            format!("its data is in {} on {}", record.directory, record.hostname)
+        }
+    } else if spec.uses_its_host() && !spec.uses_only_sent_files() {
+        let last = view.service_named(name).and_then(|service| last_node(view, service.id));
+        let node = view.node(last.or(spec.project_node()).filter(|node| is_elsewhere(*node))?)?;
+        format!("it uses paths or devices of {}. Use a constraint", node.description.hostname)
+    } else {
+        return None;
+    };
+    Some(format!(
+        "service {name}: the label {HOME_LABEL} does not put it on {}, because {reason}.",
+        home.description.hostname
+    ))
 }
 
 /// A node that is down stays a home, because it may only be rebooting.

@@ -203,3 +203,19 @@ fn services_from_before_there_were_homes_keep_their_nodes() {
     assert_ne!(world.homes()[0], world.homes()[1]);
     assert_eq!(given(&world, file, 3, true), world.homes());
 }
+
+#[test]
+fn a_home_that_data_or_directories_overrule_gets_a_warning() {
+    let warnings = |world: &World, spec: &ServiceSpec, home| {
+        let services = vec![at_home(spec.clone(), home)];
+        let mut stack = StackSpec { name: "shop".into(), services, ..StackSpec::default() };
+        give_homes(&world.view(), &mut stack, ProjectOrigin::default()).concat()
+    };
+    let mut in_project = mounting(service("shop", "db"), "/srv/shop/data");
+    in_project.labels.insert(PROJECT_NODE_LABEL.into(), NodeId::new(1).to_string());
+    let world = World::with_data();
+    assert!(warnings(&world, &in_project, 2).contains("on host2, because it uses paths or devices of host1"));
+    assert_eq!(warnings(&world, &in_project, 1), "");
+    assert!(warnings(&world, &world.service().spec, 2).contains("its volume data is on host3"));
+    assert_eq!(warnings(&world, &world.service().spec, 3), "");
+}
