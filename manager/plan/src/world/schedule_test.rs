@@ -152,3 +152,21 @@ fn a_suspended_schedule_lets_its_run_finish_and_starts_no_other() {
     world.wait(10 * MINUTE);
     assert_eq!(results(&world), [(RunResult::Succeeded, 0), (RunResult::Skipped, 1)]);
 }
+
+#[test]
+fn a_run_outlasts_a_short_silence_of_its_node_and_none_starts_beside_it() {
+    for returns in [true, false] {
+        let mut world = running(job(|schedule| schedule.cron = "* * * * *".into()));
+        let node = world.view().tasks().next().unwrap().node.unwrap().value();
+        world.change_node(node, |node| node.status.message = skep_model::NodeMessage::Silent);
+        world.set_state(node, NodeState::Down);
+        world.wait(MINUTE);
+        assert_eq!((results(&world)[0].0, world.count(|_| true)), (RunResult::Running, 1));
+        if returns {
+            world.set_state(node, NodeState::Ready);
+            world.report(TaskState::Complete, runs);
+        }
+        world.wait(MINUTE);
+        assert_eq!(results(&world)[0].0, if returns { RunResult::Succeeded } else { RunResult::Failed });
+    }
+}

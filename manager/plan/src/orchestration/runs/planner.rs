@@ -10,7 +10,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::clock::{CLOCK_SLACK, Clock, without_run};
-use super::result::result_of_run;
+use super::result::{result_of_run, result_on_lost_node};
 use crate::rollout::release::{Transition, stand_in};
 use crate::rounds::reconciler::{Plan, Reconciler};
 use crate::tasks::slots::may_be_running;
@@ -79,15 +79,13 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
         let limit = service.schedule().and_then(|schedule| schedule.timeout);
         // A run that began in the future is timed from when the clock was found to be wrong.
         let began = run.started_at.min(now);
-        for record in runs
-            .records
-            .iter_mut()
-            .filter(|record| record.run == run.run && record.started_at > now.plus(CLOCK_SLACK))
-        {
+        let is_in_future = |record: &&mut RunRecord| record.started_at > now.plus(CLOCK_SLACK);
+        for record in runs.records.iter_mut().filter(is_in_future).filter(|record| record.run == run.run) {
             record.started_at = now;
         }
         let deadline = limit.map(|limit| (limit, began.plus(limit)));
-        match (result_of_run(view, service), deadline) {
+        let result = result_of_run(view, service).or_else(|| result_on_lost_node(view, service, now, plan));
+        match (result, deadline) {
             // With 0 completions wanted, the run would otherwise count as succeeded.
             _ if service.spec.schedule.is_some() && service.spec.mode.is_suspended_job() => {
                 runs.end_run(

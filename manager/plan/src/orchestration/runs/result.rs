@@ -1,17 +1,24 @@
 //! Reads from a job's tasks how its current run has ended.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use skep_model::{
-    Change, Redactable, RestartCondition, RunRecord, RunResult, Service, StopReason, Task, TaskState,
+    Change, Node, Redactable, RestartCondition, RunRecord, RunResult, Service, StopReason, Task, TaskState,
     Timestamp,
 };
 use skep_store::View;
 
+use crate::is_only_silent;
 use crate::restarts::supervisor::gave_up;
 use crate::rollout::release::is_migration;
+use crate::rounds::reconciler::Plan;
 use crate::tasks::new_task::dismiss;
 use crate::tasks::slots::{is_node_lost, may_be_running, reason_to_leave};
+use crate::volumes::groups::Holds;
+
+/// As long as a daemon may take for a restart.
+const SILENT_NODE_WAIT: Duration = Duration::from_secs(120);
 
 /// The current run of a job that a deployment has started, and that therefore has no record.
 pub fn current_run(view: &View, service: &Service) -> Option<RunRecord> {
@@ -50,19 +57,6 @@ pub(crate) fn result_of_run(view: &View, service: &Service) -> Option<(RunResult
     if u64::from(counts.complete) >= wanted {
         return Some((RunResult::Succeeded, Redactable::default()));
     }
-    let is_lost = |task: &Task| {
-        runs_only_once(service, task) && !task.status.state.is_ended() && is_node_lost(view, task)
-    };
-    let has_lost_node =
-        view.service_on_nodes(id).any(|(node, _)| !view.node(node).is_some_and(|node| node.keeps_tasks()));
-    if has_lost_node
-        && let Some(node) = view.wanted_tasks(id).find(|task| is_lost(task)).and_then(|task| task.node)
-    {
-        return Some((
-            RunResult::Failed,
-            format!("its result is unknown, because {}", reason_to_leave(view, node)).into(),
-        ));
-    }
     let failed = || {
         view.service_unsettled(id)
             .filter(|task| task.status.state != TaskState::Complete && gave_up(view, task))
@@ -72,6 +66,39 @@ pub(crate) fn result_of_run(view: &View, service: &Service) -> Option<(RunResult
         return None;
     }
     failed().next().map(|task| (RunResult::Failed, task.status.error_text()))
+}
+
+/// Why the current run is given up, if one of its tasks is on a lost node and must not be repeated. A node that is only silent is
+/// waited for: the task most likely runs on, so it should be neither stopped, nor reported as failed, nor joined by the next run.
+pub(super) fn result_on_lost_node(
+    view: &View,
+    service: &Service,
+    now: Timestamp,
+    plan: &mut Plan,
+) -> Option<(RunResult, Redactable)> {
+    if view
+        .service_on_nodes(service.id)
+        .all(|(node, _)| view.node(node).is_some_and(|node| node.keeps_tasks()))
+    {
+        return None;
+    }
+    let since = service.job?.since_spec_version;
+    for task in view.wanted_tasks(service.id).filter(|task| task.spec_version >= since) {
+        if !runs_only_once(service, task) || task.status.state.is_ended() || !is_node_lost(view, task) {
+            continue;
+        }
+        let id = task.node?;
+        let may_finish =
+            |node: &&Arc<Node>| is_only_silent(node) && Holds::of(view).may_write(view, task, id);
+        if let Some(node) = view.node(id).filter(may_finish)
+            && !plan.has_passed(node.status.since, SILENT_NODE_WAIT, now)
+        {
+            continue;
+        }
+        let why = format!("its result is unknown, because {}", reason_to_leave(view, id));
+        return Some((RunResult::Failed, why.into()));
+    }
+    None
 }
 
 /// Whether the task may have begun, and must not be run again on another node.
