@@ -310,3 +310,24 @@ fn a_crash_loop_keeps_its_first_failure_when_the_task_is_gone() {
     let [first, last] = [1, 9].map(|code| TaskError::NonZeroExit { code }.brief());
     assert_eq!(cause, format!("first {first}; lately {last}"));
 }
+
+#[test]
+fn a_scheduled_run_waits_for_a_database_whose_node_has_just_returned() {
+    let mut world = World::with_shop();
+    let mut report = ServiceSpec::clone(&world.view().service_named("web").unwrap().spec);
+    report.name = "report".into();
+    report.mode = skep_model::ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions: 1 };
+    report.schedule = Some(Box::new(skep_model::Schedule { cron: "@hourly".into(), ..Default::default() }));
+    let id = world.deploy_as(78, report);
+    world.pass(3600);
+    assert!(!world.task_of(78).is_assigned(), "it is late, so the leader is new");
+    world.pass(3);
+    world.work();
+    world.report(TaskState::Complete, |task| task.service == id);
+    world.set_state(1, NodeState::Unknown);
+    world.pass(3600);
+    world.set_state(1, NodeState::Ready);
+    assert!(!world.task_of(78).is_assigned() && world.waits_for("service db to be healthy"));
+    world.pass(3);
+    assert!(world.task_of(78).is_assigned());
+}

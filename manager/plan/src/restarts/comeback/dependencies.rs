@@ -20,7 +20,7 @@ const REPORT_TIME: Duration = Duration::from_secs(3);
 /// A program may notice the beginning of an outage this long before the managers, and its end this long after them.
 const OUTAGE_MARGIN: Duration = Duration::from_secs(30);
 
-/// Why the replacement of a task that has ended does not start yet.
+/// Why a scheduled run, or the replacement of a task that has ended, does not start yet.
 #[derive(Debug)]
 pub(crate) struct DependencyWait {
     pub(crate) reason: TaskError,
@@ -31,9 +31,13 @@ impl DependencyWait {
     /// The first dependency that is still on its way up, and how long it is waited for. One that has failed since the task
     /// was created is not waited for: it may never come up.
     pub(crate) fn of(view: &View, task: &Task, now: Timestamp) -> Option<Self> {
-        let replaced = task.restarts.as_ref()?.replaces;
         // Most tasks have none, and need not pay for the checks below.
         dependencies(view, task).next()?;
+        let is_scheduled = view.task_spec(task)?.schedule.is_some();
+        if task.restarts.is_none() && !is_scheduled {
+            return None;
+        }
+        let replaced = task.restarts.as_ref().and_then(|history| history.replaces);
         // An update has its own order, and nothing is gained by delaying the move of a running task.
         let is_updating =
             view.service(task.service)?.update.as_ref().is_some_and(|update| update.state.is_running());
@@ -46,9 +50,12 @@ impl DependencyWait {
             if failures.any(|failed| !failed.was_killed_with_host()) {
                 return None;
             }
-            let waits = view
-                .wanted_tasks(service.id)
-                .map(|needed_task| time_to_wait(view, needed_task, condition, killed));
+            let waits = view.wanted_tasks(service.id).map(|needed_task| {
+                match time_to_wait(view, needed_task, condition, killed) {
+                    None if is_scheduled => time_until_reported(view, needed_task, task),
+                    time => time,
+                }
+            });
             let longest = waits.collect::<Option<Vec<Duration>>>()?.into_iter().max()?;
             let goal = if condition == DependencyCondition::Healthy { "be healthy" } else { "start" };
             let reason = TaskError::WaitingForDependency {
@@ -99,6 +106,22 @@ fn time_to_wait(
     } else {
         Some(WAIT_MAX)
     }
+}
+
+/// A run that was missed in a power cut is created as soon as there is a leader. The tasks of its dependencies then still have their
+/// states from before, until their nodes have reported.
+fn time_until_reported(view: &View, needed_task: &Task, run: &Task) -> Option<Duration> {
+    let node = &view.node(needed_task.node?)?.status;
+    if node.state != NodeState::Ready {
+        return Some(WAIT_MAX);
+    }
+    let has_just_returned =
+        needed_task.status.at < node.since && run.meta.created_at < node.since.plus(REPORT_TIME);
+    // In a new leader's first round, even the state of the node is still the one from before.
+    let record = view.service(run.service)?.runs.as_ref()?.running()?;
+    let is_caught_up =
+        record.due_at != Timestamp::NEVER && record.started_at.since(record.due_at) > Duration::from_secs(1);
+    (has_just_returned || is_caught_up).then_some(REPORT_TIME)
 }
 
 /// Whether a dependency of the task was down at about this time. Only a release that has served gets this excuse, or a deployment
