@@ -1,4 +1,4 @@
-//! Drops the build cache when the disk is nearly full, and catches up on what a full disk has prevented.
+//! Makes room on a disk that is nearly full, and catches up on what a full disk has prevented.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -21,6 +21,8 @@ pub(crate) async fn watch(node: Weak<Node>) {
             }
             if !disk.is_full() {
                 catch_up(&node, was_full).await;
+            } else if let Some(engine) = node.engine.running() {
+                engine.remove_large_ended_tasks(disk).await;
             }
             was_full = disk.is_full();
         }

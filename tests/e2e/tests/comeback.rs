@@ -389,4 +389,17 @@ configs: {settings: {content: fast}}
         });
         shell("umount -l disk");
     }
+
+    #[test]
+    fn a_service_returns_after_its_task_has_filled_the_disk_and_ended() {
+        let mut host = Host::new();
+        host.limit_disk(128);
+        host.start();
+        host.import_busybox("busybox");
+        let program = "until test -e /fill; do sleep 0.1; done; cat /dev/zero >/junk";
+        up(&host, &format!("\n  web: {{<<: *quick, restart: always, command: [sh, -c, '{program}']}}"));
+        let first = skep(&host, "ps -q").ok();
+        skep(&host, "exec -T web busybox touch /fill");
+        until("another task runs", || Some(skep(&host, "ps -q").out).filter(|id| !id.is_empty() && *id != first));
+    }
 }
