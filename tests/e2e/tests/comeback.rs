@@ -402,4 +402,15 @@ configs: {settings: {content: fast}}
         skep(&host, "exec -T web busybox touch /fill");
         until("another task runs", || Some(skep(&host, "ps -q").out).filter(|id| !id.is_empty() && *id != first));
     }
+
+    #[test]
+    fn a_task_starts_with_its_configuration_after_the_checkout_is_gone() {
+        let host = host_with_busybox();
+        fs::create_dir_all(host.path("shop")).unwrap();
+        fs::write(host.path("shop/app.conf"), "blue").unwrap();
+        up(&host, "\n  web: {<<: *quick, command: [sleep, '600'], volumes: ['./app.conf:/app.conf:ro']}");
+        fs::remove_dir_all(host.path("shop")).unwrap();
+        host.skep(&["restart", "shop_web"]).ok();
+        assert_eq!(host.skep(&["service", "exec", "shop_web", "cat", "/app.conf"]).ok(), "blue");
+    }
 }

@@ -100,6 +100,10 @@ fn keep(spec: &ServiceSpec, volume: &str) -> Option<Retention> {
 /// Where the data is that tasks see at this path.
 fn data(spec: &ServiceSpec, target: &str) -> Option<String> {
     let mount = spec.task.container.mounts.iter().find(|mount| mount.target == target)?;
+    // Configuration that is sent with each release.
+    if mount.read_only && spec.task.container.has_copy_of(mount) {
+        return None;
+    }
     if let Some(path) = host_path(mount) {
         return Some(format!("host path {path}"));
     }

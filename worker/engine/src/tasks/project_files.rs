@@ -33,7 +33,10 @@ impl ProjectFileCopies {
         progress: &Latest<TaskMessage>,
     ) -> Result<Self, EngineError> {
         let (container, mut copies) = (&task.spec.task.container, Self::default());
-        for file in container.project_files.iter().filter(|file| task.data.copies.contains(&file.target)) {
+        for file in &container.project_files {
+            if !task.data.copies.contains(&file.target) && !has_lost_original(container, file).await {
+                continue;
+            }
             let found = match images.find(&file.image).await {
                 Ok(image) => Some(image),
                 Err(_) => images.image_of_swarm(&file.image, ImageSearch::Certain, progress).await?,
@@ -64,6 +67,7 @@ impl ProjectFileCopies {
 
     /// Adds the volumes for the writable copies.
     pub(super) fn add_volumes(&self, mut spec: ContainerSpec) -> ContainerSpec {
+        spec.mounts.retain(|mount| self.read_only.iter().all(|(copy, _)| copy.target != mount.target));
         for target in self.writable.keys() {
             let volume = VolumeMount { subpath: ProjectFile::CONTENT.into(), ..VolumeMount::default() };
             spec.mounts.push(Mount {
@@ -96,4 +100,11 @@ impl ProjectFileCopies {
         }
         container
     }
+}
+
+/// A release needs no checkout: pipelines delete theirs. A writable original gets no copy in its place, because that would lack what
+/// tasks have written.
+async fn has_lost_original(container: &ContainerSpec, file: &ProjectFile) -> bool {
+    let is_mounted = container.mounts.iter().any(|mount| mount.read_only && file.is_copy_of(mount));
+    is_mounted && matches!(tokio::fs::try_exists(&file.source).await, Ok(false))
 }
