@@ -28,6 +28,7 @@ mod rebalance_test;
 mod release_state_test;
 mod release_test;
 mod restart_test;
+mod route_changes_test;
 mod scale_test;
 mod schedule_test;
 mod shared_network_test;

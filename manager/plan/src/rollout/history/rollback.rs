@@ -16,8 +16,8 @@ use super::target::is_proven;
 use crate::rollout::obstacles::taken_port;
 use crate::rollout::release::{
     NoRollback, RollbackOptions, Transition, has_finished, inherited_pauses, is_migration_among,
-    keep_restrictions, keep_rotations, keep_route_secrets, proven_restrictions, records_proof,
-    with_rotated_configs, with_rotated_secrets,
+    keep_restrictions, keep_rotations, keep_route_secrets, lost_authentication, proven_restrictions,
+    records_proof, with_rotated_configs, with_rotated_secrets,
 };
 use crate::tasks::new_task::derive_id_value;
 
@@ -85,14 +85,7 @@ pub fn roll_back(
     if matches!(target.outcome, RevisionOutcome::Failed | RevisionOutcome::RolledBack) {
         warnings.insert(0, format!("revision {} has failed: {}", target.revision, target.error));
     }
-    let after = scratch.view();
-    if let Some(taken) = after
-        .stack_services(name)
-        .into_iter()
-        .find_map(|service| taken_port(&after, Some(service.id), &service.spec))
-    {
-        return Err(taken);
-    }
+    check_reachable(view, &scratch.view(), name, &still_restricted)?;
     let revision = current_revision(view, name);
     if scratch.is_empty() {
         return Ok(RolledBack { changes: Vec::new(), revision, warnings });
@@ -108,6 +101,16 @@ pub fn roll_back(
         return Err("it changes too many services for one transaction".into());
     }
     Ok(RolledBack { changes: scratch.into_transaction().changes, revision: revision + 1, warnings })
+}
+
+/// Fails if the stack would not get its ports and routes, or if nobody could pass a restriction that it keeps.
+fn check_reachable(before: &View, after: &View, stack: &str, kept: &BTreeSet<String>) -> Result<(), String> {
+    let mut services = after.stack_services(stack).into_iter();
+    let taken = services.find_map(|service| taken_port(after, Some(service.id), &service.spec));
+    match taken.or_else(|| lost_authentication(before, after, kept)) {
+        Some(reason) => Err(reason),
+        None => Ok(()),
+    }
 }
 
 /// The specs whose restrictions stay. A service that no successful revision has yet is left out.

@@ -221,16 +221,25 @@ pub fn inherited_pauses(before: &View, after: &View, stack: &str) -> Vec<Change>
     if paused.is_empty() {
         return Vec::new();
     }
-    let was_paused = |route: &&Route| {
-        let old = route.covering(old_services.iter().flat_map(|service| service.routes()));
-        old.is_some_and(|old| paused.contains(&old.name()))
+    let was_paused = |service: &Service, route: &Route| {
+        match route.covering(old_services.iter().flat_map(|service| service.routes())) {
+            Some(old) => paused.contains(&old.name()),
+            // A new name would lead past the maintenance page.
+            None => !route.internal && before.service(service.id).is_some_and(|old| is_in_maintenance(old)),
+        }
     };
     let mut changes = Vec::new();
     for service in after.stack_services(stack) {
-        let paused_routes: Vec<String> = service.routes().filter(was_paused).map(Route::name).collect();
+        let paused_routes: Vec<String> = service.routes().filter(|route| was_paused(service, route)).map(Route::name).collect();
         if paused_routes.iter().any(|name| !service.paused_routes.contains(name)) {
             changes.push(Change::Update(Service { paused_routes, ..Service::clone(service) }.into()));
         }
     }
     changes
+}
+
+/// Whether all routes that lead visitors to the service are paused.
+fn is_in_maintenance(service: &Service) -> bool {
+    let mut public = service.routes().filter(|route| route.forwards() && !route.internal).peekable();
+    public.peek().is_some() && public.all(|route| service.paused_routes.contains(&route.name()))
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use skep_model::{Route, Service, ServiceSpec};
+use skep_store::View;
 
 /// The spec whose restrictions a rollback keeps. Those of a deployment that has not succeeded end with its rollback.
 pub(crate) fn proven_restrictions(service: &Service) -> &ServiceSpec {
@@ -12,7 +13,8 @@ pub(crate) fn proven_restrictions(service: &Service) -> &ServiceSpec {
 /// Changes `targets` so that they open no URL or port that one of the `proven` specs restricts. A URL may belong to
 /// another service afterwards. Returns what would have been opened.
 pub(crate) fn keep_restrictions(proven: &[&ServiceSpec], targets: &mut [ServiceSpec]) -> BTreeSet<String> {
-    let routes: Vec<&Route> = proven.iter().flat_map(|spec| &spec.routes).collect();
+    let renamed = under_former_hosts(proven, targets);
+    let routes: Vec<&Route> = proven.iter().flat_map(|spec| &spec.routes).chain(&renamed).collect();
     for restricted in routes.iter().filter(|route| route.is_restricted()) {
         add_own_route(restricted, targets);
     }
@@ -35,6 +37,58 @@ pub(crate) fn keep_restrictions(proven: &[&ServiceSpec], targets: &mut [ServiceS
         }
     }
     kept
+}
+
+/// The routes of each service whose host name the rollback exchanges for an earlier one, as they would be under that name. The same
+/// pages are behind it, so they need the same restrictions.
+fn under_former_hosts(proven: &[&ServiceSpec], targets: &[ServiceSpec]) -> Vec<Route> {
+    let has_host = |spec: &ServiceSpec, host: &str| {
+        spec.routes.iter().any(|route| route.forwards() && route.host == host)
+    };
+    let mut renamed = Vec::new();
+    for target in targets {
+        let Some(now) = proven.iter().find(|spec| spec.name == target.name) else { continue };
+        let hosts = target.routes.iter().filter(|route| route.forwards()).map(|route| &route.host);
+        let returning: BTreeSet<&String> =
+            hosts.filter(|host| !proven.iter().any(|spec| has_host(spec, host))).collect();
+        let leaving =
+            now.routes.iter().filter(|route| has_host(now, &route.host) && !has_host(target, &route.host));
+        for route in leaving.filter(|route| !route.is_restricted() || !is_open_under_other_host(route, now)) {
+            renamed.extend(returning.iter().map(|host| Route { host: (*host).clone(), ..route.clone() }));
+        }
+    }
+    renamed
+}
+
+fn is_open_under_other_host(restricted: &Route, spec: &ServiceSpec) -> bool {
+    spec.routes.iter().any(|other| {
+        let same_page = Route { host: other.host.clone(), path: restricted.path.clone(), ..Route::default() };
+        let taken = same_page.covering(&spec.routes);
+        taken.is_some_and(|taken| taken.forwards() && taken.port == restricted.port && !taken.is_restricted())
+    })
+}
+
+/// Says which of the `kept` URLs would lose the route that its `forward_auth` asks, and so would refuse everybody.
+pub(crate) fn lost_authentication(before: &View, after: &View, kept: &BTreeSet<String>) -> Option<String> {
+    for (_, route) in after.routes().filter(|(_, route)| kept.contains(&route.url())) {
+        let Some(auth) = &route.forward_auth else { continue };
+        let (host, target) = auth.place();
+        let path = target.split('?').next().unwrap_or_default();
+        let server = |view: &View| {
+            let routes = view.routes_of(&host).into_iter().filter(|(_, other)| other.covers(path));
+            routes.max_by_key(|(_, other)| other.path.len()).map(|(service, _)| service.spec.name.clone())
+        };
+        if let Some(service) = server(before)
+            && server(after).as_ref() != Some(&service)
+        {
+            return Some(format!(
+                "{} would keep its forward_auth, but lose {service}, which answers that. Roll back single services with skep service \
+                 rollback, or add --lift-restrictions to open it",
+                route.url()
+            ));
+        }
+    }
+    None
 }
 
 /// If the URL would fall to a more open route with a shorter path, gives it a copy of that route.
