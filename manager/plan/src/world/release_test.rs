@@ -230,7 +230,10 @@ fn a_restart_is_no_release_to_go_back_from() {
 #[test]
 fn a_corrected_port_replaces_only_the_tasks_that_wait_for_the_wrong_one() {
     let routed = |port| ServiceSpec {
-        routes: vec![Route { host: "shop".into(), port, ..Route::default() }],
+        routes: vec![
+            Route { host: "shop".into(), port, ..Route::default() },
+            Route { host: "www".into(), port: 80, ..Route::default() },
+        ],
         ..spec(2)
     };
     let mut world = World::new(1);

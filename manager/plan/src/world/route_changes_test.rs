@@ -1,10 +1,18 @@
 //! Tests that visitors are neither let in nor shut out when a site changes its name, its port or its service.
 
-use skep_model::{Change, ForwardAuth, ReleasePolicy, Route, Service, ServiceSpec};
+use std::time::Duration;
 
-use super::fixture::World;
+use skep_model::{
+    Change, Dependency, DependencyCondition, ForwardAuth, PortConfig, PortMode, Protocol, ReleasePolicy,
+    Route, Service, ServiceId, ServiceSpec,
+};
+
+use super::fixture::{World, is_to_run};
 use super::history_test::{deploy, service};
-use crate::{NewRevision, RollbackOptions, inherited_pauses, roll_back, rollback_target};
+use crate::{
+    NewRevision, RollbackOptions, Transition, defer_taken_routes, inherited_pauses, roll_back,
+    rollback_target,
+};
 
 /// A `!` at the end of a URL restricts it.
 fn routed(number: u128, tag: u32, urls: &[&str]) -> ServiceSpec {
@@ -42,8 +50,10 @@ fn restrictions_go_back_to_the_former_host_name_with_their_pages() {
 fn a_rollback_does_not_remove_the_service_that_its_forward_auth_asks() {
     let mut guarded = routed(1, 2, &["shop.test"]);
     let auth = ForwardAuth { url: "https://auth.test/check".into(), ..ForwardAuth::default() };
-    guarded.routes[0].forward_auth = Some(auth.into());
-    let view = after_releases([vec![routed(1, 1, &["shop.test"])], vec![guarded, routed(2, 1, &["auth.test"])]]).view();
+    guarded.routes[0].forward_auth = Some(auth);
+    let view =
+        after_releases([vec![routed(1, 1, &["shop.test"])], vec![guarded, routed(2, 1, &["auth.test"])]])
+            .view();
     let back = |lift_restrictions| {
         let options = RollbackOptions { lift_restrictions, ..RollbackOptions::default() };
         roll_back(&view, view.stack_revision("shop", 1).unwrap(), NewRevision::default(), options)
@@ -57,10 +67,66 @@ fn a_new_name_is_paused_if_all_others_of_its_service_are() {
     for (paused, wanted) in [(&["a.test"][..], 1), (&["a.test", "b.test"], 3)] {
         let mut world = after_releases([vec![routed(1, 1, &["a.test", "b.test"])]]);
         let paused_routes = paused.iter().map(|url| Route::at(url).unwrap().name()).collect();
-        world.write(vec![Change::Update(Service { paused_routes, ..Service::clone(&world.service()) }.into())]);
+        world.write(vec![Change::Update(
+            Service { paused_routes, ..Service::clone(&world.service()) }.into(),
+        )]);
         let before = world.view();
         deploy(&mut world, vec![routed(1, 1, &["a.test", "b.test", "c.test"])], ReleasePolicy::default());
         world.write(inherited_pauses(&before, &world.view(), "shop"));
         assert_eq!(world.service().paused_routes.len(), wanted);
     }
+}
+
+#[test]
+fn a_route_takes_the_place_of_port_80_at_once() {
+    let mut published = service(1, 1);
+    let (protocol, mode) = (Protocol::Tcp, PortMode::Ingress);
+    published.endpoint.ports = vec![PortConfig { protocol, target: 80, published: 80, mode, address: None }];
+    let mut world = after_releases([vec![published]]);
+    let next = routed(1, 2, &["shop.test"]);
+    world.deploy_as(1, next.clone());
+    assert_eq!(world.service().served_routes(), next.routes);
+}
+
+#[test]
+fn new_tasks_have_to_prove_another_port_of_a_route() {
+    let mut spec = routed(1, 1, &["shop.test"]);
+    let mut world = after_releases([vec![spec.clone()]]);
+    spec.routes[0].port = 8000;
+    world.deploy_as(1, spec);
+    world.wait(Duration::from_secs(60));
+    assert_eq!((world.service().served_routes()[0].port, world.count(is_to_run)), (80, 1));
+}
+
+#[test]
+fn a_redirect_waits_for_the_service_that_it_leads_to() {
+    let site = routed(1, 1, &["old.test"]);
+    let mut world = after_releases([vec![site.clone()]]);
+    let mut moved = site.clone();
+    moved.routes[0] = Route { port: 0, redirect: "https://new.test".into(), ..site.routes[0].clone() };
+    deploy(&mut world, vec![moved.clone(), routed(2, 1, &["new.test"])], ReleasePolicy::default());
+    assert_eq!(world.service().served_routes(), site.routes);
+    world.finish();
+    assert_eq!(world.service().served_routes(), moved.routes);
+}
+
+#[test]
+fn a_service_keeps_its_version_until_its_dependency_has_taken_over_a_path() {
+    let mut world = after_releases([vec![routed(1, 1, &["shop.test"])]]);
+    let view = world.view();
+    let (mut api, release) =
+        Transition::create(&view, ServiceId::new(2), routed(2, 1, &["shop.test/api"]), world.now);
+    defer_taken_routes(&view, &mut api);
+    world.write(vec![Change::Create(api.into()), Change::Create(release.into())]);
+    let mut web = routed(1, 2, &["shop.test"]);
+    web.depends_on = vec![Dependency {
+        service: "shop_2".into(),
+        condition: DependencyCondition::Healthy,
+        required: true,
+    }];
+    deploy(&mut world, vec![web], ReleasePolicy::default());
+    let new_tasks = |world: &World| world.count(|task| task.spec_version == 2 && task.is_assigned());
+    assert_eq!(new_tasks(&world), 0);
+    world.finish();
+    assert_eq!(new_tasks(&world), 2);
 }

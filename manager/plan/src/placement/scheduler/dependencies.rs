@@ -11,7 +11,7 @@ use skep_store::View;
 
 use crate::rollout::history::migrating_predecessor;
 use crate::rollout::release::{
-    awaited_successor, is_halted, is_same_release, is_unproven, records_proof, release_state,
+    awaited_successor, is_halted, is_same_release, is_taking_route, is_unproven, records_proof, release_state,
 };
 use crate::rollout::update::{Staleness, is_interchangeable, may_have_stale_tasks};
 
@@ -197,8 +197,9 @@ fn unready_dependency(
     let is_current = |task: &&Arc<Task>| !service.is_on_trial() && !staleness.is_stale(task);
     let mut current = view.service_tasks(service.id).filter(|task| updated_at.is_none() || is_current(task));
     let is_at_stake = updated_at.is_some()
-        && is_unproven(view, service)
-        && view.owner(dependant).is_some_and(|owner| owner.proven != 0);
+        && view.owner(dependant).is_some_and(|owner| {
+            owner.proven != 0 && (is_unproven(view, service) || is_taking_route(view, service, owner))
+        });
     let (ready, what) = match dependency.condition {
         // No proven release is given up before the dependency's is proven. But a rollback is in a hurry, and the update
         // of a service waits for those that share its network.

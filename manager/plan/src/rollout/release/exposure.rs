@@ -59,7 +59,11 @@ pub(super) fn routes_in_force(
         // Otherwise it could lead to the old version past its password, or take a path from a service that works.
         // Between two services with the same route, the proxies' table chooses.
         let is_harmless = service.proven == 0 && old.is_none_or(|old| old.has_same_name(new));
-        if is_proven || is_harmless || new.is_restricted() {
+        // The proxies have taken the port at which visitors reached these tasks, so only the route leads there now.
+        let replaces_port = old.is_none()
+            && new.forwards()
+            && before.port_behind_80().is_some_and(|port| [0, port].contains(&new.port));
+        if is_proven || is_harmless || replaces_port || new.is_restricted() {
             routes.push(match old {
                 Some(old) => new.clone().restricted_by(old).restricted_by(new),
                 None => new.clone(),
@@ -183,6 +187,7 @@ pub(crate) fn awaited_successor<'v>(view: &'v View, service: &Service) -> Option
     }
     let is_successor = |other: &&Service| {
         let has_route = before.routes.iter().any(|route| route.covering(&other.spec.routes).is_some());
+        let has_route = has_route || service.spec.routes.iter().any(|route| redirects_to(route, &other.spec));
         let has_port = before
             .endpoint
             .ingress_ports()
@@ -200,6 +205,19 @@ pub(crate) fn awaited_successor<'v>(view: &'v View, service: &Service) -> Option
             && !depends_on(view, other, service)
     };
     view.stack_services(service.spec.stack()?).into_iter().map(|other| &**other).find(is_successor)
+}
+
+fn redirects_to(route: &Route, other: &ServiceSpec) -> bool {
+    !route.redirect.is_empty()
+        && Route::at(&route.redirect).is_ok_and(|target| target.covering(&other.routes).is_some())
+}
+
+/// Whether the service is to take a URL from the other one, which has to serve it until this one is proven.
+pub(crate) fn is_taking_route(view: &View, service: &Service, other: &Service) -> bool {
+    let is_pending =
+        |route: &&Route| !service.served_routes().iter().any(|served| served.has_same_name(route));
+    service.spec.routes.iter().filter(is_pending).any(|route| route.covering(other.served_routes()).is_some())
+        && release_state(view, service) != ReleaseState::Idle
 }
 
 /// Whether one service waits for the other, directly or through further ones.
@@ -230,7 +248,8 @@ pub fn inherited_pauses(before: &View, after: &View, stack: &str) -> Vec<Change>
     };
     let mut changes = Vec::new();
     for service in after.stack_services(stack) {
-        let paused_routes: Vec<String> = service.routes().filter(|route| was_paused(service, route)).map(Route::name).collect();
+        let paused_routes: Vec<String> =
+            service.routes().filter(|route| was_paused(service, route)).map(Route::name).collect();
         if paused_routes.iter().any(|name| !service.paused_routes.contains(name)) {
             changes.push(Change::Update(Service { paused_routes, ..Service::clone(service) }.into()));
         }

@@ -31,7 +31,7 @@ mod rotations;
 mod transition;
 
 pub use commands::{DeployKind, PreStartSteps};
-pub(crate) use exposure::{PortsInForce, awaited_successor, kept_after_failure};
+pub(crate) use exposure::{PortsInForce, awaited_successor, is_taking_route, kept_after_failure};
 pub use exposure::{defer_taken_routes, depends_on, inherited_pauses};
 pub(crate) use fallback::waits_for_health_with_data;
 pub(crate) use fallback::{
@@ -49,7 +49,7 @@ pub use one_time::{is_migration_among, runs_once};
 pub(crate) use opened_data::data_owner;
 pub use planner::ReleaseStates;
 pub use recovery::Recovery;
-pub(crate) use restrictions::{lost_authentication, keep_restrictions, proven_restrictions};
+pub(crate) use restrictions::{keep_restrictions, lost_authentication, proven_restrictions};
 pub(crate) use rollback::before_update;
 pub use rollback::{
     NoRollback, RollbackOptions, RollbackTarget, follows_rollback, rollback_advice, rollback_target, way_back,

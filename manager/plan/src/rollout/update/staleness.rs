@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use skep_model::{OneTimeRun, Protocol, Service, ServiceSpec, Task, TaskSpec, TaskState};
+use skep_model::{OneTimeRun, Protocol, Route, Service, ServiceSpec, Task, TaskSpec, TaskState};
 use skep_store::View;
 
 use crate::placement::node_matcher::NodeMatcher;
@@ -132,6 +132,7 @@ fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
         // A task gets its address on the ingress network only when it is created, and its port is found when it starts.
         && old.uses_ingress() == new.uses_ingress()
         && old.needs_http_port() == new.needs_http_port()
+        && !moves_route_to_untried_port(old, new)
         // A container has a lease from its start, or never.
         && old.is_leased() == new.is_leased()
         && old.static_addresses().eq(new.static_addresses())
@@ -147,4 +148,13 @@ fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
     } else {
         Difference::Nothing
     }
+}
+
+/// Only a task that starts is checked for a server on its ports. So new tasks have to prove such a port, while the old ones keep theirs.
+fn moves_route_to_untried_port(old: &ServiceSpec, new: &ServiceSpec) -> bool {
+    let is_untried = |route: &&Route| {
+        route.forwards() && route.port != 0 && old.routed_ports().all(|port| port != route.port)
+    };
+    let mut moved = new.routes.iter().filter(is_untried);
+    moved.any(|route| old.routes.iter().any(|before| before.forwards() && before.has_same_name(route)))
 }
