@@ -400,7 +400,9 @@ configs: {settings: {content: fast}}
         up(&host, &format!("\n  web: {{<<: *quick, restart: always, command: [sh, -c, '{program}']}}"));
         let first = skep(&host, "ps -q").ok();
         skep(&host, "exec -T web busybox touch /fill");
-        until("another task runs", || Some(skep(&host, "ps -q").out).filter(|id| !id.is_empty() && *id != first));
+        until("another task runs", || {
+            Some(skep(&host, "ps -q").out).filter(|id| !id.is_empty() && *id != first)
+        });
     }
 
     #[test]
@@ -412,5 +414,18 @@ configs: {settings: {content: fast}}
         fs::remove_dir_all(host.path("shop")).unwrap();
         host.skep(&["restart", "shop_web"]).ok();
         assert_eq!(host.skep(&["service", "exec", "shop_web", "cat", "/app.conf"]).ok(), "blue");
+    }
+
+    #[test]
+    fn a_renamed_service_is_warned_of_its_former_self() {
+        let host = host_with_busybox();
+        up(
+            &host,
+            "\n  db: {<<: *quick, command: [sleep, '600'], volumes: ['rows:/data']}\nvolumes: {rows: {}}",
+        );
+        let file = host.path("shop/compose.yml");
+        fs::write(&file, fs::read_to_string(&file).unwrap().replace("db:", "pg:")).unwrap();
+        let is_warned = |line| skep(&host, line).out.contains("writes to the same data as shop_db");
+        assert!(is_warned("up --dry-run") && !is_warned("up --dry-run --prune"));
     }
 }

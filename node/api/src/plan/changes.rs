@@ -98,7 +98,7 @@ fn keep(spec: &ServiceSpec, volume: &str) -> Option<Retention> {
 }
 
 /// Where the data is that tasks see at this path.
-fn data(spec: &ServiceSpec, target: &str) -> Option<String> {
+pub(super) fn data(spec: &ServiceSpec, target: &str) -> Option<String> {
     let mount = spec.task.container.mounts.iter().find(|mount| mount.target == target)?;
     // Configuration that is sent with each release.
     if mount.read_only && spec.task.container.has_copy_of(mount) {

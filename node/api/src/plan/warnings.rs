@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use skep_manager::StackDeployed;
-use skep_model::{ContentObject, Service};
+use skep_model::{ContentObject, Mount, Service};
 use skep_store::View;
 
+use super::changes::data;
 use super::steps::{StackServices, by_hand, service, with_names};
 
 /// Looks only at what the deployment has named, because `after` may have the changes of other users.
@@ -100,6 +101,9 @@ pub(super) fn of_service(before: &View, after: &View, name: &str) -> Vec<String>
             dangers.push(format!("{route} is in maintenance, until: skep route resume {route}"));
         }
     }
+    if let (None, Some(new)) = (old, new) {
+        dangers.extend(second_writer(after, stack, new));
+    }
     if let Some((old, new)) = old.zip(new)
         && old.spec.task.container.image != new.spec.task.container.image
         && let Some(other) = unawaited_migration(after, stack, new)
@@ -107,6 +111,26 @@ pub(super) fn of_service(before: &View, after: &View, name: &str) -> Vec<String>
         dangers.push(format!("It has the image of {other}, but does not wait for its pre_start steps: add that service to depends_on."));
     }
     dangers
+}
+
+/// A service that was renamed in the file also runs on under its old name, unless it is pruned. No database survives that.
+fn second_writer(view: &View, stack: &str, new: &Service) -> Option<String> {
+    let file = &view.stack_named(stack)?.spec;
+    let container = &new.spec.task.container;
+    let is_former_self = |other: &Service| {
+        let theirs = &other.spec.task.container;
+        let is_shared = |mount: &Mount| {
+            !mount.read_only && data(&new.spec, &mount.target).is_some() && theirs.mounts.contains(mount)
+        };
+        other.pruned.is_none()
+            && file.services.iter().all(|listed| listed.name != other.spec.name)
+            && (&theirs.command, &theirs.entrypoint) == (&container.command, &container.entrypoint)
+            && container.mounts.iter().any(is_shared)
+    };
+    let old = &view.stack_services(stack).into_iter().find(|other| is_former_self(other))?.spec.name;
+    Some(format!(
+        "It writes to the same data as {old}, which keeps running. If you have renamed that, use --prune."
+    ))
 }
 
 /// Another service with the same image, whose steps are about to run while this one gets the new code anyway.
