@@ -428,4 +428,16 @@ configs: {settings: {content: fast}}
         let is_warned = |line| skep(&host, line).out.contains("writes to the same data as shop_db");
         assert!(is_warned("up --dry-run") && !is_warned("up --dry-run --prune"));
     }
+
+    #[test]
+    fn a_service_that_is_updated_for_a_shared_config_is_named() {
+        let host = host_with_busybox();
+        up(
+            &host,
+            "\n  web: &web {<<: *quick, command: [sleep, '600'], configs: [c]}\n  worker: *web\nconfigs: {c: {content: blue}}",
+        );
+        let file = host.path("shop/compose.yml");
+        fs::write(&file, fs::read_to_string(&file).unwrap().replace("blue", "red")).unwrap();
+        assert!(skep(&host, "up web").err.contains("service shop_worker: It is updated too"));
+    }
 }

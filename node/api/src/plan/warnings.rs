@@ -51,6 +51,7 @@ pub(crate) fn deployment_warnings(
         warnings.extend(notes.iter().map(|note| format!("service {}: {note}", service.spec.name)));
     }
     warnings.extend(older_nodes(after, done));
+    warnings.extend(updated_for_contents(before, after, done));
     for name in &done.secrets.updated {
         let undone = before.secret_named(name).and_then(|old| undone_rotation("secret", old));
         warnings.extend(undone.map(|danger| format!("secret {name}: {danger}")));
@@ -60,6 +61,19 @@ pub(crate) fn deployment_warnings(
         warnings.extend(undone.map(|danger| format!("config {name}: {danger}")));
     }
     warnings
+}
+
+/// A secret or config has one content for the whole stack, so its change also reaches the services that a deployment leaves out.
+fn updated_for_contents(before: &View, after: &View, done: &StackDeployed) -> Vec<String> {
+    let contents = |view: &View, name: &str| {
+        view.service_named(name).map(|service| Vec::from_iter(service.spec.contents()))
+    };
+    let updated = done.kept.iter().filter(|name| contents(before, name) != contents(after, name));
+    updated
+        .map(|name| {
+            format!("service {name}: It is updated too, because one of its secrets or configs has changed.")
+        })
+        .collect()
 }
 
 /// Nodes before 0.5 know neither Compose's rules nor that a path can be data.
