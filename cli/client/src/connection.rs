@@ -21,6 +21,7 @@ use crate::contexts::ChosenBy;
 use crate::endpoint::Endpoint;
 use crate::failure::Failure;
 use crate::logs::LogReader;
+use crate::remembered::RememberedAnswers;
 use crate::ssh_managers::SshManagers;
 use crate::tls_material::TlsMaterial;
 
@@ -42,6 +43,7 @@ pub struct Client {
     on_stale: Option<fn(&str)>,
     /// Whether a change may have been made that the command has not seen the end of.
     pub(crate) is_in_doubt: Arc<AtomicBool>,
+    remembered: Option<Arc<RememberedAnswers>>,
 }
 
 impl Client {
@@ -69,7 +71,15 @@ impl Client {
             logins: None,
             on_stale: None,
             is_in_doubt: Arc::default(),
+            remembered: None,
         }
+    }
+
+    /// A client that asks only once for the daemon's description and for each list of services, until it changes anything. It is of no
+    /// use to a caller that waits for those to change.
+    #[must_use]
+    pub fn remembering(&self) -> Self {
+        Self { remembered: Some(Arc::default()), ..self.clone() }
     }
 
     /// The same client without questions for passwords: it fails where one would be needed.
@@ -200,7 +210,14 @@ impl Client {
     }
 
     async fn fetch(&self, path: &str) -> Result<Bytes, Failure> {
-        self.again(|| self.json(Method::GET, path, None)).await
+        if let Some(answer) = self.remembered.as_ref().and_then(|remembered| remembered.get(path)) {
+            return Ok(answer);
+        }
+        let answer = self.again(|| self.json(Method::GET, path, None)).await?;
+        if let Some(remembered) = &self.remembered {
+            remembered.note(path, &answer);
+        }
+        Ok(answer)
     }
 
     async fn json(&self, method: Method, path: &str, body: Option<Bytes>) -> Result<Bytes, Failure> {
@@ -233,6 +250,11 @@ impl Client {
     ) -> Result<Response<Incoming>, Failure> {
         if let Some(hidden) = self.hides(&method, path).await {
             return Err(hidden);
+        }
+        if method != Method::GET
+            && let Some(remembered) = &self.remembered
+        {
+            remembered.forget();
         }
         let doing = || format!("{method} {path}");
         let mut request = Request::builder().method(method.clone()).uri(path).header(header::HOST, "skep");

@@ -33,6 +33,7 @@ mod logs;
 mod managers;
 mod other_engine;
 mod query;
+mod remembered;
 mod remote_failure;
 mod shell;
 mod socket_advice;

@@ -153,8 +153,9 @@ impl Up {
         if !dry_run {
             ensure_swarm(client, self.quiet, &self.generic).await?;
         }
-        project.check_data(client, &spec).await?;
-        file.keep_data(client, &mut spec).await?;
+        let preparing = &client.remembering();
+        project.check_data(preparing, &spec).await?;
+        file.keep_data(preparing, &mut spec).await?;
         label_container_names(&mut spec, &outline);
         let (quiet, timeout) = (self.quiet, self.timeout());
         let declared = project.all_services().unwrap_or_else(|| spec.services.clone());
@@ -178,7 +179,7 @@ impl Up {
             selection: Selection { declared, ..Selection::default() },
         };
         self.select(&mut deployment, &chosen, &outline.services);
-        for note in follow_compose(client, &mut deployment.spec, &outline).await?.notes(dry_run) {
+        for note in follow_compose(preparing, &mut deployment.spec, &outline).await?.notes(dry_run) {
             tell(is_silent, &note)?;
         }
         if self.renew_anon_volumes {

@@ -85,6 +85,11 @@ impl Goal {
         Self { steady_for: time.max(STEADY_FOR), ..self }
     }
 
+    /// For a command that has started no task. A service that has crashed lately is still watched.
+    pub(crate) fn without_watching(self) -> Self {
+        Self { steady_for: Duration::ZERO, ..self }
+    }
+
     /// Ignores the services that a deployment has kept, and waits until those that it has pruned are gone.
     pub(crate) fn leave_out(&mut self, names: Vec<String>) {
         self.baseline.prunes = true;

@@ -1,7 +1,7 @@
 //! Tests that outages are reported by their symptoms, and that an application returns by itself.
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use std::fs;
     use std::process::Command;
     use std::time::{Duration, SystemTime};
@@ -11,7 +11,7 @@ mod tests {
     use skep_harness::{Cluster, Host, Load, Ran, until};
 
     /// Deploys the project `shop`. Its services may merge `*quick`.
-    fn up(host: &Host, services: &str) {
+    pub(crate) fn up(host: &Host, services: &str) {
         let quick = "{image: busybox, stop_signal: SIGKILL, deploy: {update_config: {monitor: 1ms}}}";
         fs::create_dir_all(host.path("shop")).unwrap();
         fs::write(host.path("shop/compose.yml"), format!("x-quick: &quick {quick}\nservices:{services}"))
@@ -19,11 +19,11 @@ mod tests {
         skep(host, "up").ok();
     }
 
-    fn skep(host: &Host, line: &str) -> Ran {
+    pub(crate) fn skep(host: &Host, line: &str) -> Ran {
         host.skep_at(&host.path("shop"), line)
     }
 
-    fn host_with_busybox() -> Host {
+    pub(crate) fn host_with_busybox() -> Host {
         let host = Host::started();
         host.import_busybox("busybox");
         host
@@ -403,41 +403,5 @@ configs: {settings: {content: fast}}
         until("another task runs", || {
             Some(skep(&host, "ps -q").out).filter(|id| !id.is_empty() && *id != first)
         });
-    }
-
-    #[test]
-    fn a_task_starts_with_its_configuration_after_the_checkout_is_gone() {
-        let host = host_with_busybox();
-        fs::create_dir_all(host.path("shop")).unwrap();
-        fs::write(host.path("shop/app.conf"), "blue").unwrap();
-        up(&host, "\n  web: {<<: *quick, command: [sleep, '600'], volumes: ['./app.conf:/app.conf:ro']}");
-        fs::remove_dir_all(host.path("shop")).unwrap();
-        host.skep(&["restart", "shop_web"]).ok();
-        assert_eq!(host.skep(&["service", "exec", "shop_web", "cat", "/app.conf"]).ok(), "blue");
-    }
-
-    #[test]
-    fn a_renamed_service_is_warned_of_its_former_self() {
-        let host = host_with_busybox();
-        up(
-            &host,
-            "\n  db: {<<: *quick, command: [sleep, '600'], volumes: ['rows:/data']}\nvolumes: {rows: {}}",
-        );
-        let file = host.path("shop/compose.yml");
-        fs::write(&file, fs::read_to_string(&file).unwrap().replace("db:", "pg:")).unwrap();
-        let is_warned = |line| skep(&host, line).out.contains("writes to the same data as shop_db");
-        assert!(is_warned("up --dry-run") && !is_warned("up --dry-run --prune"));
-    }
-
-    #[test]
-    fn a_service_that_is_updated_for_a_shared_config_is_named() {
-        let host = host_with_busybox();
-        up(
-            &host,
-            "\n  web: &web {<<: *quick, command: [sleep, '600'], configs: [c]}\n  worker: *web\nconfigs: {c: {content: blue}}",
-        );
-        let file = host.path("shop/compose.yml");
-        fs::write(&file, fs::read_to_string(&file).unwrap().replace("blue", "red")).unwrap();
-        assert!(skep(&host, "up web").err.contains("service shop_worker: It is updated too"));
     }
 }

@@ -91,6 +91,7 @@ mod run_host_settings;
 mod run_networks;
 mod run_settings;
 mod scenarios;
+mod second_up;
 mod secrets;
 mod service_manager;
 mod shared_images;

@@ -176,13 +176,14 @@ async fn attempt(
 ) -> Result<(), Failure> {
     let Deployment { ref release, resolve_image, detach, quiet, timeout, announce, .. } = *deployment;
     let (mut spec, moves) = (deployment.spec.clone(), client.moves());
-    check_daemon_protects_volumes(client, &spec).await?;
-    let reruns = Box::pin(project_files::resolve(client, deployment, &mut spec)).await?;
-    let mut pins = images::build(client, deployment, &spec).await?;
-    images::pin(client, &mut pins, &mut spec, resolve_image).await?;
-    let moved = Box::pin(moved_tags::decide(client, deployment, &pins, &mut spec)).await?;
-    deployed::keep_order(client, &mut spec).await?;
-    let mut request = request_for(client, deployment, &spec, ticket, reruns.due.clone()).await?;
+    let preparing = &client.remembering();
+    check_daemon_protects_volumes(preparing, &spec).await?;
+    let reruns = Box::pin(project_files::resolve(preparing, deployment, &mut spec)).await?;
+    let mut pins = images::build(preparing, deployment, &spec).await?;
+    images::pin(preparing, &mut pins, &mut spec, resolve_image).await?;
+    let moved = Box::pin(moved_tags::decide(preparing, deployment, &pins, &mut spec)).await?;
+    deployed::keep_order(preparing, &mut spec).await?;
+    let mut request = request_for(preparing, deployment, &spec, ticket, reruns.due.clone()).await?;
     reruns.report_skipped(&spec, &request.recreate);
     let path = stack_path(&spec.name);
     if release.dry_run {
@@ -228,6 +229,7 @@ async fn attempt(
     // What a repeat finds unchanged, an earlier attempt may have changed.
     let earlier = done.unchanged.iter().filter(|_| is_repeat);
     let changed: Vec<&String> = done.created.iter().chain(&done.updated).chain(earlier).collect();
+    let goal = if changed.is_empty() && !done.recorded { goal.without_watching() } else { goal };
     until_running(client, deployment, &spec, moves, &goal).await?;
     images::prefetch(client, &spec, &request.registry_logins, timeout).await;
     if !done.recorded {

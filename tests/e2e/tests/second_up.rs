@@ -1,0 +1,57 @@
+//! Tests what `skep up` does and says when a deployed project has changed, or has not.
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use crate::comeback::tests::{host_with_busybox, skep, up};
+
+    #[test]
+    fn a_task_starts_with_its_configuration_after_the_checkout_is_gone() {
+        let host = host_with_busybox();
+        fs::create_dir_all(host.path("shop")).unwrap();
+        fs::write(host.path("shop/app.conf"), "blue").unwrap();
+        up(&host, "\n  web: {<<: *quick, command: [sleep, '600'], volumes: ['./app.conf:/app.conf:ro']}");
+        fs::remove_dir_all(host.path("shop")).unwrap();
+        host.skep(&["restart", "shop_web"]).ok();
+        assert_eq!(host.skep(&["service", "exec", "shop_web", "cat", "/app.conf"]).ok(), "blue");
+    }
+
+    #[test]
+    fn a_renamed_service_is_warned_of_its_former_self() {
+        let host = host_with_busybox();
+        up(
+            &host,
+            "\n  db: {<<: *quick, command: [sleep, '600'], volumes: ['rows:/data']}\nvolumes: {rows: {}}",
+        );
+        let file = host.path("shop/compose.yml");
+        fs::write(&file, fs::read_to_string(&file).unwrap().replace("db:", "pg:")).unwrap();
+        let is_warned = |line| skep(&host, line).out.contains("writes to the same data as shop_db");
+        assert!(is_warned("up --dry-run") && !is_warned("up --dry-run --prune"));
+    }
+
+    #[test]
+    fn a_service_that_is_updated_for_a_shared_config_is_named() {
+        let host = host_with_busybox();
+        up(
+            &host,
+            "\n  web: &web {<<: *quick, command: [sleep, '600'], configs: [c]}\n  worker: *web\nconfigs: {c: {content: blue}}",
+        );
+        let file = host.path("shop/compose.yml");
+        fs::write(&file, fs::read_to_string(&file).unwrap().replace("blue", "red")).unwrap();
+        assert!(skep(&host, "up web").err.contains("service shop_worker: It is updated too"));
+    }
+
+    #[test]
+    fn an_unchanged_project_takes_few_round_trips() {
+        let host = host_with_busybox();
+        up(&host, "\n  web: {<<: *quick, restart: always, command: [sleep, '600']}");
+        let calls = skep(&host, "--debug up --pull never").err;
+        let (before, after) = calls.split_once("PUT ").unwrap();
+        assert_eq!(
+            (before.matches("/services?").count(), after.matches("/tasks?").count()),
+            (3, 1),
+            "{calls}"
+        );
+    }
+}
