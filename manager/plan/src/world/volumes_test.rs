@@ -279,3 +279,25 @@ fn an_unreported_volume_holds_its_slot_although_the_last_leaders_clock_was_ahead
     world.deploy(db("data", 1));
     assert_eq!(world.homes(), [3]);
 }
+
+#[test]
+fn a_sidecar_starts_again_with_a_task_that_waits_for_its_move() {
+    let mut world = World::protected(None);
+    let mut sidecar = ServiceSpec { name: "sidecar".into(), ..spec(1) };
+    sidecar.task.networks.clear();
+    sidecar.task.network_mode = skep_model::NetworkMode::None;
+    sidecar.task.network_of = "web".into();
+    world.deploy_as(78, sidecar);
+    world.work();
+    world.change_node(3, |node| node.spec.availability = Availability::Drain);
+    world.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
+    world.wait(Duration::from_secs(60));
+    world.work();
+    assert_eq!(world.running(), 2);
+    world.go_to(None);
+    world.work();
+    assert_eq!(
+        world.count(|task| task.status.state == TaskState::Running && task.node != Some(NodeId::new(3))),
+        2
+    );
+}

@@ -153,7 +153,13 @@ impl<'v> Round<'v> {
                 return Err(TaskError::VolumeElsewhere { volume: name });
             }
             (Some(node), ..) => group.check(&mut self.nodes, node)?,
-            (None, Some(owner), home) => group.follow(&mut self.nodes, owner, home)?,
+            (None, Some(owner), home) => {
+                let beside = owner.node.filter(|node| home.as_ref().is_none_or(|(home, _)| home == node));
+                match beside.and_then(|node| group.drained_home(&mut self.nodes, owner, node)) {
+                    Some(position) => position,
+                    None => group.follow(&mut self.nodes, owner, home)?,
+                }
+            }
             (None, None, Some(home)) => match group.drained_home(&mut self.nodes, task, home.0) {
                 Some(position) => position,
                 None => group.send_home(&mut self.nodes, home)?,

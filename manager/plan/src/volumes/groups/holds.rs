@@ -61,5 +61,10 @@ pub(crate) fn stays_for_move(view: &View, task: &Task, node: NodeId) -> bool {
     let is_moving = |name: &String| {
         view.group_of(node.id, name).is_some_and(|group| group.draining || group.active().is_some())
     };
-    (state == TaskState::Running || may_start) && Slot::names_of(view, task).iter().any(is_moving)
+    let mut volumes = Slot::names_of(view, task);
+    // A task that shares another's network can only run beside that.
+    if let Some(owner) = task.network_of.as_deref().and_then(|id| view.task(*id)) {
+        volumes.extend(Slot::names_of(view, owner));
+    }
+    (state == TaskState::Running || may_start) && volumes.iter().any(is_moving)
 }
