@@ -138,4 +138,22 @@ mod tests {
             assert_eq!(ask(&lab.client, HOST, 9000).unwrap()[..3], *"web");
         });
     }
+
+    #[test]
+    fn a_service_gets_its_port_when_another_process_has_left_it() {
+        in_lab(|lab| async move {
+            let network = lab.open().await;
+            let web = Cell::attached(&network, "web", vec![on(1, 5)]).await;
+            web.serve(80);
+            let other = std::net::TcpListener::bind((Ipv4Addr::UNSPECIFIED, 8088)).unwrap();
+            let shop = published(service("shop", 100, &[&web]), 8088, 80);
+            assert_eq!(network.apply(&table(1, vec![shop])).await.unwrap().ports_in_use.len(), 1);
+            drop(other);
+            let is_published = (0..600).any(|_| {
+                std::thread::sleep(std::time::Duration::from_millis(50));
+                ask(&lab.client, HOST, 8088).is_ok()
+            });
+            assert!(is_published);
+        });
+    }
 }

@@ -3,6 +3,7 @@
 pub(crate) mod address_pairs;
 mod applied;
 mod audit;
+mod awaited_ports;
 mod checking;
 mod conflicts;
 pub(crate) mod container_side;

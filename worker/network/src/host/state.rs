@@ -9,6 +9,7 @@ use skep_model::limits::INGRESS_NAME;
 use skep_model::{EndpointNetwork, EndpointTable};
 
 use super::address_pairs::AddressPairs;
+use super::awaited_ports::AwaitedPorts;
 use super::containers::ContainerLink;
 use super::frame::Frame;
 use super::links;
@@ -86,6 +87,7 @@ pub(crate) struct Host {
     /// Whether services or a tunnel of a previous daemon are kept until the first table.
     adopted: bool,
     holds: ReservedPorts,
+    pub(super) awaited_ports: AwaitedPorts,
 }
 
 impl Host {
@@ -127,6 +129,7 @@ impl Host {
             owners: Owners::default(),
             left_out: LeftOut::default(),
             holds: ReservedPorts::default(),
+            awaited_ports: AwaitedPorts::default(),
         })
     }
 
@@ -284,6 +287,7 @@ impl Host {
             refused.extend(self.holds.reserve(Family::V6, &mut six.plan));
             parts.push(six);
         }
+        self.awaited_ports.note(whole.keys.as_ref(), &refused);
         parts.insert(0, whole.of_ipv4());
         (parts, refused)
     }

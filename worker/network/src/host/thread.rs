@@ -99,11 +99,20 @@ fn work_off(host: &mut Host, inbox: &mpsc::Receiver<Job>) {
     loop {
         next = host.care_due().map_or(next, |due| due.min(next));
         let care = host.needs_care().then_some(next);
-        let due = care.into_iter().chain(forget).fold(host.audits.due(), Instant::min);
+        let due = care
+            .into_iter()
+            .chain(forget)
+            .chain(host.awaited_ports.due())
+            .fold(host.audits.due(), Instant::min);
         match inbox.recv_timeout(due.saturating_duration_since(Instant::now())) {
             Ok(job) => job(host),
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return,
+        }
+        if host.awaited_ports.has_free_port()
+            && let Err(error) = host.refresh_ports()
+        {
+            tracing::warn!(%error, "cannot publish a port that has become free");
         }
         let due = host.has_stale().then(|| forget.unwrap_or_else(|| Instant::now() + STALE_PERIOD));
         forget = due.filter(|due| Instant::now() < *due);

@@ -80,6 +80,11 @@ pub fn reserve(protocol: Protocol, address: impl Into<IpAddr>, port: u16) -> Res
     }
 }
 
+/// Whether [`reserve`] is worth trying. It is much cheaper, because it does not look for the process that has the port.
+pub(crate) fn is_free(protocol: Protocol, address: IpAddr, port: u16) -> bool {
+    bound(protocol, address, port, protocol == Protocol::Tcp).is_ok()
+}
+
 fn bound(protocol: Protocol, address: IpAddr, port: u16, reuse: bool) -> Result<PortHold, Errno> {
     let kind = match protocol {
         Protocol::Tcp => SockType::Stream,
