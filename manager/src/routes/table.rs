@@ -231,7 +231,7 @@ fn backends_among(
             routes.iter().find(|own| own.forwards() && (&own.host, &own.path) == (&route.host, &route.path));
         let found = task.status.container.as_ref().map_or(0, |container| container.http_port);
         let port = [own.unwrap_or(route).port, found].into_iter().find(|port| *port != 0);
-        let port = port.or_else(|| view.task_spec(task)?.port_behind_80()).unwrap_or(PORT_DEFAULT);
+        let port = port.unwrap_or(PORT_DEFAULT);
         let version = if service.is_on_trial() && !is_stale { service.spec_version } else { 0 };
         Some(RouteBackend { address: address(view, task)?, port, version })
     };

@@ -11,3 +11,4 @@ pub(crate) mod history;
 pub(crate) mod obstacles;
 pub(crate) mod release;
 pub(crate) mod update;
+mod web_ports;

@@ -1,8 +1,9 @@
 //! Finds what keeps a spec from running in the swarm as it is now.
 
-use skep_model::{ContentReference, PortConfig, PortMode, Protocol, Service, ServiceId, ServiceSpec};
+use skep_model::{ContentReference, PortConfig, PortMode, Service, ServiceId, ServiceSpec};
 use skep_store::View;
 
+use super::web_ports::is_web_port;
 use crate::rollout::release::kept_after_failure;
 
 /// Names a network, secret or config that a stored spec refers to and that is gone.
@@ -71,15 +72,14 @@ fn routed_twice(view: &View, own_id: Option<ServiceId>, spec: &ServiceSpec) -> O
 
 /// While there are routes, the proxies have ports 80 and 443 of all nodes.
 fn port_of_proxy(view: &View, own_id: Option<ServiceId>, spec: &ServiceSpec) -> Option<String> {
-    let web_port = |spec: &ServiceSpec| {
-        let mut tcp = spec.endpoint.ports.iter().filter(|port| port.protocol == Protocol::Tcp);
-        tcp.find(|port| [80, 443].contains(&port.published)).map(|port| port.published)
-    };
+    let web_port =
+        |spec: &ServiceSpec| Some(spec.endpoint.ports.iter().find(|port| is_web_port(port))?.published);
     let is_routed = |spec: &ServiceSpec| !spec.routes.is_empty();
     if !is_routed(spec) && web_port(spec).is_none() {
         return None;
     }
-    let all = || view.services().filter(|service| Some(service.id) != own_id).map(|service| &*service.spec);
+    let rivals = || view.services().filter(|service| competes(view, own_id, spec, service));
+    let all = || rivals().flat_map(|service| claims(view, service, spec));
     let routed = [spec].into_iter().chain(all()).find(|spec| is_routed(spec))?;
     let (publisher, port) = [spec].into_iter().chain(all()).find_map(|spec| Some((spec, web_port(spec)?)))?;
     Some(format!(

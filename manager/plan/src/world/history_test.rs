@@ -37,7 +37,7 @@ pub(super) fn deploy(world: &mut World, specs: Vec<ServiceSpec>, policy: Release
 }
 
 /// The same, but no task starts yet.
-fn record_deployment(world: &mut World, specs: Vec<ServiceSpec>, policy: ReleasePolicy) {
+pub(super) fn record_deployment(world: &mut World, specs: Vec<ServiceSpec>, policy: ReleasePolicy) {
     let (view, at) = (world.view(), world.now);
     let mut scratch = Scratch::new(view.clone());
     for (spec, id) in specs.into_iter().zip((1..).map(ServiceId::new)) {

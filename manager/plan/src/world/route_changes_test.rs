@@ -8,7 +8,7 @@ use skep_model::{
 };
 
 use super::fixture::{World, is_to_run};
-use super::history_test::{deploy, service};
+use super::history_test::{deploy, record_deployment, service};
 use crate::{
     NewRevision, RollbackOptions, Transition, defer_taken_routes, inherited_pauses, roll_back,
     rollback_target,
@@ -77,15 +77,48 @@ fn a_new_name_is_paused_if_all_others_of_its_service_are() {
     }
 }
 
-#[test]
-fn a_route_takes_the_place_of_port_80_at_once() {
+fn on_port_80() -> World {
     let mut published = service(1, 1);
     let (protocol, mode) = (Protocol::Tcp, PortMode::Ingress);
     published.endpoint.ports = vec![PortConfig { protocol, target: 80, published: 80, mode, address: None }];
-    let mut world = after_releases([vec![published]]);
-    let next = routed(1, 2, &["shop.test"]);
-    world.deploy_as(1, next.clone());
-    assert_eq!(world.service().served_routes(), next.routes);
+    after_releases([vec![published]])
+}
+
+/// The numbers of published ports and of served routes.
+fn ways_in(world: &World) -> (usize, usize) {
+    let view = world.view();
+    let ports = view.services().map(|service| service.endpoint.ports.len()).sum();
+    (ports, view.services().map(|service| service.served_routes().len()).sum())
+}
+
+#[test]
+fn port_80_stays_until_the_route_that_replaces_it_is_proven() {
+    let mut world = on_port_80();
+    world.deploy_as(1, routed(1, 2, &["shop.test"]));
+    world.wait(Duration::from_secs(60));
+    assert_eq!(ways_in(&world), (1, 0));
+    world.finish();
+    assert_eq!(ways_in(&world), (0, 1));
+}
+
+#[test]
+fn a_pruned_web_server_stays_until_all_services_with_routes_are_proven() {
+    let mut world = on_port_80();
+    let view = world.view();
+    let pruned = Service { pruned: Some(view.version()), ..Service::clone(&world.service()) };
+    let mut changes = vec![Change::Update(pruned.into())];
+    for (number, url) in [(2, "shop.test"), (3, "api.test!")] {
+        let (mut new, release) = Transition::create(&view, ServiceId::new(number), routed(number, 1, &[url]), world.now);
+        defer_taken_routes(&view, &mut new);
+        changes.extend([Change::Create(new.into()), Change::Create(release.into())]);
+    }
+    world.write(changes);
+    record_deployment(&mut world, Vec::new(), ReleasePolicy::default());
+    world.report(skep_model::TaskState::Running, |task| task.service == ServiceId::new(2));
+    world.wait(Duration::from_secs(60));
+    assert_eq!(ways_in(&world), (1, 0));
+    world.finish();
+    assert_eq!(ways_in(&world), (0, 2));
 }
 
 #[test]

@@ -48,7 +48,7 @@ pub(crate) async fn firewall_warnings(host: &dyn DaemonHost, ports: &[PortConfig
 fn is_published(view: &View, wanted: &PortConfig) -> bool {
     if view.has_routes()
         && wanted.protocol == skep_model::Protocol::Tcp
-        && [80, 443].contains(&wanted.published)
+        && skep_model::protocol::WEB_PORTS.contains(&wanted.published)
     {
         return true;
     }

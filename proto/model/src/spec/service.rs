@@ -67,14 +67,6 @@ impl ServiceSpec {
         !self.endpoint.ports.is_empty() || self.is_proxied()
     }
 
-    /// The port of its tasks that is published to everybody as port 80, which routes need too.
-    pub fn port_behind_80(&self) -> Option<u16> {
-        let mut public = self.endpoint.ingress_ports().filter(|port| port.address.is_none());
-        public
-            .find(|port| port.protocol == crate::Protocol::Tcp && port.published == 80)
-            .map(|port| port.target)
-    }
-
     /// The secrets of its containers and routes.
     pub fn secrets(&self) -> impl Iterator<Item = &SecretReference> {
         self.task.container.secrets.iter().chain(self.routes.iter().flat_map(Route::secrets))

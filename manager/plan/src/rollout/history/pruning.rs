@@ -7,6 +7,7 @@ use skep_model::{
 };
 use skep_store::View;
 
+use crate::rollout::web_ports::{is_web_port, proxies_have_web_ports};
 use super::outcome::is_in_effect;
 use super::record::released_services;
 use crate::orchestration::runs::is_job_under_way;
@@ -143,11 +144,13 @@ fn must_go(view: &View, pruned: &Service, now: Timestamp) -> bool {
                 && (needs_port || needs_address || needs_data || needs_room()))
     };
     taken_port(view, Some(pruned.id), old).is_some()
+ || (old.endpoint.ports.iter().any(is_web_port) && proxies_have_web_ports(view))
         || changed_since_pruning(view, pruned).any(needs_its_place)
 }
 
 fn has_same_port(old: &ServiceSpec, new: &ServiceSpec) -> bool {
     old.endpoint.ports.iter().any(|port| new.endpoint.ports.iter().any(|wanted| wanted.clashes(port)))
+ || (!old.routes.is_empty() && new.endpoint.ports.iter().any(is_web_port))
 }
 
 fn has_same_address(old: &ServiceSpec, new: &ServiceSpec) -> bool {

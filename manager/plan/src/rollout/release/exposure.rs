@@ -11,6 +11,7 @@ use skep_model::{
 };
 use skep_store::View;
 
+use crate::rollout::web_ports::{is_web_port, proxies_have_web_ports, routes_await_web_ports};
 use super::fallback::has_new_task;
 use super::legacy::release_state;
 use super::restrictions::proven_restrictions;
@@ -28,6 +29,9 @@ pub(super) fn routes_in_force(
     before: &ServiceSpec,
     state: ReleaseState,
 ) -> Vec<Route> {
+    if routes_await_web_ports(view, service, state) {
+ return Vec::new();
+}
     let wanted = &service.spec.routes;
     // A URL may go to another service of the stack, or come from one.
     let others = neighbours(view, service, before.routes.iter().chain(wanted));
@@ -59,11 +63,7 @@ pub(super) fn routes_in_force(
         // Otherwise it could lead to the old version past its password, or take a path from a service that works.
         // Between two services with the same route, the proxies' table chooses.
         let is_harmless = service.proven == 0 && old.is_none_or(|old| old.has_same_name(new));
-        // The proxies have taken the port at which visitors reached these tasks, so only the route leads there now.
-        let replaces_port = old.is_none()
-            && new.forwards()
-            && before.port_behind_80().is_some_and(|port| [0, port].contains(&new.port));
-        if is_proven || is_harmless || replaces_port || new.is_restricted() {
+        if is_proven || is_harmless || new.is_restricted() {
             routes.push(match old {
                 Some(old) => new.clone().restricted_by(old).restricted_by(new),
                 None => new.clone(),
@@ -107,6 +107,9 @@ pub fn defer_taken_routes(view: &View, service: &mut Service) {
     before
         .routes
         .retain(|route| route.covering(others.iter().flat_map(|other| other.served_routes())).is_none());
+    if routes_await_web_ports(view, service, ReleaseState::Waiting) {
+before.routes.clear();
+}
     if before.routes.len() == service.spec.routes.len() {
         return;
     }
@@ -143,8 +146,7 @@ impl<'v> PortsInForce<'v> {
                     let publishes = other.spec.endpoint.ports.iter().any(|published| published.clashes(port));
                     publishes && (other.may_take_over() || other.spec.stack() != service.spec.stack())
                 };
-                // The proxies need these two.
-                let is_of_proxy = [80, 443].contains(&port.published) && view.has_routes();
+let is_of_proxy = is_web_port(port) && proxies_have_web_ports(view);
                 if !is_of_proxy && !view.services().any(|other| has_taken_it(other)) {
                     leaving.push((service.id, port));
                 }
@@ -192,6 +194,7 @@ pub(crate) fn awaited_successor<'v>(view: &'v View, service: &Service) -> Option
             .endpoint
             .ingress_ports()
             .any(|port| other.spec.endpoint.ports.iter().any(|published| published.clashes(port)));
+        let has_port = has_port || (other.has_routes() && before.endpoint.ports.iter().any(is_web_port));
         let is_in_doubt = other.releases.as_ref().is_some_and(|releases| {
             matches!(
                 releases.wanted.state,
