@@ -163,3 +163,23 @@ fn a_service_keeps_its_version_until_its_dependency_has_taken_over_a_path() {
     world.finish();
     assert_eq!(new_tasks(&world), 2);
 }
+
+#[test]
+fn a_rollback_keeps_an_added_service_until_its_path_is_taken_back() {
+    for (restored, added, stays) in [
+        ("shop.test", "shop.test/api", true),
+        ("shop.test!", "shop.test/api", false),
+        ("shop.test", "debug.test", false),
+    ] {
+        let split = vec![routed(1, 2, &["shop.test"]), routed(2, 1, &[added])];
+        let mut world = after_releases([vec![routed(1, 1, &[restored])], split]);
+        let view = world.view();
+        let new = NewRevision { cause: skep_model::RevisionCause::Rollback, at: world.now, ..NewRevision::default() };
+        let back = roll_back(&view, view.stack_revision("shop", 1).unwrap(), new, RollbackOptions::default());
+        world.write(back.unwrap().changes);
+        world.wait(Duration::from_secs(60));
+        assert_eq!(world.view().service_named("shop_2").is_some(), stays, "{restored}, {added}");
+        world.finish();
+        assert!(world.view().service_named("shop_2").is_none());
+    }
+}

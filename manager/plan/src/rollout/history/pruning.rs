@@ -3,17 +3,17 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Kind, MountKind, ObjectKey, ReleaseState, Service, ServiceSpec, Task, TaskState, Timestamp,
+    Change, Kind, MountKind, ObjectKey, ReleaseState, Route, Service, ServiceSpec, Task, TaskState, Timestamp,
 };
 use skep_store::View;
 
-use crate::rollout::web_ports::{is_web_port, proxies_have_web_ports};
 use super::outcome::is_in_effect;
 use super::record::released_services;
 use crate::orchestration::runs::is_job_under_way;
 use crate::placement::scheduler::{SuitableNodes, unmet_dependency, written_at};
 use crate::rollout::obstacles::taken_port;
 use crate::rollout::release::release_state;
+use crate::rollout::web_ports::{is_web_port, proxies_have_web_ports};
 use crate::rounds::reconciler::{Plan, Reconciler};
 use crate::tasks::slots::is_stopped;
 
@@ -57,6 +57,21 @@ pub fn is_pruned_at_once(view: &View, service: &Service, now: Timestamp) -> bool
     let is_only_change = !service.spec.mode.is_job() && changed_since_pruning(view, service).next().is_none();
     !runs_step(view, service)
         && (is_only_change || has_nothing_to_keep(view, service) || must_go(view, service, now))
+}
+
+/// Whether a service that a rollback removes has to serve until the `restored` specs run: they take over its URLs, or their
+/// present versions depend on it. Nothing that the rollback closes or restricts stays open for that.
+pub(super) fn is_needed_during_rollback(view: &View, added: &Service, restored: &[ServiceSpec]) -> bool {
+    if added.spec.mode.is_job() || !added.may_take_over() || runs_step(view, added) {
+        return false;
+    }
+    let stays_open = |route: &Route| {
+        let restored_routes = || restored.iter().flat_map(|spec| &spec.routes);
+        route.covering(restored_routes()).is_some_and(|next| !route.is_more_open_than(next))
+    };
+    let mut present = restored.iter().filter_map(|spec| view.service_named(&spec.name));
+    let is_used = added.has_routes() || present.any(|other| crate::depends_on(view, other, added));
+    is_used && added.spec.endpoint.ports.is_empty() && added.routes().all(stays_open)
 }
 
 /// Whether one of its `pre_start` steps is at work. Half a migration is worse than a whole one.
@@ -144,13 +159,13 @@ fn must_go(view: &View, pruned: &Service, now: Timestamp) -> bool {
                 && (needs_port || needs_address || needs_data || needs_room()))
     };
     taken_port(view, Some(pruned.id), old).is_some()
- || (old.endpoint.ports.iter().any(is_web_port) && proxies_have_web_ports(view))
+        || (old.endpoint.ports.iter().any(is_web_port) && proxies_have_web_ports(view))
         || changed_since_pruning(view, pruned).any(needs_its_place)
 }
 
 fn has_same_port(old: &ServiceSpec, new: &ServiceSpec) -> bool {
     old.endpoint.ports.iter().any(|port| new.endpoint.ports.iter().any(|wanted| wanted.clashes(port)))
- || (!old.routes.is_empty() && new.endpoint.ports.iter().any(is_web_port))
+        || (!old.routes.is_empty() && new.endpoint.ports.iter().any(is_web_port))
 }
 
 fn has_same_address(old: &ServiceSpec, new: &ServiceSpec) -> bool {

@@ -10,7 +10,7 @@ use skep_model::{
 };
 use skep_store::{Scratch, View};
 
-use super::pruning::runs_step;
+use super::pruning::{is_needed_during_rollback, is_pruned_at_once, runs_step};
 use super::record::{NewRevision, current_revision, record, recorded_spec, service_changes};
 use super::target::is_proven;
 use crate::rollout::obstacles::taken_port;
@@ -158,9 +158,6 @@ impl Rollback<'_> {
             .stack_services(name)
             .into_iter()
             .filter(|service| target.service(&service.spec.name).is_none());
-        for service in added.filter(|service| is_undone(&service.spec.name)) {
-            self.remove(service);
-        }
         let undone: Vec<&RecordedService> =
             target.services.iter().filter(|recorded| is_undone(&recorded.name)).collect();
         let mut specs = Vec::new();
@@ -174,13 +171,35 @@ impl Rollback<'_> {
         if !options.lift_restrictions {
             still_restricted = keep_restrictions(&proven_specs(view, name), &mut specs);
         }
+        let mut awaiting_success = Vec::new();
+        for service in added.filter(|service| is_undone(&service.spec.name)) {
+            if records_proof(view) && is_needed_during_rollback(view, service, &specs) {
+                awaiting_success.push(service);
+            } else {
+                self.remove(service);
+            }
+        }
         for (recorded, spec) in undone.into_iter().zip(specs) {
             match view.service_named(&recorded.name) {
                 Some(service) => self.update(recorded, service, spec),
                 None => self.create(recorded, spec),
             }
         }
+        for service in awaiting_success {
+            self.prune(service);
+        }
         Ok(still_restricted)
+    }
+
+    /// Removes a service as `--prune` does: when the rollback has succeeded, unless it is in the way.
+    fn prune(&mut self, service: &Service) {
+        let pruned = Service { pruned: service.pruned.or(Some(self.view.version())), ..service.clone() };
+        if pruned != *service {
+            self.scratch.apply([Change::Update(pruned.clone().into())]);
+        }
+        if is_pruned_at_once(&self.scratch.view(), &pruned, self.new.at) {
+            self.remove(service);
+        }
     }
 
     /// Removes a service that was added since. One whose step is at work only stops serving, and is pruned afterwards.
