@@ -183,3 +183,15 @@ fn a_rollback_keeps_an_added_service_until_its_path_is_taken_back() {
         assert!(world.view().service_named("shop_2").is_none());
     }
 }
+
+#[test]
+fn tasks_stay_whose_port_an_earlier_version_of_skep_has_changed() {
+    let mut spec = routed(1, 1, &["shop.test"]);
+    let mut world = after_releases([vec![spec.clone()]]);
+    spec.routes[0].port = 8000;
+    let (service, release) = world.service().with_spec(spec.into(), world.now);
+    let service = Service { proven: service.spec_version, releases: None, update: None, ..service };
+    world.write(vec![Change::Update(service.into()), Change::Create(release.into())]);
+    world.finish();
+    assert_eq!(world.count(|task| task.spec_version == 2), 0);
+}

@@ -101,12 +101,18 @@ fn difference(view: &View, service: &Service, version: u64) -> Difference {
     if wanted.is_some_and(|wanted| wanted.run == OneTimeRun::Begun && version >= wanted.number) {
         return Difference::Rotation;
     }
-    view.release(service.id, version).map_or(Difference::Task, |old| compare(&old.spec, &service.spec))
+    let Some(old) = view.release(service.id, version) else { return Difference::Task };
+    // Earlier versions of Skep changed a route's port under running tasks, which have proven it since.
+    let is_port_untried = moves_route_to_untried_port(&old.spec, &service.spec)
+        && view
+            .release(service.id, service.proven)
+            .is_some_and(|proven| moves_route_to_untried_port(&proven.spec, &service.spec));
+    if is_port_untried { Difference::Task } else { compare(&old.spec, &service.spec) }
 }
 
 /// Whether a task of one spec would do for the other, apart from its node.
 pub(crate) fn is_interchangeable(one: &ServiceSpec, other: &ServiceSpec) -> bool {
-    !matches!(compare(one, other), Difference::Task)
+    compare(one, other) != Difference::Task && !moves_route_to_untried_port(one, other)
 }
 
 fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
@@ -132,7 +138,6 @@ fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
         // A task gets its address on the ingress network only when it is created, and its port is found when it starts.
         && old.uses_ingress() == new.uses_ingress()
         && old.needs_http_port() == new.needs_http_port()
-        && !moves_route_to_untried_port(old, new)
         // A container has a lease from its start, or never.
         && old.is_leased() == new.is_leased()
         && old.static_addresses().eq(new.static_addresses())
