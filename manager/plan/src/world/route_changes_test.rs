@@ -72,7 +72,7 @@ fn a_new_name_is_paused_if_all_others_of_its_service_are() {
         )]);
         let before = world.view();
         deploy(&mut world, vec![routed(1, 1, &["a.test", "b.test", "c.test"])], ReleasePolicy::default());
-        world.write(inherited_pauses(&before, &world.view(), "shop"));
+        assert!(inherited_pauses(&before, &world.view(), "shop").is_empty());
         assert_eq!(world.service().paused_routes.len(), wanted);
     }
 }
@@ -108,7 +108,8 @@ fn a_pruned_web_server_stays_until_all_services_with_routes_are_proven() {
     let pruned = Service { pruned: Some(view.version()), ..Service::clone(&world.service()) };
     let mut changes = vec![Change::Update(pruned.into())];
     for (number, url) in [(2, "shop.test"), (3, "api.test!")] {
-        let (mut new, release) = Transition::create(&view, ServiceId::new(number), routed(number, 1, &[url]), world.now);
+        let (mut new, release) =
+            Transition::create(&view, ServiceId::new(number), routed(number, 1, &[url]), world.now);
         defer_taken_routes(&view, &mut new);
         changes.extend([Change::Create(new.into()), Change::Create(release.into())]);
     }
@@ -174,7 +175,11 @@ fn a_rollback_keeps_an_added_service_until_its_path_is_taken_back() {
         let split = vec![routed(1, 2, &["shop.test"]), routed(2, 1, &[added])];
         let mut world = after_releases([vec![routed(1, 1, &[restored])], split]);
         let view = world.view();
-        let new = NewRevision { cause: skep_model::RevisionCause::Rollback, at: world.now, ..NewRevision::default() };
+        let new = NewRevision {
+            cause: skep_model::RevisionCause::Rollback,
+            at: world.now,
+            ..NewRevision::default()
+        };
         let back = roll_back(&view, view.stack_revision("shop", 1).unwrap(), new, RollbackOptions::default());
         world.write(back.unwrap().changes);
         world.wait(Duration::from_secs(60));
@@ -194,4 +199,16 @@ fn tasks_stay_whose_port_an_earlier_version_of_skep_has_changed() {
     world.write(vec![Change::Update(service.into()), Change::Create(release.into())]);
     world.finish();
     assert_eq!(world.count(|task| task.spec_version == 2), 0);
+}
+
+#[test]
+fn restrictions_go_back_to_a_service_that_was_renamed_with_its_host() {
+    for (image, wanted) in [("shop-2:latest", "old.test!"), ("grafana/grafana:12", "old.test")] {
+        let mut present = routed(2, 2, &["new.test!"]);
+        present.task.container.image = image.into();
+        let mut targets = [routed(1, 1, &["old.test"])];
+        targets[0].task.container.image = "shop-1:latest".into();
+        crate::rollout::release::keep_restrictions(&[&present], &mut targets);
+        assert_eq!(targets[0].routes, routed(1, 1, &[wanted]).routes);
+    }
 }

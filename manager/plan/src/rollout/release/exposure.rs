@@ -6,16 +6,15 @@
 use std::collections::BTreeSet;
 
 use skep_model::{
-    Change, Deferred, PortConfig, PortMode, ReleaseState, RevisionOutcome, Route, Service, ServiceId,
-    ServiceSpec,
+    Deferred, PortConfig, PortMode, ReleaseState, RevisionOutcome, Route, Service, ServiceId, ServiceSpec,
 };
 use skep_store::View;
 
-use crate::rollout::web_ports::{is_web_port, proxies_have_web_ports, routes_await_web_ports};
 use super::fallback::has_new_task;
 use super::legacy::release_state;
 use super::restrictions::proven_restrictions;
 use crate::rollout::history::deployment_outcome;
+use crate::rollout::web_ports::{is_web_port, proxies_have_web_ports, routes_await_web_ports};
 
 pub(super) fn has_same_exposure(one: &ServiceSpec, other: &ServiceSpec) -> bool {
     one.routes == other.routes && one.endpoint.ports == other.endpoint.ports && one.schedule == other.schedule
@@ -30,8 +29,8 @@ pub(super) fn routes_in_force(
     state: ReleaseState,
 ) -> Vec<Route> {
     if routes_await_web_ports(view, service, state) {
- return Vec::new();
-}
+        return Vec::new();
+    }
     let wanted = &service.spec.routes;
     // A URL may go to another service of the stack, or come from one.
     let others = neighbours(view, service, before.routes.iter().chain(wanted));
@@ -108,8 +107,8 @@ pub fn defer_taken_routes(view: &View, service: &mut Service) {
         .routes
         .retain(|route| route.covering(others.iter().flat_map(|other| other.served_routes())).is_none());
     if routes_await_web_ports(view, service, ReleaseState::Waiting) {
-before.routes.clear();
-}
+        before.routes.clear();
+    }
     if before.routes.len() == service.spec.routes.len() {
         return;
     }
@@ -146,7 +145,7 @@ impl<'v> PortsInForce<'v> {
                     let publishes = other.spec.endpoint.ports.iter().any(|published| published.clashes(port));
                     publishes && (other.may_take_over() || other.spec.stack() != service.spec.stack())
                 };
-let is_of_proxy = is_web_port(port) && proxies_have_web_ports(view);
+                let is_of_proxy = is_web_port(port) && proxies_have_web_ports(view);
                 if !is_of_proxy && !view.services().any(|other| has_taken_it(other)) {
                     leaving.push((service.id, port));
                 }
@@ -232,36 +231,4 @@ pub fn depends_on(view: &View, dependant: &Service, dependency: &Service) -> boo
         open.extend(direct.filter(|service| seen.insert(service.id)).map(|service| &**service));
     }
     seen.contains(&dependency.id)
-}
-
-/// The changes that keep the stack's URLs in maintenance, whichever service and route has them after a deployment or
-/// rollback.
-pub fn inherited_pauses(before: &View, after: &View, stack: &str) -> Vec<Change> {
-    let old_services = before.stack_services(stack);
-    let paused: BTreeSet<&String> = old_services.iter().flat_map(|service| &service.paused_routes).collect();
-    if paused.is_empty() {
-        return Vec::new();
-    }
-    let was_paused = |service: &Service, route: &Route| {
-        match route.covering(old_services.iter().flat_map(|service| service.routes())) {
-            Some(old) => paused.contains(&old.name()),
-            // A new name would lead past the maintenance page.
-            None => !route.internal && before.service(service.id).is_some_and(|old| is_in_maintenance(old)),
-        }
-    };
-    let mut changes = Vec::new();
-    for service in after.stack_services(stack) {
-        let paused_routes: Vec<String> =
-            service.routes().filter(|route| was_paused(service, route)).map(Route::name).collect();
-        if paused_routes.iter().any(|name| !service.paused_routes.contains(name)) {
-            changes.push(Change::Update(Service { paused_routes, ..Service::clone(service) }.into()));
-        }
-    }
-    changes
-}
-
-/// Whether all routes that lead visitors to the service are paused.
-fn is_in_maintenance(service: &Service) -> bool {
-    let mut public = service.routes().filter(|route| route.forwards() && !route.internal).peekable();
-    public.peek().is_some() && public.all(|route| service.paused_routes.contains(&route.name()))
 }

@@ -21,6 +21,7 @@ mod exposure;
 mod fallback;
 mod judge;
 mod legacy;
+mod maintenance;
 mod one_time;
 mod opened_data;
 mod planner;
@@ -32,7 +33,7 @@ mod transition;
 
 pub use commands::{DeployKind, PreStartSteps};
 pub(crate) use exposure::{PortsInForce, awaited_successor, is_taking_route, kept_after_failure};
-pub use exposure::{defer_taken_routes, depends_on, inherited_pauses};
+pub use exposure::{defer_taken_routes, depends_on};
 pub(crate) use fallback::waits_for_health_with_data;
 pub(crate) use fallback::{
     has_new_task, is_halted, is_untried, only_serving_release, stand_in, version_for_new_slot,
@@ -44,6 +45,7 @@ pub(crate) use judge::{
     SlotResult, all_slots_have_lasted, count_failures, failure_of, has_taken_over, watch_time,
 };
 pub use legacy::{records_proof, release_state, releases_of, stores_releases};
+pub use maintenance::inherited_pauses;
 pub(crate) use one_time::{has_finished, is_migration, lost_run};
 pub use one_time::{is_migration_among, runs_once};
 pub(crate) use opened_data::data_owner;

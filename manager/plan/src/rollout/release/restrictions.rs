@@ -47,17 +47,36 @@ fn under_former_hosts(proven: &[&ServiceSpec], targets: &[ServiceSpec]) -> Vec<R
     };
     let mut renamed = Vec::new();
     for target in targets {
-        let Some(now) = proven.iter().find(|spec| spec.name == target.name) else { continue };
         let hosts = target.routes.iter().filter(|route| route.forwards()).map(|route| &route.host);
         let returning: BTreeSet<&String> =
             hosts.filter(|host| !proven.iter().any(|spec| has_host(spec, host))).collect();
-        let leaving =
-            now.routes.iter().filter(|route| has_host(now, &route.host) && !has_host(target, &route.host));
-        for route in leaving.filter(|route| !route.is_restricted() || !is_open_under_other_host(route, now)) {
-            renamed.extend(returning.iter().map(|host| Route { host: (*host).clone(), ..route.clone() }));
+        // A service that comes back may be a removed one under its former name.
+        let is_present = proven.iter().any(|spec| spec.name == target.name);
+        let is_removed = |spec: &ServiceSpec| targets.iter().all(|other| other.name != spec.name);
+        for now in proven.iter().filter(|spec| {
+            spec.name == target.name || (!is_present && is_removed(spec) && has_same_program(spec, target))
+        }) {
+            let leaving = now
+                .routes
+                .iter()
+                .filter(|route| has_host(now, &route.host) && !has_host(target, &route.host));
+            for route in
+                leaving.filter(|route| !route.is_restricted() || !is_open_under_other_host(route, now))
+            {
+                renamed.extend(returning.iter().map(|host| Route { host: (*host).clone(), ..route.clone() }));
+            }
         }
     }
     renamed
+}
+
+/// Whether their images differ at most in the version. A built image is named after its service, so that name does not count.
+fn has_same_program(one: &ServiceSpec, other: &ServiceSpec) -> bool {
+    let repository = |spec: &ServiceSpec| {
+        let repository = skep_model::ImageName::split(&spec.task.container.image).repository;
+        repository.replace('-', "_").replace(&spec.name.replace('-', "_"), "")
+    };
+    repository(one) == repository(other)
 }
 
 fn is_open_under_other_host(restricted: &Route, spec: &ServiceSpec) -> bool {

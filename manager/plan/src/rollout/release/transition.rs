@@ -12,6 +12,7 @@ use super::exposure::{has_same_exposure, routes_in_force, same_port};
 use super::fallback::{is_halted, is_updating};
 use super::judge::{first_monitor_time, has_lasted};
 use super::legacy::{proven_version, records_proof, releases_of, stores_releases};
+use super::maintenance::paused_routes;
 use super::one_time::{has_finished, is_migration, runs_once};
 use super::rollback::follows_rollback;
 use super::rotations::is_same_release;
@@ -60,9 +61,7 @@ impl<'v> Transition<'v> {
         if service.schedule() != self.before.schedule() {
             service.runs.get_or_insert_default().next_at = Timestamp::NEVER;
         }
-        let mut paused_routes = std::mem::take(&mut service.paused_routes);
-        paused_routes.retain(|name| service.routes().any(|route| route.name() == *name));
-        Service { paused_routes, ..service }
+        Service { paused_routes: paused_routes(self.view, self.before, &service), ..service }
     }
 
     /// What to write; nothing if the service stays as it is.
