@@ -28,6 +28,12 @@ mod tests {
         fs::write(&file, fs::read_to_string(&file).unwrap().replace("db:", "pg:")).unwrap();
         let is_warned = |line| skep(&host, line).out.contains("writes to the same data as shop_db");
         assert!(is_warned("up --dry-run") && !is_warned("up --dry-run --prune"));
+
+        let with_client = "  web: {<<: *quick, command: [sleep, '600'], depends_on: [pg]}\n  pg:";
+        fs::write(&file, fs::read_to_string(&file).unwrap().replace("  pg:", with_client)).unwrap();
+        assert!(skep(&host, "up").err.contains("skep service rm shop_db"));
+        assert_eq!(skep(&host, "service ls -q").ok().lines().count(), 1);
+        skep(&host, "up --prune").ok();
     }
 
     #[test]

@@ -15,7 +15,7 @@ use super::deployment::{Deployment, ResolveImage};
 use super::failover::Recreations;
 use super::{
     ComposeFile, PulledImages, ReleaseFlags, Selection, deployed, exposed, host_paths, images, moved_tags,
-    plan, project_files,
+    plan, project_files, renamed_database,
 };
 use crate::commands::stack_services::stack_path;
 use crate::output;
@@ -182,6 +182,7 @@ async fn attempt(
     let mut pins = images::build(preparing, deployment, &spec).await?;
     images::pin(preparing, &mut pins, &mut spec, resolve_image).await?;
     let moved = Box::pin(moved_tags::decide(preparing, deployment, &pins, &mut spec)).await?;
+    renamed_database::refuse(preparing, deployment, &spec).await?;
     deployed::keep_order(preparing, &mut spec).await?;
     let mut request = request_for(preparing, deployment, &spec, ticket, reruns.due.clone()).await?;
     reruns.report_skipped(&spec, &request.recreate);
@@ -203,11 +204,7 @@ async fn attempt(
     if !quiet {
         report(&done, &deployment.selection.left_out)?;
     }
-    if let Some(name) = done.unchanged.iter().find(|name| request.recreate.contains(name)) {
-        return Err(Failure::NotConverged(format!(
-            "The daemon is too old to recreate {name}: use skep restart"
-        )));
-    }
+    check_recreated(&request, &done)?;
     if !done.networks.is_empty() && !client.is_confined().await {
         crate::commands::swarm_warnings::warn_of_overlaps(client).await?;
     }
@@ -238,6 +235,13 @@ async fn attempt(
     let routed: Vec<&String> =
         spec.services.iter().filter(|it| announce && !it.routes.is_empty()).map(|it| &it.name).collect();
     super::addresses::warn_of_routes(client, &routed).await
+}
+
+fn check_recreated(request: &StackDeploy, done: &StackDeployed) -> Result<(), Failure> {
+    match done.unchanged.iter().find(|name| request.recreate.contains(name)) {
+        Some(name) => Err(Failure::NotConverged(format!("The daemon is too old to recreate {name}: use skep restart"))),
+        None => Ok(()),
+    }
 }
 
 async fn until_running(

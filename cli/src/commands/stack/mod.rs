@@ -30,6 +30,7 @@ mod ps;
 mod pulled_images;
 mod quota;
 mod release_flags;
+mod renamed_database;
 mod rm;
 mod rollback;
 mod selection;

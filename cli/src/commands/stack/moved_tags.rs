@@ -318,7 +318,7 @@ impl TagFacts {
     }
 }
 
-fn is_needed(services: &[ServiceSpec], name: &str) -> bool {
+pub(super) fn is_needed(services: &[ServiceSpec], name: &str) -> bool {
     services.iter().flat_map(|other| &other.depends_on).any(|dependency| dependency.service == name)
 }
 
