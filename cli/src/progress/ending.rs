@@ -144,9 +144,14 @@ impl Ending {
         let name = &service.spec.name;
         let lines = task.status.container_status.as_ref().map_or(&[][..], |container| &container.log_tail);
         let fix = fix(service, task.status.error_kind());
+        let way_out = if service.proven_spec.is_some() {
+            format!("To go back: {}", way_back(service))
+        } else {
+            format!("To remove it: skep service rm {name}")
+        };
         Self::Failing(format!(
-            "Service {name} does not start: task {name}.{} {}: {}{}\nThe service is kept. To fix it: {fix}. To remove \
-             it: skep service rm {name}. More: skep why {name}",
+            "Service {name} does not start: task {name}.{} {}: {}{}\nThe service is kept. To fix it: {fix}. {way_out}. \
+             More: skep why {name}",
             label(task),
             task.status.state,
             reason(task),

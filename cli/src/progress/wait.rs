@@ -241,7 +241,13 @@ fn timed_out(services: &[ServiceProgress], timeout: Duration) -> Failure {
         return Failure::TimedOut(format!("The tasks were not stable within {seconds} s"));
     };
     let reported = missing.iter().map(|ServiceProgress { name, count, phase, .. }| {
-        let what = if count.is_job { "completions" } else { "tasks" };
+        let what = if count.is_job {
+            "completions"
+        } else if phase.starts_with("updating") {
+            "new tasks"
+        } else {
+            "tasks"
+        };
         format!("{name} has {} of {} {what} ({phase})", count.done, count.wanted)
     });
     let reported: Vec<String> = reported.collect();

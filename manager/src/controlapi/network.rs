@@ -132,8 +132,13 @@ pub(super) fn still_leaving_message(name: &str) -> String {
 
 /// What prevents a network from being removed, for messages. Stopping tasks do not count.
 fn user_of(view: &View, network: &Network) -> Option<String> {
-    if let Some(user) =
-        view.references().find(|reference| reference.is_in_use() && is_attached(reference.spec, network))
+    other_user(view, network, None)
+}
+
+/// The same, apart from the services of a stack.
+pub(super) fn other_user(view: &View, network: &Network, stack: Option<&str>) -> Option<String> {
+    let mut others = view.references().filter(|reference| stack.is_none() || reference.spec.stack() != stack);
+    if let Some(user) = others.find(|reference| reference.is_in_use() && is_attached(reference.spec, network))
     {
         let whose = if user.hold == Hold::Current { "service" } else { "tasks of service" };
         return Some(format!("{whose} {}", user.spec.name));

@@ -9,7 +9,7 @@ use skep_model::{
 };
 use skep_store::{Scratch, View};
 
-use super::network::remove_later;
+use super::network::{other_user, remove_later};
 use super::service::removal;
 use super::stack_contents::{ContentsDeployed, unused_contents};
 use super::stack_deploy::{Deploy, Ids};
@@ -47,6 +47,8 @@ pub struct StackDeployed {
 pub struct StackRemoved {
     pub services: Vec<String>,
     pub networks: Vec<String>,
+    /// Which of the networks stay for now, and why.
+    pub warnings: Vec<String>,
     /// The secrets, except those that other services use.
     pub secrets: Vec<String>,
     /// The configs, except those that other services use.
@@ -143,6 +145,10 @@ impl ControlApi {
                 }
                 for network in view.stack_networks(name).into_iter().filter(|network| !network.removing) {
                     gone.networks.push(network.spec.name.clone());
+                    // The caller may have no right to know who that is.
+if other_user(view, network, Some(name)).is_some() {
+                        gone.warnings.push(format!("network {} stays until the services and containers outside the stack have left it", network.spec.name));
+                    }
                     changes.push(remove_later(network));
                 }
                 let (secrets, secret_removals) = unused_contents::<SecretId>(view, name);

@@ -60,4 +60,33 @@ mod tests {
             "{calls}"
         );
     }
+
+    #[test]
+    fn commands_say_what_they_have_left_as_it_was() {
+        let host = host_with_busybox();
+        fs::create_dir_all(host.path("shop")).unwrap();
+        let write = |name: &str, text: &str| fs::write(host.path(&format!("shop/{name}")), text).unwrap();
+        write("Dockerfile", "FROM busybox\nENV V=1");
+        write("key", "old");
+        up(
+            &host,
+            "\n  web: {<<: *quick, image: web, build: ., command: [sleep, '600'], secrets: [key]}\nsecrets: {key: {file: key}}",
+        );
+        write("key", "new");
+        skep(&host, "up").ok();
+        skep(&host, "secret purge shop_key").ok();
+        assert!(
+            skep(&host, "stack rollback shop").err.contains("nothing would change, because secret shop_key")
+        );
+
+        let is_warned =
+            || skep(&host, "service run web busybox true").err.contains("runs in the deployed image");
+        assert!(!is_warned());
+        write("Dockerfile", "FROM busybox\nENV V=2");
+        skep(&host, "build").ok();
+        assert!(is_warned());
+
+        skep(&host, "service create --name guest --network shop_default --replicas 0 -d busybox").ok();
+        assert!(skep(&host, "down").err.contains("network shop_default stays"));
+    }
 }

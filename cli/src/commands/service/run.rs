@@ -4,9 +4,9 @@ use std::io::{IsTerminal, stdin, stdout};
 use std::time::Duration;
 
 use clap::Args;
-use skep_client::{Client, Failure, Nothing};
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::TaskMessageKind;
-use skep_rest::{ExecCreated, ExecInspect, Info, OneOffCreate, Task};
+use skep_rest::{ExecCreated, ExecInspect, ImageInspect, Info, OneOffCreate, Service, Task};
 
 use super::flags::variables::read;
 use super::one;
@@ -78,6 +78,9 @@ impl Run {
             Box::pin(self.deploy_if_needed(client, name, &short.full)).await?;
         }
         let service = one(client, short.as_ref().map_or(name, |it| &it.full)).await?;
+        if short.is_some_and(|short| short.is_key) {
+            warn_of_newer_image(client, &service).await;
+        }
         let mut signals = Signals::listen(OnSignal::Stops)?;
         let ExecCreated { id } = client.post(&format!("/services/{}/run", service.id), &request).await?;
         let mut following = std::pin::pin!(follow(client, &id, &request));
@@ -139,6 +142,23 @@ impl Run {
             open_stdin: !self.detach,
             detach: self.detach,
         })
+    }
+}
+
+/// After `build` or `pull`, Compose would run the new image. A migration in the deployed one would succeed and do nothing.
+async fn warn_of_newer_image(client: &Client, service: &Service) {
+    let serving = service.proven_spec.as_deref().unwrap_or(&service.spec);
+    let Some((tag, digest)) = serving.task_template.container_spec.image.split_once('@') else { return };
+    // The node need not have the image, and only an admin may ask.
+    let Ok(tagged) = client.get::<ImageInspect>(&format!("/images/{}/json", Query::segment(tag))).await
+    else {
+        return;
+    };
+    if tagged.id != digest && !tagged.repo_digests.iter().any(|name| name.ends_with(digest)) {
+        output::warning(&format!(
+            "WARNING: the command runs in the deployed image, not in the one that this node now has as {tag}. For new code, run \
+             skep up first, or make the command a pre_start step"
+        ));
     }
 }
 

@@ -43,6 +43,7 @@ pub(crate) async fn remove(client: &Client, name: &str) -> Result<Filters, Failu
     removed.secrets.iter().try_for_each(|secret| output::line(format!("Removing secret {secret}")))?;
     removed.configs.iter().try_for_each(|config| output::line(format!("Removing config {config}")))?;
     removed.networks.iter().try_for_each(|network| output::line(format!("Removing network {network}")))?;
+    removed.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
     Ok(Filters::default().with_stack(name))
 }
 

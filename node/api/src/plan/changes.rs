@@ -62,8 +62,12 @@ fn danger(
             let empty =
                 name.filter(|name| !exists(name)).map(|name| format!(" Volume {name} would start empty."));
             let mounts = &after.task.container.mounts;
-            (!mounts.iter().any(|it| data(after, &it.target).as_ref() == Some(&old)))
-                .then(|| format!("Tasks no longer see the data in {old}.{}", empty.unwrap_or_default()))
+            let may_have_moved =
+                old.starts_with("host path") && new.as_ref().is_some_and(|new| new.starts_with("host path"));
+            let unless = if may_have_moved { ", unless you have moved or copied it" } else { "" };
+            (!mounts.iter().any(|it| data(after, &it.target).as_ref() == Some(&old))).then(|| {
+                format!("Tasks no longer see the data in {old}{unless}.{}", empty.unwrap_or_default())
+            })
         }
         "x-skep.backup" if is_gone && *item == *VolumePolicy::ALL_DATA => {
             Some("Its data gets no more backups, except for volumes that have their own.".into())

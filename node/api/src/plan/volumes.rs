@@ -231,7 +231,8 @@ pub(crate) fn abandoned(before: &View, after: &View, counts: fn(&Volume) -> bool
                     "; to use it, give it a name with \"skep volume rename {name} NAME\", and mount that"
                 ),
             ),
-            (true, false) => (directory.clone(), String::new()),
+            // Only the node knows whether the directory has moved along with its project.
+            (true, false) => (format!("{directory}, unless you have moved or copied it"), String::new()),
             (true, true) => (format!("volume {name}"), String::new()),
         };
         let text = format!(

@@ -183,6 +183,9 @@ pub struct StackRevision {
 pub struct StackRemoved {
     pub services: Vec<String>,
     pub networks: Vec<String>,
+    /// Which of the networks stay for now, and why.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// Its secrets, except those that other services use.
     pub secrets: Vec<String>,
     /// Its configs, except those that other services use.

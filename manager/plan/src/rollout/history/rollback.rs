@@ -66,6 +66,8 @@ pub fn roll_back(
             return Err(NoRollback::OnlyRotations.to_string());
         } else if !route_secrets.is_empty() {
             return Err(NoRollback::OnlyRouteSecrets(route_secrets).to_string());
+        } else if !warnings.is_empty() {
+            return Err(format!("nothing would change, because {}", warnings.join(", and ")));
         }
     }
     if options.restore_secrets {

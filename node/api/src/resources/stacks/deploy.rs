@@ -233,6 +233,7 @@ pub(crate) async fn remove(api: Api, Path(name): Path<String>) -> Result<Json<St
     Ok(Json(StackRemoved {
         services: gone.services,
         networks: gone.networks,
+        warnings: gone.warnings,
         secrets: gone.secrets,
         configs: gone.configs,
     }))
