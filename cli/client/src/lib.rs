@@ -47,7 +47,7 @@ mod tls_material;
 
 pub use body::{Body, body_from, body_from_stdin};
 pub use body_writer::{BodyWriter, body_written};
-pub use config_directory::config_directory;
+pub use config_directory::{cache_directory, config_directory};
 pub use connection::{Client, Nothing};
 pub use failure::Failure;
 pub use filters::Filters;

@@ -277,4 +277,33 @@ CMD [\"cat\", \"/usr/share/tool/version\"]
         assert!(answer.status == 400 && answer.body.contains("must be a plain file"), "{}", answer.body);
         assert!(api.answers());
     }
+
+    #[test]
+    fn a_rebuild_from_changes_has_the_same_files_as_its_directory() {
+        const LIST: &str = "{ busybox find . -exec busybox stat -c '%N %a %F' {} +; busybox find . -type f -exec busybox md5sum {} +; } | busybox sort";
+        let host = host();
+        let dir = context(&host, "FROM busybox\nCOPY src /app/src\nWORKDIR /app/src");
+        fs::write(dir.join("src/large"), vec![0; 5 << 20]).unwrap();
+        let build_after = |script: &str| {
+            let script = format!("chmod 755 .; {script}; {LIST}");
+            let wanted =
+                Command::new("sh").args(["-ec", &script]).current_dir(dir.join("src")).output().unwrap();
+            let built = host.skep(&["--debug", "build", "-t", "app", dir.to_str().unwrap()]);
+            let found = host.skep(&["run", "--rm", "app", "sh", "-c", LIST]).ok();
+            assert_eq!(found.trim(), String::from_utf8_lossy(&wanted.stdout).trim(), "{built:?}");
+            let calls = built.err.lines().filter(|line| line.starts_with("POST"));
+            calls.map(|call| call.contains("remote=kept")).collect::<Vec<_>>()
+        };
+        // Younger files are always sent.
+        assert_eq!(
+            build_after("mkdir -p a/b c d; echo 1 | tee a/b/f c/f d/f e >/dev/null; chmod 700 a; sleep 3"),
+            [false]
+        );
+        assert_eq!(build_after("echo 2 >a/b/f; touch -r e a/b/f"), [true]);
+        assert_eq!(build_after("rm -r c d e text; ln -s a c; mkdir e; chmod 750 a"), [true]);
+        assert_eq!(build_after("mkdir d; echo 1 >d/f"), [true]);
+        assert_eq!(build_after("echo 3 >d/f"), [true]);
+        host.skep(&["builder", "prune", "-f"]).ok();
+        assert_eq!(build_after("true"), [true, false]);
+    }
 }

@@ -125,7 +125,8 @@ impl<'a> Build<'a> {
             images: file.stages.iter().map(image).collect::<Result<_, _>>()?,
             stages: file.stages.iter().map(|_| OnceCell::new()).collect(),
             cache: Cache::new(build_host, output, !request.no_cache),
-            context: Tree::context(request.context.clone(), ignore),
+            context: Tree::context(request.context.clone(), ignore)
+                .with_digests(request.context_digests.clone()),
             scratch: Scratch::new(&build_host.scratch())?,
             inputs: Inputs::default(),
             needed: Vec::new(),

@@ -7,13 +7,15 @@ use std::sync::Arc;
 
 use skep_dockerfile::Network;
 
-use crate::{Base, BuildError, Keyring};
+use crate::{Base, BuildError, FileDigests, Keyring};
 
 /// What to build.
 #[derive(Debug, Clone, Default)]
 pub struct BuildRequest {
     /// A directory with the files that the build may copy. It must not change while the build runs.
     pub context: PathBuf,
+    /// What earlier builds have read of these files. This one adds to it.
+    pub context_digests: FileDigests,
     /// The text of the Dockerfile.
     pub dockerfile: String,
     /// The rules for files that are left out, in place of the `.dockerignore` of the context.

@@ -1,19 +1,17 @@
 //! The files that a build may copy from: its context, a stage or an image.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use skep_dockerfile::Ignore;
 use skep_files::PathWalk;
 
 use crate::attributes::{self, Attributes};
-use crate::digest::{self, Digest};
+use crate::digest::Digest;
 use crate::entry::{EntryKind, TreeEntry};
-use crate::{BuildError, View, rooted, wildcard};
+use crate::{BuildError, FileDigests, View, rooted, wildcard};
 
 /// Files to copy from. Clones share what they know.
 #[derive(Clone)]
@@ -23,7 +21,7 @@ pub(crate) struct Tree {
     /// Whether copies keep the owners of files. In a context they mean nothing.
     pub(crate) owners: bool,
     /// The digests of the files that were read.
-    digests: Arc<Mutex<BTreeMap<PathBuf, [u8; 32]>>>,
+    digests: FileDigests,
     _view: Option<Arc<dyn View>>,
 }
 
@@ -44,13 +42,17 @@ impl SelectedFiles {
 
 impl Tree {
     pub(crate) fn context(root: PathBuf, ignore: Ignore) -> Self {
-        Self { root, ignore: Arc::new(ignore), owners: false, digests: Arc::default(), _view: None }
+        Self { root, ignore: Arc::new(ignore), owners: false, digests: FileDigests::default(), _view: None }
+    }
+
+    pub(crate) fn with_digests(self, digests: FileDigests) -> Self {
+        Self { digests, ..self }
     }
 
     pub(crate) fn of_view(view: Box<dyn View>) -> Self {
         let root = view.path().to_owned();
         let view = Some(Arc::from(view));
-        Self { root, ignore: Arc::default(), owners: true, digests: Arc::default(), _view: view }
+        Self { root, ignore: Arc::default(), owners: true, digests: FileDigests::default(), _view: view }
     }
 
     /// Finds what a source means. A pattern may mean nothing; a plain path must exist.
@@ -136,7 +138,7 @@ impl Tree {
                 match &entry.kind {
                     // Part of the keys in stored build caches.
                     EntryKind::Directory => digest.add("folder"),
-                    EntryKind::File => digest.add(self.file_digest(&entry.path)?),
+                    EntryKind::File => digest.add(self.digests.of(&entry.path)?),
                     EntryKind::Link(target) => digest.add(target.as_os_str().as_bytes()),
                 }
             }
@@ -151,16 +153,6 @@ impl Tree {
             }
             _ => Ok(Vec::new()),
         }
-    }
-
-    fn file_digest(&self, path: &Path) -> Result<[u8; 32], BuildError> {
-        let known = || self.digests.lock();
-        if let Some(digest) = known().get(path) {
-            return Ok(*digest);
-        }
-        let digest = digest::of_file(path)?;
-        known().insert(path.to_owned(), digest);
-        Ok(digest)
     }
 }
 

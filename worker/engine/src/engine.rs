@@ -47,6 +47,7 @@ pub struct Engine {
     pub(crate) api_calls: ApiCalls,
     /// Held for reading by each build, and for writing while the directories of cache mounts are removed.
     pub(crate) builds: Arc<RwLock<()>>,
+    pub build_contexts: crate::KeptContexts,
     pub(crate) disk_user: LastMeasurement,
     pub(crate) downtime: DowntimeLog,
 }
@@ -87,6 +88,7 @@ impl Engine {
             generic,
             api_calls,
             builds: Arc::default(),
+            build_contexts: crate::KeptContexts::default(),
             disk_user: Arc::default(),
             downtime,
         });

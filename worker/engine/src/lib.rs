@@ -38,7 +38,7 @@ mod tasks;
 mod volume_data;
 mod volumes;
 
-pub use build::BuildMachine;
+pub use build::{BuildContext, BuildMachine, KeptContexts};
 pub use containers::Containers;
 pub use containers::cgroups::processes::PROCESS_TITLES;
 pub use containers::cgroups::usage::{Interface, Usage, UsageMeter};

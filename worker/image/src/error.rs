@@ -133,7 +133,7 @@ pub enum Error {
 }
 
 impl Error {
-    pub(crate) fn file(what: impl Into<String>) -> impl FnOnce(io::Error) -> Self {
+    pub fn file(what: impl Into<String>) -> impl FnOnce(io::Error) -> Self {
         move |source| Self::File { what: what.into(), source }
     }
 

@@ -6,11 +6,13 @@ use std::path::{Path, PathBuf};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use clap::Args;
-use skep_client::{Client, Failure};
+use skep_client::{Client, Failure, Query};
 use skep_credentials::CredentialStore;
+use skep_model::protocol::KEPT_CONTEXT_PREFIX;
 
 use super::build_flags::DockerFlags;
 use super::build_sources::SourceFlags;
+use super::context::Destination;
 use super::progress::{Verbosity, follow};
 use super::transfer::warn_of_skipped_login;
 use super::{build_input, of_stack, stack_choice};
@@ -87,9 +89,31 @@ impl Build {
         let client = client.with_build_keys(self.secrets()?, logins());
         let path = self.path.first().map_or(Path::new("."), PathBuf::as_path);
         let (query, more) = self.sources.query(&client)?;
-        let (body, dockerfile, sending) = build_input::read(path, self.file.as_deref(), more)?;
+        let query = self.with_flags(query, &client);
+        let mut destination = Destination { daemon: client.host(), sends_everything: self.no_cache };
+        loop {
+            let (body, dockerfile, sending) =
+                build_input::read(path, self.file.as_deref(), more.clone(), destination)?;
+            let changes_of = sending.as_ref().and_then(|sending| sending.changes_of.as_ref());
+            let remote = changes_of.map(|id| format!("{KEPT_CONTEXT_PREFIX}{id}"));
+            let query = query
+                .clone()
+                .with("dockerfile", dockerfile)
+                .with_some("keep", sending.as_ref().and_then(|sending| sending.keep_as.as_deref()))
+                .with_some("remote", remote.as_deref());
+            match (client.upload(query.as_str(), body).await, sending) {
+                (Ok(answer), _) => return follow(answer, shown).await,
+                // Most likely the daemon no longer has the rest. Any other error will come again.
+                (Err(_), _) if remote.is_some() => destination.sends_everything = true,
+                (Err(error), None) => return Err(error),
+                // If the files could not be read, that says more than the lost request.
+                (Err(error), Some(sending)) => return Err(sending.failure().await.unwrap_or(error)),
+            }
+        }
+    }
+
+    fn with_flags(&self, query: Query, client: &Client) -> Query {
         let mut query = query
-            .with("dockerfile", dockerfile)
             .with(
                 "buildargs",
                 json(&self.arguments_with_proxies(CredentialStore::open(None).ok(), client.host())),
@@ -109,12 +133,7 @@ impl Build {
         for host in &self.add_host {
             query = query.with("extrahosts", host);
         }
-        match (client.upload(query.as_str(), body).await, sending) {
-            (Ok(answer), _) => follow(answer, shown).await,
-            (Err(error), None) => Err(error),
-            // If the files could not be read, that says more than the lost request.
-            (Err(error), Some(sending)) => Err(sending.failure().await.unwrap_or(error)),
-        }
+        query
     }
 
     /// The build arguments; one without a value keeps the Dockerfile's default.

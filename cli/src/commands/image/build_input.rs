@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use skep_client::{Body, Failure, body_written};
 use skep_model::limits::DOCKERFILE_BYTES_MAX;
 
-use super::context::{self, ContextUpload};
+use super::context::{self, ContextUpload, Destination};
 
 /// How compressed archives begin: gzip, bzip2, xz and zstd.
 const COMPRESSED: [&[u8]; 4] = [b"\x1f\x8b", b"BZh", b"\xfd7zXZ", b"\x28\xb5\x2f\xfd"];
@@ -19,10 +19,12 @@ pub(super) fn read(
     path: &Path,
     file: Option<&Path>,
     more: BTreeMap<String, PathBuf>,
+    destination: Destination<'_>,
 ) -> Result<(Body, String, Option<ContextUpload>), Failure> {
     let is_input = |path: &Path| path == Path::new("-");
     if !is_input(path) && !file.is_some_and(is_input) {
-        return context::pack(path, file, more, ()).map(|(body, name, sending)| (body, name, Some(sending)));
+        return context::pack(path, file, more, Some(destination), ())
+            .map(|(body, name, sending)| (body, name, Some(sending)));
     }
     let failed = |error| Failure::file(Path::new("standard input"), error);
     let mut start = Vec::new();
@@ -47,7 +49,7 @@ pub(super) fn read(
             dockerfile.write_all(&start).map_err(failed)?;
             let (dir, file) =
                 (if has_no_context { empty.path() } else { path }.to_owned(), dockerfile.path().to_owned());
-            let packed = context::pack(&dir, Some(&file), more, (empty, dockerfile));
+            let packed = context::pack(&dir, Some(&file), more, None, (empty, dockerfile));
             packed.map(|(body, name, sending)| (body, name, Some(sending)))
         }
     }

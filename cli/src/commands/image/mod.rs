@@ -20,6 +20,7 @@ pub(super) mod pull;
 pub(super) mod push;
 pub(super) mod rm;
 pub(super) mod save;
+mod sent_files;
 mod shortcut;
 mod stack_choice;
 pub(super) mod tag;

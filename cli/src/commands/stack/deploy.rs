@@ -174,14 +174,12 @@ async fn attempt(
     recreations: &Recreations,
     is_repeat: bool,
 ) -> Result<(), Failure> {
-    let Deployment { ref release, resolve_image, detach, quiet, timeout, announce, .. } = *deployment;
+    let Deployment { ref release, detach, quiet, timeout, announce, .. } = *deployment;
     let (mut spec, moves) = (deployment.spec.clone(), client.moves());
     let preparing = &client.remembering();
     check_daemon_protects_volumes(preparing, &spec).await?;
     let reruns = Box::pin(project_files::resolve(preparing, deployment, &mut spec)).await?;
-    let mut pins = images::build(preparing, deployment, &spec).await?;
-    images::pin(preparing, &mut pins, &mut spec, resolve_image).await?;
-    let moved = Box::pin(moved_tags::decide(preparing, deployment, &pins, &mut spec)).await?;
+    let moved = choose_images(preparing, deployment, &mut spec).await?;
     renamed_database::refuse(preparing, deployment, &spec).await?;
     deployed::keep_order(preparing, &mut spec).await?;
     let mut request = request_for(preparing, deployment, &spec, ticket, reruns.due.clone()).await?;
@@ -237,9 +235,21 @@ async fn attempt(
     super::addresses::warn_of_routes(client, &routed).await
 }
 
+async fn choose_images(
+    client: &Client,
+    deployment: &Deployment,
+    spec: &mut StackSpec,
+) -> Result<Vec<moved_tags::MovedTag>, Failure> {
+    let mut pins = images::build(client, deployment, spec).await?;
+    images::pin(client, &mut pins, spec, deployment.resolve_image).await?;
+    Box::pin(moved_tags::decide(client, deployment, &pins, spec)).await
+}
+
 fn check_recreated(request: &StackDeploy, done: &StackDeployed) -> Result<(), Failure> {
     match done.unchanged.iter().find(|name| request.recreate.contains(name)) {
-        Some(name) => Err(Failure::NotConverged(format!("The daemon is too old to recreate {name}: use skep restart"))),
+        Some(name) => {
+            Err(Failure::NotConverged(format!("The daemon is too old to recreate {name}: use skep restart")))
+        }
         None => Ok(()),
     }
 }

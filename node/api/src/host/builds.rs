@@ -84,6 +84,10 @@ pub struct ImageBuild {
     pub bases: Vec<String>,
     /// The path of the Dockerfile in the context.
     pub dockerfile: String,
+    /// The id under which a large context is kept for the next build.
+    pub keep_context: Option<String>,
+    /// Set if the archive has only the changes of the context that was kept under this id.
+    pub changed_context: Option<String>,
     /// The stage to build; the last one if none.
     pub target: Option<String>,
     /// Build arguments. One without a value keeps the Dockerfile's default.

@@ -10,8 +10,8 @@ use skep_build::{
     Base, BuildRequest, Channel, Keyring, Network, Output, Platform, Progress, Secret, decode_file,
     read_dockerfile,
 };
-use skep_engine::BuildMachine;
-use skep_image::{KnownImages, UnpackedDirectory};
+use skep_engine::{BuildContext, BuildMachine, KeptContexts};
+use skep_image::KnownImages;
 use skep_macros::boxed_async;
 use skep_runtime::Env;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
@@ -36,6 +36,24 @@ pub(crate) struct NodeBuilds {
     pub(crate) registries: Arc<NodeRegistries>,
 }
 
+impl NodeBuilds {
+    /// Returns what to build, its context, and the id under which that is to be kept.
+    async fn receive(
+        &self,
+        kept: &KeptContexts,
+        build: ImageBuild,
+        archive: Upload,
+    ) -> Result<(BuildRequest, BuildContext, Option<String>), HostError> {
+        let kept = super::contexts::take_kept(kept, &build)?;
+        let archive = Box::pin(StreamReader::new(archive.into_stream()));
+        let unpacked = self.images.receiving(move |images| {
+            let (context, id) = super::contexts::unpack(images, kept, &build, SyncIoBridge::new(archive))?;
+            Ok(request(&build, &context).map(|request| (request, context, id)))
+        });
+        unpacked.await?
+    }
+}
+
 #[boxed_async]
 impl BuildHost for NodeBuilds {
     async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError> {
@@ -46,14 +64,10 @@ impl BuildHost for NodeBuilds {
         let (quota, contexts) = (quota.clone(), contexts.clone());
         let known = build.for_release.then(|| self.images.store.known_images());
         let network = named_network(&engine, &build.network)?;
-        let archive = Box::pin(StreamReader::new(context.into_stream()));
-        let unpacked = self.images.receiving(move |images| {
-            let dir = images.unpack_directory(SyncIoBridge::new(archive))?;
-            Ok(request(&build, &dir).map(|request| (request, dir)))
-        });
-        let (mut request, dir) = unpacked.await??;
+        let (mut request, dir, keep_context) = self.receive(&engine.build_contexts, build, context).await?;
         let directories = super::contexts::add(&self.images, &mut request, contexts, keys.as_deref()).await?;
         let mut machine = BuildMachine::open(engine, dir, request.keyring.clone()).await.map_err(refused)?;
+        machine.keep_context = keep_context;
         machine.bases = bases;
         machine.quota = quota;
         machine.network = network;
@@ -166,7 +180,7 @@ async fn deployed_image(
 }
 
 /// Blocks.
-fn request(build: &ImageBuild, dir: &UnpackedDirectory) -> Result<BuildRequest, HostError> {
+fn request(build: &ImageBuild, context: &BuildContext) -> Result<BuildRequest, HostError> {
     let invalid = |text: String| HostError::new(HostErrorKind::Invalid, text);
     Platform::default()
         .check(build.platform.as_deref().unwrap_or_default())
@@ -174,11 +188,12 @@ fn request(build: &ImageBuild, dir: &UnpackedDirectory) -> Result<BuildRequest, 
     let read = match &build.file {
         Some(file) => decode_file(&file.dockerfile, &build.dockerfile)
             .and_then(|text| Ok((text, Some(decode_file(&file.ignore, ".dockerignore")?)))),
-        None => read_dockerfile(dir.path(), &build.dockerfile),
+        None => read_dockerfile(context.directory.path(), &build.dockerfile),
     };
     let (dockerfile, ignore) = read.map_err(|error| invalid(error.to_string()))?;
     Ok(BuildRequest {
-        context: dir.path().to_owned(),
+        context: context.directory.path().to_owned(),
+        context_digests: context.digests.clone(),
         dockerfile,
         ignore,
         target: build.target.clone(),

@@ -14,11 +14,12 @@ use sha2::{Digest, Sha256};
 use skep_build::{
     Base, BuildError, BuildHost, Channel, Download, Keyring, LayerId, NewImage, RunRequest, StepOutput, View,
 };
-use skep_image::{BuildLayers, Image, UnpackedDirectory};
+use skep_image::{BuildLayers, Image};
 use skep_model::{Content, ImageReference, PullPolicy, Quota, TaskMessage};
 use skep_runtime::Latest;
 use tokio::sync::OwnedRwLockReadGuard;
 
+use super::BuildContext;
 use crate::engine::Engine;
 use crate::error::EngineError;
 use crate::images::merged_view::{MergedView, view};
@@ -38,12 +39,14 @@ pub struct BuildMachine {
     /// Directories of cache mounts.
     caches: PathBuf,
     layers: Arc<BuildLayers>,
-    /// The files that the build may copy. They go before the image is written to the disk, to save writing them.
-    context: Mutex<Option<UnpackedDirectory>>,
+    /// The files that the build may copy. Unless they are kept, they go before the image is synced, to save writing them.
+    context: Mutex<Option<BuildContext>>,
     _running: OwnedRwLockReadGuard<()>,
     keyring: Option<Arc<dyn Keyring>>,
     /// Images that take the place of base images with their names, each as `NAME@ID`.
     pub bases: Vec<String>,
+    /// The id under which its context is kept for the next build.
+    pub keep_context: Option<String>,
     /// What its commands count against.
     pub quota: Option<Quota>,
     /// A network of this node, for the commands that ask for no other.
@@ -67,7 +70,7 @@ impl BuildMachine {
     /// When its directories cannot be made.
     pub async fn open(
         engine: Arc<Engine>,
-        context: UnpackedDirectory,
+        context: BuildContext,
         keyring: Option<Arc<dyn Keyring>>,
     ) -> Result<Self, EngineError> {
         // The layers of a build that runs are not in the store yet.
@@ -81,6 +84,7 @@ impl BuildMachine {
             _running: running,
             keyring,
             bases: Vec::new(),
+            keep_context: None,
             quota: None,
             network: None,
             engine,
@@ -110,6 +114,11 @@ impl BuildMachine {
 
     /// Ends the build. Its layers are kept for later ones, also if it failed. `release` is the id of its image, if that is for a release.
     pub async fn close(self, release: Option<String>) {
+        if let Some(id) = self.keep_context.clone()
+            && let Some(context) = self.take_context()
+        {
+            self.engine.build_contexts.keep(&self.engine.env, id, context);
+        }
         // Removing files may take long.
         let kept = skep_runtime::spawn_blocking(move || {
             drop(self.take_context());
@@ -161,7 +170,7 @@ impl BuildMachine {
     }
 
     /// Dropping it removes its files, which blocks.
-    fn take_context(&self) -> Option<UnpackedDirectory> {
+    fn take_context(&self) -> Option<BuildContext> {
         self.context.lock().take()
     }
 
@@ -241,7 +250,7 @@ impl BuildHost for BuildMachine {
         let names = names.iter().map(|name| name.parse::<ImageReference>()).collect::<Result<Vec<_>, _>>();
         let names = names.map_err(BuildError::build_host)?;
         let layers: Vec<String> = image.layers.into_iter().map(|layer| layer.0).collect();
-        let context = self.take_context();
+        let context = if self.keep_context.is_none() { self.take_context() } else { None };
         let compose = move |kept: &BuildLayers| {
             drop(context);
             kept.compose(image.config, &layers, &names)

@@ -4,9 +4,13 @@
 //! layer ([`skep_image::BuildLayers`]).
 
 mod command;
+mod context;
 mod download;
+mod kept_contexts;
 mod machine;
 mod prune;
 mod targets;
 
+pub use context::BuildContext;
+pub use kept_contexts::KeptContexts;
 pub use machine::BuildMachine;

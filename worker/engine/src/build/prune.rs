@@ -12,8 +12,8 @@ use crate::engine::Engine;
 use crate::error::EngineError;
 
 impl Engine {
-    /// Removes layers that only later builds would use, and the directories of cache mounts. The directories stay while a build
-    /// runs. Returns the names of what was removed, and how many bytes that freed.
+    /// Removes layers and contexts that only later builds would use, and the directories of cache mounts. The directories stay while
+    /// a build runs. Returns the names of what was removed, and how many bytes that freed.
     ///
     /// # Errors
     /// When files cannot be removed.
@@ -29,6 +29,9 @@ impl Engine {
                 Removed::Untagged(_) => None,
             });
             let (mut names, mut bytes) = (deleted.collect::<Vec<_>>(), pruned.freed_bytes);
+            for context in engine.build_contexts.take_all() {
+                bytes += size_bytes(context.directory.path());
+            }
             if alone.is_some() {
                 let removed = empty(&caches(&engine))?;
                 empty(&steps(&engine))?;

@@ -9,6 +9,7 @@ use axum::response::Response;
 use futures::{StreamExt, stream};
 use serde::de::DeserializeOwned;
 use skep_manager::access::is_within_grants;
+use skep_model::protocol::KEPT_CONTEXT_PREFIX;
 use skep_model::{ImageReference, ReleaseState, Service};
 use skep_rest::BuildPruned;
 use skep_store::View;
@@ -100,6 +101,7 @@ async fn start(
     let session = params.get("session").filter(|_| is_buildkit);
     let source = match session.filter(|_| params.get("remote") == Some(IN_SESSION)) {
         Some(id) => ContextSource::Directories(id.to_owned(), id.to_owned()),
+        None if build.changed_context.is_some() => ContextSource::Body(body),
         None => params
             .refuse("remote", "a build context that the daemon fetches (remote=)")
             .map(|()| ContextSource::Body(body))?,
@@ -141,6 +143,11 @@ fn request(params: &Params, headers: &HeaderMap) -> Result<ImageBuild, Refusal> 
         names: params.all("t").filter(|name| !name.is_empty()).map(str::to_owned).collect(),
         bases: params.all("base").map(str::to_owned).collect(),
         dockerfile: params.get("dockerfile").unwrap_or("Dockerfile").to_owned(),
+        keep_context: params.get("keep").map(str::to_owned),
+        changed_context: params
+            .get("remote")
+            .and_then(|remote| remote.strip_prefix(KEPT_CONTEXT_PREFIX))
+            .map(str::to_owned),
         target: params.get("target").map(str::to_owned),
         args: json(params, "buildargs")?,
         labels: json(params, "labels")?,
