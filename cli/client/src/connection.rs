@@ -75,7 +75,7 @@ impl Client {
         }
     }
 
-    /// A client that asks only once for the daemon's description and for each list of services, until it changes anything. It is of no
+    /// A client that asks only once for the daemon's description and for each list, until it changes anything. It is of no
     /// use to a caller that waits for those to change.
     #[must_use]
     pub fn remembering(&self) -> Self {

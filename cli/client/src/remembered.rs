@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-/// The daemon's description and its lists of services, by their paths.
+/// The daemon's description and its lists of services, tasks and volumes, by their paths.
 #[derive(Debug, Default)]
 pub(crate) struct RememberedAnswers(Mutex<BTreeMap<String, Bytes>>);
 
@@ -15,8 +15,13 @@ impl RememberedAnswers {
     }
 
     pub(crate) fn note(&self, path: &str, answer: &Bytes) {
-        if path == "/info" || path.starts_with("/services?") {
-            self.0.lock().insert(path.to_owned(), answer.clone());
+        if ["/info", "/swarm/volumes"].contains(&path)
+            || path.starts_with("/services?")
+            || path.starts_with("/tasks?")
+        {
+            // A list with the services' status also answers the question without it.
+            let paths = [path, path.trim_end_matches("&status=1")];
+            self.0.lock().extend(paths.map(|path| (path.to_owned(), answer.clone())));
         }
     }
 

@@ -150,10 +150,10 @@ impl Up {
         let (mut spec, outline) = (file.spec(name)?, file.outline(name));
         scale(&mut spec, &self.scale)?;
         let builds = if self.no_build { Vec::new() } else { file.builds(name)? };
-        if !dry_run {
-            ensure_swarm(client, self.quiet, &self.generic).await?;
-        }
         let preparing = &client.remembering();
+        if !dry_run {
+            ensure_swarm(preparing, self.quiet, &self.generic).await?;
+        }
         project.check_data(preparing, &spec).await?;
         file.keep_data(preparing, &mut spec).await?;
         label_container_names(&mut spec, &outline);
@@ -187,10 +187,10 @@ impl Up {
         }
         let clean_exits = CleanExits::of(&deployment.spec, &outline);
         if self.from_docker.is_none() {
-            Box::pin(migration::refuse_second_writer(client, &deployment.spec)).await?;
+            Box::pin(migration::refuse_second_writer(preparing, &deployment.spec)).await?;
         }
         let has_orphans = !deployment.prune && self.removes_orphans(&project);
-        let orphans = if has_orphans { orphans(client, &mut deployment).await? } else { Vec::new() };
+        let orphans = if has_orphans { orphans(preparing, &mut deployment).await? } else { Vec::new() };
         // Otherwise some addresses are still about to go.
         let prints_addresses = orphans.is_empty() && self.from_docker.is_none();
         deployment.prints_addresses = prints_addresses && self.for_run.is_none();
@@ -318,7 +318,12 @@ async fn ensure_swarm(client: &Client, quiet: bool, generic: &[String]) -> Resul
     if client.is_swarm() {
         return Ok(());
     }
-    start(client, quiet, generic).await?;
+    if client.is_local() {
+        start(client, quiet, generic).await?;
+    } else {
+        // A host that does not answer is not asked for a check as well.
+        client.get::<Info>("/info").await?;
+    }
     host_check::after(client, manage(client, quiet)).await
 }
 

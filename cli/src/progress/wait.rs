@@ -55,6 +55,7 @@ async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
     let mut addresses_of = goal.addresses_of.as_ref();
     let mut succeeded_at = None;
     loop {
+        let client = &client.remembering();
         let decided = match &goal.revision {
             Some(revision) => Some(revision.has_succeeded(client).await),
             None => None,

@@ -55,8 +55,12 @@ mod tests {
         let calls = skep(&host, "--debug up --pull never").err;
         let (before, after) = calls.split_once("PUT ").unwrap();
         assert_eq!(
-            (before.matches("/services?").count(), after.matches("/tasks?").count()),
-            (3, 1),
+            (
+                before.matches("/services?").count(),
+                after.matches("/tasks?").count(),
+                after.matches("/services?").count()
+            ),
+            (3, 1, 2),
             "{calls}"
         );
     }
