@@ -9,10 +9,22 @@ pub(super) fn fix(service: &Service, error: Option<TaskErrorKind>) -> String {
     let has_files = container.secrets.iter().flatten().next().is_some()
         || container.configs.iter().flatten().next().is_some();
     let files = if has_files { ", and the content of its secrets and configs" } else { "" };
+    // Its spec has worked before, but it mounts these as they are now.
+    let has_worked = service
+        .release_status
+        .as_ref()
+        .is_some_and(|release| ["restart", "rollback"].contains(&release.cause.as_str()));
+    let mounted =
+        container.project_files.iter().flatten().filter(|file| has_worked && file.node_id.is_some());
+    let originals: Vec<&str> = mounted.map(|file| file.source.as_str()).collect();
     match (path_in_file(service), error.and_then(compose_key)) {
         _ if is_rotation(service) => {
             "check the new content of the secret, and run skep secret update again".into()
         }
+        _ if !originals.is_empty() => format!(
+            "check {} for edits since the last deployment, which no rollback undoes, and run skep up",
+            originals.join(", ")
+        ),
         (Some(path), Some(key)) => format!("check {path}.{key} in the compose file, and run skep up again"),
         (Some(path), None) => format!(
             "check image, command and environment of {path} in the compose file{files}, and run skep up again"

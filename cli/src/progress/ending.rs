@@ -200,7 +200,7 @@ fn data_warning(service: &Service) -> String {
 /// How many tasks failed; empty if unknown.
 fn share(update: &UpdateStatus) -> String {
     match update.failures {
-        0 => String::new(),
+        failures if failures == 0 || update.slots == 0 => String::new(),
         failures => format!(" after failures in {failures} of {} tasks", update.slots),
     }
 }

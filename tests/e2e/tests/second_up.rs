@@ -93,4 +93,32 @@ mod tests {
         skep(&host, "service create --name guest --network shop_default --replicas 0 -d busybox").ok();
         assert!(skep(&host, "down").err.contains("network shop_default stays"));
     }
+
+    #[test]
+    fn tasks_see_the_files_of_their_release_after_up_and_after_a_rollback() {
+        let host = host_with_busybox();
+        let build = |text: &str| {
+            if host.path("shop/dist").exists() {
+                fs::rename(host.path("shop/dist"), host.path(text)).unwrap();
+                fs::remove_file(host.path(text).join("page")).unwrap();
+            }
+            fs::create_dir_all(host.path("shop/dist")).unwrap();
+            fs::write(host.path("shop/dist/page"), text).unwrap();
+        };
+        let page = || skep(&host, "exec -T web cat /www/page").ok();
+        build("good");
+        let step = "pre_start: [{command: [busybox, grep, good, /www/page]}]";
+        up(
+            &host,
+            &format!("\n  web: {{<<: *quick, command: [sleep, '600'], volumes: ['./dist:/www:ro'], {step}}}"),
+        );
+        build("good");
+        skep(&host, "up").ok();
+        assert_eq!(page(), "good");
+        assert!(skep(&host, "up").ok().contains("is unchanged"));
+        build("bad");
+        assert!(skep(&host, "up").err.contains("pre_start"));
+        skep(&host, "stack rollback shop").ok();
+        assert_eq!(page(), "good");
+    }
 }

@@ -279,6 +279,7 @@ async fn request_for(
     mut recreate: Vec<String>,
 ) -> Result<StackDeploy, Failure> {
     recreate.extend(deployment.selection.recreate.iter().cloned());
+    recreate.extend(project_files::with_replaced_directories(client, spec).await?);
     let Deployment { ref release, prune, with_registry_auth, .. } = *deployment;
     let origin = if deployment.has_home {
         Some(StackOrigin { node_id: origin_node(client).await?, local: client.is_local() })

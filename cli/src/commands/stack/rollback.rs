@@ -2,7 +2,7 @@
 
 use clap::Args;
 use skep_client::{Client, Failure};
-use skep_rest::{StackRollback, StackRolledBack};
+use skep_rest::{StackRollback, StackRolledBack, StackSummary};
 
 use super::ReleaseFlags;
 use crate::commands::rollback_flags::RollbackFlags;
@@ -66,6 +66,7 @@ impl Rollback {
         }
         let was_resent = client.moves() != moves;
         if counts.is_none() && !was_resent {
+            warn_of_trouble(client, &stack).await?;
             return output::line(same);
         }
         if !waiting.quiet {
@@ -99,4 +100,16 @@ impl Rollback {
         let changed: Vec<_> = changed.map(|step| &step.name).collect();
         check_not_replaced(client, &stack, done.revision, &changed).await
     }
+}
+
+/// Whoever rolls back wants a stack that works, which one with the same settings need not be.
+async fn warn_of_trouble(client: &Client, stack: &str) -> Result<(), Failure> {
+    let state: StackSummary = client.get(&stack_path(stack)).await?;
+    if !state.reason.is_empty() {
+        output::warning(&format!(
+            "WARNING: stack {stack}: {}. More: skep why {stack}",
+            output::one_line(&state.reason)
+        ));
+    }
+    Ok(())
 }

@@ -30,6 +30,7 @@ pub(crate) use home::{home_of, still_holds_data};
 pub(crate) use host_paths::HoldingPath;
 pub use host_paths::is_host_path;
 pub use project_files::copied_files;
+pub(crate) use project_files::shows_undone_edit;
 pub use records::VolumeRecords;
 pub(crate) use slot::Slot;
 pub use slot::{fit_together, fits_elsewhere, task_data, user_of};

@@ -1,6 +1,6 @@
 //! Decides whether a task gets the original of a project file or the copy in its release.
 
-use skep_model::{ProjectFile, RevisionCause, ServiceSpec, Task};
+use skep_model::{ProjectFile, ReleaseCause, RevisionCause, Service, ServiceSpec, Task};
 use skep_store::View;
 
 /// The files of which the task gets copies. It gets an original on the node that has it, unless a later deployment had found
@@ -29,4 +29,28 @@ fn deployed_before<'v>(view: &'v View, task: &Task) -> Option<&'v ServiceSpec> {
     })?;
     let recorded = record.service(&spec.name)?;
     Some(&view.release(recorded.id, recorded.spec_version)?.spec)
+}
+
+/// Whether a rollback has to replace the tasks of this spec version although it returns to their spec. That is so if they have outlived
+/// a deployment which found their originals edited.
+pub(crate) fn shows_undone_edit(view: &View, service: &Service, version: u64) -> bool {
+    let container = &service.spec.task.container;
+    let is_rollback =
+        service.releases.as_ref().is_some_and(|releases| releases.wanted.cause == ReleaseCause::Rollback);
+    if !is_rollback || container.project_files.is_empty() || !container.only_reads_mounts() {
+        return false;
+    }
+    let mut revisions = service.spec.stack().into_iter().flat_map(|stack| view.stack_revisions(stack));
+    let deployment = revisions.rfind(|revision| revision.cause == RevisionCause::Deployment);
+    let recorded = deployment.and_then(|revision| revision.service(&service.spec.name));
+    let undone = recorded
+        .filter(|recorded| recorded.spec_version > version)
+        .and_then(|recorded| view.release(recorded.id, recorded.spec_version));
+    let mut edited = undone.into_iter().flat_map(|release| &release.spec.task.container.project_files);
+    edited.any(|new| {
+        container
+            .project_files
+            .iter()
+            .any(|old| old.node.is_some() && old.source == new.source && old.digest != new.digest)
+    })
 }

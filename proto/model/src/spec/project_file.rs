@@ -47,6 +47,12 @@ impl ContainerSpec {
         self.project_files.iter().any(|file| file.is_copy_of(mount))
     }
 
+    /// Whether it writes to no volume and no path of the host. Only then is it restarted merely to see its project's files anew: a
+    /// database has read them at its start, and would be down for nothing.
+    pub fn only_reads_mounts(&self) -> bool {
+        self.mounts.iter().all(|mount| mount.read_only || matches!(mount.kind, MountKind::Tmpfs { .. }))
+    }
+
     /// Whether tasks may write to the copy of this file.
     pub fn may_write_copy(&self, file: &ProjectFile) -> bool {
         match self.mounts.iter().find(|mount| file.is_copy_of(mount)) {

@@ -10,6 +10,7 @@
 //! reruns.rs          the one-time services whose files have changed
 //! runs.rs            tells an edit of those files from what a task may have written
 //! inputs.rs          reads them
+//! replaced.rs        finds the tasks whose mounted directories were made anew
 //! fallback.rs        names the edits that a failed deployment takes back
 //! ```
 
@@ -18,6 +19,7 @@ mod inputs;
 mod places;
 mod project_paths;
 mod relative_paths;
+mod replaced;
 mod reruns;
 mod rule;
 mod runs;
@@ -25,3 +27,4 @@ mod send;
 
 pub(crate) use fallback::warn_of_older_copies;
 pub(crate) use project_paths::{ProjectDirectory, resolve};
+pub(crate) use replaced::with_replaced_directories;

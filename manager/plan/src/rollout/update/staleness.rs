@@ -107,7 +107,11 @@ fn difference(view: &View, service: &Service, version: u64) -> Difference {
         && view
             .release(service.id, service.proven)
             .is_some_and(|proven| moves_route_to_untried_port(&proven.spec, &service.spec));
-    if is_port_untried { Difference::Task } else { compare(&old.spec, &service.spec) }
+    if is_port_untried || crate::volumes::shows_undone_edit(view, service, version) {
+        Difference::Task
+    } else {
+        compare(&old.spec, &service.spec)
+    }
 }
 
 /// Whether a task of one spec would do for the other, apart from its node.
