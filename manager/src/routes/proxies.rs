@@ -86,7 +86,9 @@ impl Proxies {
         let grace = view.task_spec(task).and_then(|spec| spec.task.container.stop_grace);
         let table = self.table.get();
         match table.awaits_task(task.service) {
-            true if self.all_serve(view, task.meta.version.min(table.version)) => limits::REQUEST_DRAIN_BRIEF,
+            true if self.all_serve(view, task.meta.version.min(table.version)) => grace
+                .unwrap_or_default()
+                .clamp(limits::REQUEST_DRAIN_BRIEF, limits::REQUEST_DRAIN_HOLDING_MAX),
             true => TABLE_APPLIED,
             false => grace.unwrap_or(limits::REQUEST_DRAIN_DEFAULT).max(TABLE_APPLIED),
         }

@@ -345,6 +345,8 @@ pub const LISTEN_TIME_MAX: Duration = Duration::from_secs(600);
 pub const REQUEST_DRAIN_DEFAULT: Duration = Duration::from_secs(30);
 /// The same if no other task is ready, so that new requests wait for its successor.
 pub const REQUEST_DRAIN_BRIEF: Duration = Duration::from_secs(1);
+/// How far `stop_grace_period` extends that. The new requests are held for a minute, in which the successor has to start too.
+pub const REQUEST_DRAIN_HOLDING_MAX: Duration = Duration::from_secs(20);
 /// Fewest requests that each version needs before a canary is promoted.
 pub const CANARY_REQUESTS_MIN: u64 = 100;
 /// Highest cost of a bcrypt hash in a route's users. Checking one takes about a second.
