@@ -76,6 +76,8 @@ impl Exec {
             self.flags.tty |=
                 !self.no_tty && std::io::stdin().is_terminal() && crate::output::stdout_is_terminal();
         }
+        // Only Compose has this flag, and its scripts use it to pipe a file into the command.
+        self.flags.interactive |= self.no_tty && !self.flags.detach;
         let mut container = short.map_or_else(|| container.clone(), |it| it.full);
         if names::may_start_id(&container)
             && let Ok(NamedObject::Service(service)) = Box::pin(names::find(client, &container)).await
