@@ -121,4 +121,26 @@ mod tests {
         skep(&host, "stack rollback shop").ok();
         assert_eq!(page(), "good");
     }
+
+    #[test]
+    fn after_a_stop_a_service_waits_for_the_database_of_its_migration() {
+        let host = host_with_busybox();
+        let services = r#"
+  db:
+    <<: *quick
+    command: [sh, -c, "sleep 1; echo db >>/log/starts; echo >/ready; exec sleep 600"]
+    healthcheck: {test: [CMD, cat, /ready], start_period: 1m, start_interval: 100ms}
+    volumes: [./log:/log]
+  migrate: {<<: *quick, command: [sh, -c, ':'], depends_on: {db: {condition: service_healthy}}}
+  web:
+    <<: *quick
+    command: [sh, -c, "echo web >>/log/starts; exec sleep 600"]
+    volumes: [./log:/log]
+    depends_on: {migrate: {condition: service_completed_successfully}}
+"#;
+        up(&host, services);
+        skep(&host, "stop").ok();
+        skep(&host, "up").ok();
+        assert_eq!(skep(&host, "exec -T web cat /log/starts").ok().trim(), "db\nweb\ndb\nweb");
+    }
 }

@@ -1,6 +1,7 @@
 //! Checks whether a service's `pre_start` steps have succeeded, and the services that it depends on are ready
 //! (`depends_on`). Until then, the scheduler gives the service's tasks no node.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use skep_model::{
@@ -74,7 +75,40 @@ pub(crate) fn unmet_dependency(
         return None;
     }
     let updated_at = if stands_in { None } else { updated_at(view, service, spec) };
-    spec.depends_on.iter().find_map(|dependency| unready_dependency(view, service, dependency, updated_at))
+    let direct = spec
+        .depends_on
+        .iter()
+        .find_map(|dependency| unready_dependency(view, service, dependency, updated_at));
+    direct.or_else(|| {
+        let mut indirect = needed_through_migrations(view, spec).into_iter();
+        indirect.find_map(|dependency| unready_dependency(view, service, dependency, None))
+    })
+}
+
+/// What the migrations that a service waits for depend on, unless it is stopped. Compose runs a migration at every start, so many
+/// files name their database only there. Here a finished one does not run again.
+pub(crate) fn needed_through_migrations<'v>(view: &'v View, spec: &ServiceSpec) -> Vec<&'v Dependency> {
+    let is_migration =
+        |dependency: &&Dependency| dependency.condition == DependencyCondition::CompletedSuccessfully;
+    let mut open: Vec<&String> =
+        spec.depends_on.iter().filter(is_migration).map(|entry| &entry.service).collect();
+    let mut seen = BTreeSet::new();
+    let mut needed = Vec::new();
+    while let Some(name) = open.pop() {
+        let Some(migration) = view.service_named(name).filter(|service| seen.insert(service.id)) else {
+            continue;
+        };
+        for dependency in &migration.spec.depends_on {
+            let is_to_run =
+                |other: &Arc<Service>| other.spec.name != spec.name && other.spec.mode.replicas() != Some(0);
+            if is_migration(&dependency) {
+                open.push(&dependency.service);
+            } else if view.service_named(&dependency.service).is_some_and(is_to_run) {
+                needed.push(dependency);
+            }
+        }
+    }
+    needed
 }
 
 /// Whether a service that this one depends on has a release that is not proven yet, has failed, or was rolled back.

@@ -31,7 +31,9 @@ mod volumes;
 #[cfg(test)]
 mod volumes_test;
 
-pub(crate) use dependencies::{awaits_other_release, has_run, unmet_dependency, written_at};
+pub(crate) use dependencies::{
+    awaits_other_release, has_run, needed_through_migrations, unmet_dependency, written_at,
+};
 pub use explain::{NodeUsage, Verdict, explain};
 pub(crate) use generic::FreeGenericResources;
 pub(crate) use group::Group;

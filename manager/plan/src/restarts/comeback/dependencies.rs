@@ -9,6 +9,7 @@ use skep_model::{
 };
 use skep_store::View;
 
+use crate::placement::scheduler::needed_through_migrations;
 use crate::restarts::supervisor::is_server;
 use crate::rollout::release::has_finished;
 use crate::tasks::slots::{in_same_slot, is_ready, is_stopped, may_be_running};
@@ -185,7 +186,10 @@ fn dependencies<'v>(
     view: &'v View,
     task: &Task,
 ) -> impl Iterator<Item = (&'v Service, &'v Dependency)> + use<'v> {
-    let declared = view.task_spec(task).into_iter().flat_map(|spec| &spec.depends_on);
+    let declared = view
+        .task_spec(task)
+        .into_iter()
+        .flat_map(|spec| spec.depends_on.iter().chain(needed_through_migrations(view, spec)));
     declared.filter_map(|dependency| {
         let service = view.service_named(&dependency.service)?;
         let ends = dependency.condition == DependencyCondition::CompletedSuccessfully
