@@ -41,8 +41,15 @@ pub(super) fn fix(service: &Service, error: Option<TaskErrorKind>) -> String {
 pub(super) fn way_back(service: &Service) -> String {
     let runs_once = service.release_status.as_ref().is_some_and(|release| release.runs_once);
     let is_new = service.previous_spec.is_none() && service.proven_spec.is_none();
+    // The services that it needs may have left its former networks.
+    let has_other_networks = service
+        .proven_spec
+        .as_ref()
+        .is_some_and(|proven| proven.task_template.networks != service.spec.task_template.networks);
     match service.spec.labels.as_ref().and_then(|labels| labels.get(STACK_LABEL)) {
-        Some(stack) if is_new || runs_once || is_rotation(service) => format!("skep stack rollback {stack}"),
+        Some(stack) if is_new || has_other_networks || runs_once || is_rotation(service) => {
+            format!("skep stack rollback {stack}")
+        }
         _ => format!("skep service rollback {}", service.spec.name),
     }
 }

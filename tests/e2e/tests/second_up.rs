@@ -143,4 +143,30 @@ mod tests {
         skep(&host, "up").ok();
         assert_eq!(skep(&host, "exec -T web cat /log/starts").ok().trim(), "db\nweb\ndb\nweb");
     }
+
+    #[test]
+    fn a_plan_warns_of_shared_data_a_lost_database_and_an_open_alias() {
+        let host = host_with_busybox();
+        let services = "
+  db: {<<: *quick, command: [sleep, '600'], volumes: ['./data:/data'], networks: [default]}
+  web:
+    <<: *quick
+    command: [busybox, httpd, -f]
+    depends_on: [db]
+    networks: [default]
+    x-skep: {http: ['http://${COMPOSE_PROJECT_NAME}.test', {url: 'http://${COMPOSE_PROJECT_NAME}.test/admin', allow: [10.0.0.1]}]}
+networks: {back: {}}";
+        up(&host, services);
+        assert!(
+            skep(&host, "up --dry-run -p staging").ok().contains("same data as a service of another stack")
+        );
+        let file = host.path("shop/compose.yml");
+        let moved = fs::read_to_string(&file).unwrap().replace("[default]", "[back]");
+        fs::write(&file, moved.replace("http: [", "http: ['http://www.test', ")).unwrap();
+        let plan = skep(&host, "up --dry-run").ok();
+        assert!(
+            plan.contains("tasks of shop_web will not reach it") && plan.contains("www.test/admin is open"),
+            "{plan}"
+        );
+    }
 }

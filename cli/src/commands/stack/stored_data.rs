@@ -6,9 +6,6 @@ use skep_client::{Client, Failure};
 use skep_model::{ImageReference, KEEP_DATA_LABEL, MountKind, MountRole, ServiceSpec};
 use skep_rest::{Info, SwarmVolume};
 
-/// What is mounted from below these belongs to the host, such as a socket or the time zone.
-const SYSTEM_DIRECTORIES: [&str; 6] = ["/dev", "/etc", "/proc", "/run", "/sys", "/var/run"];
-
 /// The data that the swarm knows of, also of services that have been removed.
 #[derive(Debug, Default)]
 pub(super) struct StoredData {
@@ -81,8 +78,7 @@ fn written_places(spec: &ServiceSpec) -> impl Iterator<Item = PathBuf> {
             if !has_opted_out && spec.role_of(mount) != MountRole::Configuration =>
         {
             // A project may well be in /etc.
-            let is_of_host = spec.relative_path_of(source).is_none()
-                && SYSTEM_DIRECTORIES.iter().any(|it| Path::new(source).starts_with(it));
+            let is_of_host = spec.relative_path_of(source).is_none() && mount.is_of_system();
             (!is_of_host).then(|| source.into())
         }
         _ => None,

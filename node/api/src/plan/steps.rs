@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use skep_manager::{recorded_spec, unplaceable};
 use skep_model::{
-    ContentObject, NetworkId, NetworkTarget, STACK_LABEL, Service, ServiceId, ServiceSpec, StackRevision,
-    Timestamp,
+    ContentObject, NetworkId, NetworkTarget, RevisionOutcome, STACK_LABEL, Service, ServiceId, ServiceSpec,
+    StackRevision, Timestamp,
 };
 use skep_rest::PlanStep;
 use skep_store::View;
@@ -164,6 +164,8 @@ pub(super) fn by_hand(
     if deployed == now || went_back {
         return;
     }
+    let restored = after_failed_deployment(view, &step.name);
+    let deployed = restored.as_ref().unwrap_or(deployed);
     let mut kept = BTreeSet::new();
     for made in changes(view, Some(deployed), now).into_iter().filter(|it| it.field != "forced restarts") {
         match step.changes.iter_mut().find(|it| (&it.field, &it.item) == (&made.field, &made.item)) {
@@ -177,6 +179,20 @@ pub(super) fn by_hand(
             Vec::from_iter(kept).join(", ")
         ));
     }
+}
+
+/// The spec to which a service has returned because its last deployment failed. That is no change by hand.
+fn after_failed_deployment(view: &View, name: &str) -> Option<ServiceSpec> {
+    let mut restored = None;
+    for revision in view.stack_revisions(view.service_named(name)?.spec.stack()?).rev() {
+        if revision.cause.sets_whole_stack() {
+            let has_failed =
+                matches!(revision.outcome, RevisionOutcome::Failed | RevisionOutcome::RolledBack);
+            return Some(with_names(view, &recorded_spec(view, restored.filter(|_| has_failed)?)?));
+        }
+        restored = revision.service(name).filter(|recorded| recorded.rolled_back).or(restored);
+    }
+    None
 }
 
 fn contents<I>(kind: &str, views: [Vec<&ContentObject<I>>; 2]) -> Vec<PlanStep> {

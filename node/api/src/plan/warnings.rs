@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use skep_manager::StackDeployed;
-use skep_model::{ContentObject, Mount, Service};
+use skep_model::{ContentObject, Mount, Route, Service};
 use skep_store::View;
 
 use super::changes::data;
@@ -115,6 +115,10 @@ pub(super) fn of_service(before: &View, after: &View, name: &str) -> Vec<String>
             dangers.push(format!("{route} is in maintenance, until: skep route resume {route}"));
         }
     }
+    if let Some((old, new)) = old.zip(new) {
+        dangers.extend(cut_off_dependant(before, old, new));
+        dangers.extend(unguarded_alias(old, new));
+    }
     if let (None, Some(new)) = (old, new) {
         dangers.extend(second_writer(after, stack, new));
     }
@@ -127,24 +131,80 @@ pub(super) fn of_service(before: &View, after: &View, name: &str) -> Vec<String>
     dangers
 }
 
-/// A service that was renamed in the file also runs on under its old name, unless it is pruned. No database survives that.
+/// A service that was renamed in the file also runs on under its old name, unless it is pruned. And a second stack from the same
+/// directory has the same paths. No database survives that.
 fn second_writer(view: &View, stack: &str, new: &Service) -> Option<String> {
     let file = &view.stack_named(stack)?.spec;
     let container = &new.spec.task.container;
-    let is_former_self = |other: &Service| {
+    let is_other_self = |other: &Service| {
         let theirs = &other.spec.task.container;
         let is_shared = |mount: &Mount| {
-            !mount.read_only && data(&new.spec, &mount.target).is_some() && theirs.mounts.contains(mount)
+            let is_in_project =
+                mount.bind_source().is_some_and(|source| new.spec.relative_path_of(source).is_some());
+            let place = data(&new.spec, &mount.target);
+            !mount.read_only
+                && place.is_some()
+                && place == data(&other.spec, &mount.target)
+                && (is_in_project || !mount.is_of_system())
         };
         other.pruned.is_none()
-            && file.services.iter().all(|listed| listed.name != other.spec.name)
             && (&theirs.command, &theirs.entrypoint) == (&container.command, &container.entrypoint)
             && container.mounts.iter().any(is_shared)
+            && file.services.iter().all(|listed| listed.name != other.spec.name)
     };
-    let old = &view.stack_services(stack).into_iter().find(|other| is_former_self(other))?.spec.name;
+    if let Some(old) = view.stack_services(stack).into_iter().find(|other| is_other_self(other)) {
+        return Some(format!(
+            "It writes to the same data as {}, which keeps running. If you have renamed that, use --prune.",
+            old.spec.name
+        ));
+    }
+    let has_twin = view.services().any(|other| is_other_self(other) && other.spec.has_same_image(&new.spec));
+    has_twin.then(|| "It runs the same program on the same data as a service of another stack. A database needs its own directory or volume.".into())
+}
+
+/// A service that depends on this one gets its own new networks only afterwards.
+fn cut_off_dependant(before: &View, old: &Service, new: &Service) -> Option<String> {
+    let reaches = |client: &Service, server: &Service| {
+        client
+            .spec
+            .task
+            .networks
+            .iter()
+            .any(|own| server.spec.task.networks.iter().any(|theirs| theirs.target == own.target))
+    };
+    let is_cut_off = |other: &Service| {
+        other.spec.depends_on.iter().any(|entry| entry.service == old.spec.name)
+            && reaches(other, old)
+            && !reaches(other, new)
+    };
+    let dependant = before.stack_services(old.spec.stack()?).into_iter().find(|other| is_cut_off(other))?;
     Some(format!(
-        "It writes to the same data as {old}, which keeps running. If you have renamed that, use --prune."
+        "The running tasks of {} will not reach it. To avoid that, remove the old network in a later deployment.",
+        dependant.spec.name
     ))
+}
+
+/// A restriction belongs to one host name, so a further name leads past it.
+fn unguarded_alias(old: &Service, new: &Service) -> Option<String> {
+    let routes = &new.spec.routes;
+    for alias in routes.iter().filter(|route| old.routes().all(|known| known.host != route.host)) {
+        for guarded in
+            routes.iter().filter(|route| route.is_restricted() && route.path.len() > alias.path.len())
+        {
+            let same_page = Route { host: alias.host.clone(), ..guarded.clone() };
+            if same_page
+                .covering(routes)
+                .is_some_and(|taken| taken.forwards() && taken.port == guarded.port && !taken.is_restricted())
+            {
+                return Some(format!(
+                    "{} is open, although {} is restricted.",
+                    same_page.url(),
+                    guarded.url()
+                ));
+            }
+        }
+    }
+    None
 }
 
 /// Another service with the same image, whose steps are about to run while this one gets the new code anyway.

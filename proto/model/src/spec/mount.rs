@@ -41,6 +41,14 @@ pub enum MountKind {
 }
 
 impl Mount {
+    /// Whether it binds a path of the host's devices, sockets or settings, which is no application's data.
+    pub fn is_of_system(&self) -> bool {
+        const SYSTEM_DIRECTORIES: [&str; 6] = ["/dev", "/etc", "/proc", "/run", "/sys", "/var/run"];
+        self.bind_source().is_some_and(|source| {
+            SYSTEM_DIRECTORIES.iter().any(|system| std::path::Path::new(source).starts_with(system))
+        })
+    }
+
     /// The path on the host, if it is a bind mount.
     pub fn bind_source(&self) -> Option<&str> {
         match &self.kind {

@@ -130,7 +130,7 @@ impl VolumeStore {
                     return Ok((volume, false));
                 }
                 Err(EngineError::State(format!(
-                    "volume {} exists with other options: remove it first, or choose another name",
+                    "volume {} exists with other options: choose another name and copy its data there. Removing it deletes that data",
                     wanted.name
                 )))
             }
