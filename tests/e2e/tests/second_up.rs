@@ -169,4 +169,27 @@ networks: {back: {}}";
             "{plan}"
         );
     }
+
+    #[test]
+    fn an_upload_to_a_single_replica_ends_within_its_grace_period() {
+        let host = host_with_busybox();
+        up(
+            &host,
+            "\n  web: {<<: *quick, command: [busybox, httpd, -f], stop_grace_period: 1m, volumes: ['./cgi:/cgi-bin'], x-skep: {http: 'http://a.test'}}",
+        );
+        let script =
+            "#!/bin/sh\necho >/cgi-bin/begun; sleep 4; printf 'Content-Type: text/plain\\n\\nstored'";
+        host.skep_with_input(
+            &["exec", "-T", "shop_web", "sh", "-c", "cat >/cgi-bin/slow; busybox chmod 755 /cgi-bin/slow"],
+            script,
+        )
+        .ok();
+        let upload = "run --rm --network host busybox wget -qO- --post-data x --header Host:a.test http://127.0.0.1/cgi-bin/slow";
+        std::thread::scope(|scope| {
+            let answer = scope.spawn(|| skep(&host, upload));
+            skep_harness::until("the request is open", || host.path("shop/cgi/begun").exists().then_some(()));
+            skep(&host, "restart web").ok();
+            assert_eq!(answer.join().unwrap().ok(), "stored");
+        });
+    }
 }
