@@ -248,3 +248,19 @@ fn a_restart_brings_back_a_dead_task_while_the_newest_release_has_failed() {
         assert_eq!(running(&world, 77), ["web:1/1"; 2]);
     }
 }
+
+#[test]
+fn the_proven_spec_is_judged_again_if_it_is_down_after_a_failed_release() {
+    for (works, wanted) in
+        [(true, skep_model::ReleaseState::Proven), (false, skep_model::ReleaseState::Failed)]
+    {
+        let mut world = failed(version(2, 2));
+        world.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
+        world.deploy(version(1, 2));
+        for _ in 0..5 {
+            world.wait(std::time::Duration::from_secs(10));
+            world.report(if works { TaskState::Running } else { TaskState::Failed }, is_to_run);
+        }
+        assert_eq!(world.service().releases.as_ref().unwrap().wanted.state, wanted);
+    }
+}

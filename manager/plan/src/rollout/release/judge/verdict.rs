@@ -6,8 +6,8 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Redactable, Release, ReleaseCause, ReleaseEvent, RestartCondition, RunResult, ScaleReset, Service, Task,
-    TaskMessageKind, TaskState, Timestamp, limits,
+    Redactable, Release, ReleaseCause, ReleaseEvent, ReleaseState, RestartCondition, RunResult, ScaleReset,
+    Service, Task, TaskMessageKind, TaskState, Timestamp, limits,
 };
 use skep_store::View;
 
@@ -76,7 +76,10 @@ impl<'v> Judge<'v> {
         if self.runs_steps() || is_updating(view, service) {
             return None;
         }
-        let has_proven_tasks = service.proven != 0 && !is_unproven(view, service) && !release.adds_replicas;
+        let has_proven_tasks = service.proven != 0
+            && !is_unproven(view, service)
+            && !release.adds_replicas
+            && !self.is_down_after_failure(now, plan);
         if has_proven_tasks || service.is_finished() {
             return Some(ReleaseEvent::Passed.into());
         }
@@ -137,6 +140,19 @@ impl<'v> Judge<'v> {
         // If nothing runs and its dependencies are merely starting, the proven release would have to wait too.
         is_updating(view, service)
             || (release.cause == ReleaseCause::Update && awaits_other_release(view, service))
+    }
+
+    /// Whether it brings back the proven spec after a failed release, and no task shows that this still works. That release may have
+    /// ruined the data.
+    fn is_down_after_failure(self, now: Timestamp, plan: &mut Plan) -> bool {
+        let Self { view, service, release } = self;
+        let previous = service.releases.as_ref().and_then(|releases| releases.earlier.last());
+        let monitor = first_monitor_time(view, service);
+        release.cause == ReleaseCause::Update
+            && previous.is_some_and(|previous| previous.state == ReleaseState::Failed)
+            && !service.spec.mode.is_job()
+            && self.replicas() > 0
+            && !view.wanted_tasks(service.id).any(|task| has_lasted(view, task, monitor, now, plan))
     }
 
     fn runs_steps(self) -> bool {
