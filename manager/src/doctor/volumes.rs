@@ -1,8 +1,13 @@
-//! Finds backups and copies that fail or are late.
+//! Finds backups and copies that fail or are late, and failovers that nobody has watched.
 
-use skep_model::{BackupTarget, Check, Finding, HeldCopy, Node, Timestamp};
-use skep_plan::groups::{protection, unsaved_data};
+use std::time::Duration;
+
+use skep_model::{BackupTarget, Check, Finding, HeldCopy, Node, OperationKind, Timestamp, VolumeGroup};
+use skep_plan::groups::{describe_operation, protection, unsaved_data};
 use skep_store::View;
+
+/// Long enough for somebody to look in the morning.
+const FAILOVER_SHOWN: Duration = Duration::from_secs(24 * 3600);
 
 pub(super) fn findings(view: &View, now: Timestamp) -> Vec<Finding> {
     let volumes = view.volume_groups().flat_map(|group| {
@@ -10,7 +15,35 @@ pub(super) fn findings(view: &View, now: Timestamp) -> Vec<Finding> {
     });
     let volumes =
         volumes.chain(unsaved_data(view)).chain(view.nodes().flat_map(|node| copies_set_aside(node)));
+    let volumes =
+        volumes.chain(view.volume_groups().filter_map(|group| automatic_failover(view, group, now)));
     volumes.chain(view.backup_targets().filter_map(|own| target(own))).chain(leases(view)).collect()
+}
+
+/// Everything works again afterwards, so nothing else says that writes are missing.
+fn automatic_failover(view: &View, group: &VolumeGroup, now: Timestamp) -> Option<Finding> {
+    let operation = group
+        .operation
+        .as_ref()
+        .filter(|operation| operation.automatic && operation.kind == OperationKind::Failover)?;
+    if group.active().is_some()
+        || !operation.error.is_empty()
+        || now.since(operation.ended_at) > FAILOVER_SHOWN
+    {
+        return None;
+    }
+    let name = &group.volumes.first()?.name;
+    let finding = Finding::warning(
+        Check::Services,
+        format!("volume {name} has failed over, and may lack its last writes"),
+    )
+    .cause(format!("it {}", describe_operation(view, group, operation)))
+    .fix(format!(
+        "if you need them: once {} is back, it has them in volume {name}{}. This is shown for a day",
+        operation.from,
+        operation.suffix()
+    ));
+    Some(finding.at(name).about(format!("failover-{}", operation.id)))
 }
 
 fn copies_set_aside(node: &Node) -> impl Iterator<Item = Finding> {

@@ -42,6 +42,8 @@ mod tests {
         assert!(journal.rows(1, &journal.kept(1)).contains(&last.number), "what the old task wrote is kept");
         until_copied(&journal, 2);
         assert_eq!(journal.tasks(), 2);
+        let doctor = journal.skep("doctor").out;
+        assert!(doctor.contains("may lack its last writes") && doctor.contains(&journal.kept(1)), "{doctor}");
     }
 
     #[test]

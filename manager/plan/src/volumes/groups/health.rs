@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    BackupTarget, Check, Finding, GroupVolume, OperationKind, Timestamp, VolumeGroup, VolumeOperation,
-    VolumeStep,
+    BackupTarget, Check, Finding, GroupVolume, OperationKind, Schedule, Ticks, Timestamp, VolumeGroup,
+    VolumeOperation, VolumeStep,
 };
 use skep_store::View;
 
@@ -13,9 +13,10 @@ use super::group_plan::GroupPlan;
 use super::holders::{behind_copy, copies_ahead};
 use super::planner::is_saved;
 
-/// How late a backup may be before it is reported.
-const BACKUP_GRACE: Duration = Duration::from_secs(3600);
-/// The same for a copy, in addition to two periods.
+/// A late backup is reported when the next one is due, within these bounds.
+const BACKUP_GRACE_MIN: Duration = Duration::from_secs(300);
+const BACKUP_GRACE_MAX: Duration = Duration::from_secs(3600);
+/// How late a copy may be, in addition to two periods.
 const COPY_GRACE: Duration = Duration::from_secs(60);
 
 /// The policy of one volume, and how it is kept.
@@ -63,6 +64,15 @@ pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &Gro
         auto_failover: policy.auto_failover,
         problems: problems.map(|finding| finding.at(&volume.name)).collect(),
     }
+}
+
+fn backup_grace(schedule: &Schedule, due_at: Timestamp) -> Duration {
+    let period = || {
+        let ticks = Ticks::of(schedule).ok()?;
+        let next = ticks.after(due_at)?;
+        Some(ticks.after(next)?.since(next))
+    };
+    period().map_or(BACKUP_GRACE_MAX, |period| period.clamp(BACKUP_GRACE_MIN, BACKUP_GRACE_MAX))
 }
 
 /// What an operation is doing, or how it has ended.
@@ -228,7 +238,7 @@ impl GroupPlan<'_> {
         } else if state.failures > 0 {
             Finding::fault(Check::Services, format!("the backup of volume {name} failed; {last}"))
                 .cause(&state.error)
-        } else if self.now.since(due_at) > BACKUP_GRACE {
+        } else if self.now.since(due_at) > backup_grace(&policy.schedule(), due_at) {
             Finding::warning(Check::Services, format!("the backup of volume {name} is overdue; {last}"))
                 .cause(self.delay())
         } else if !state.error.is_empty() {
@@ -358,5 +368,13 @@ mod tests {
     fn durations_are_shown_in_two_units() {
         let shown = [0, 45, 130, 3600, 11_130, 90_061].map(|seconds| rounded(Duration::from_secs(seconds)));
         assert_eq!(shown, ["0s", "45s", "2m10s", "1h", "3h5m", "1d1h"]);
+    }
+
+    #[test]
+    fn a_frequent_backup_is_overdue_sooner() {
+        for (cron, minutes) in [("@every 10s", 5), ("*/15 * * * *", 15), ("@daily", 60)] {
+            let schedule = Schedule { cron: cron.into(), ..Schedule::default() };
+            assert_eq!(backup_grace(&schedule, Timestamp::from_nanos(1)), Duration::from_mins(minutes));
+        }
     }
 }
