@@ -2,7 +2,7 @@
 //! left their data behind.
 
 use skep_client::{Client, Failure, Query};
-use skep_model::{ContainerSpec, MountKind, StackSpec};
+use skep_model::{ContainerSpec, Mount, MountKind, StackSpec};
 use skep_rest::{ImageInspect, SwarmVolume};
 
 use super::deployed;
@@ -29,7 +29,13 @@ pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Resul
             // On the node with the original, a deployment returns to that.
             let copied =
                 container.project_files.iter().filter(|file| file.node != volume.node_id.parse().ok());
-            paths.iter().chain(copied.map(|file| &file.target)).any(|path| is_same(path, &volume.target))
+            let has_its_name =
+                |mount: &Mount| matches!(&mount.kind, MountKind::Volume(own) if own.name == volume.name);
+            container.mounts.iter().any(has_its_name)
+                || paths
+                    .iter()
+                    .chain(copied.map(|file| &file.target))
+                    .any(|path| is_same(path, &volume.target))
         };
         for left in kept.iter().filter(|it| is_known && !is_mounted(it)) {
             let SwarmVolume { name: volume, hostname, slot, target, .. } = left;

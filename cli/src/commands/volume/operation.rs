@@ -120,10 +120,23 @@ fn previous_data(
     let VolumeOperation { from, kept_suffix, .. } = operation;
     let old =
         before.iter().find(|own| own.name == name && own.hostname == *from && own.node_state != "removed")?;
+    let last_operation = old.protection.as_ref().and_then(|protection| protection.operation.as_ref());
+    // It was listed only to show why a restore had failed to make it.
+    if old.data_id.is_empty()
+        && old.service.is_empty()
+        && last_operation.is_some_and(|last| !last.error.is_empty())
+    {
+        return None;
+    }
+    let is_replaced =
+        after.iter().any(|own| own.name == name && own.node_id == old.node_id && own.data_id != old.data_id);
+    if is_replaced && !old.directory.is_empty() && !before.iter().any(|own| own.name == name && own.in_use) {
+        return Some(format!(
+            "No service mounts {0} at present. If your project has moved, copy the data from there. Whatever was there before is in {0}{kept_suffix}.",
+            old.directory
+        ));
+    }
     if !old.directory.is_empty() {
-        let is_replaced = after
-            .iter()
-            .any(|own| own.name == name && own.node_id == old.node_id && own.data_id != old.data_id);
         let suffix = if is_replaced { kept_suffix } else { "" };
         return Some(format!("The previous data stays on {from}, in {}{suffix}.", old.directory));
     }

@@ -256,7 +256,7 @@ impl ProjectPaths<'_> {
 
 fn warn_of_unused_data(path: &DataPath, directory: &str) {
     output::warning(&format!(
-        "WARNING: service {}: {} does not get the earlier data in {directory}. If it should, mount that path instead.",
+        "WARNING: service {}: {} does not get the earlier data in {directory}, unless you have moved it. If it should, mount that path instead.",
         path.service,
         shown(&path.relative)
     ));
