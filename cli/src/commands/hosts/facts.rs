@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 
-use skep_rest::Info;
+use skep_rest::{Info, Node};
 
 /// The output of a script: lines of `KEY=VALUE`.
 #[derive(Clone, Copy, Debug)]
@@ -79,6 +79,19 @@ impl Facts {
     /// Empty outside a swarm.
     pub(crate) fn node_id(&self) -> &str {
         self.info.as_ref().map_or("", |info| &info.swarm.node_id)
+    }
+
+    /// Why it is not the host of this node although it has its id, for users. A host behind NAT lacks the node's address too, but has
+    /// its name.
+    pub(crate) fn clone_of(&self, node: &Node) -> Option<String> {
+        let (name, address) = (&node.description.hostname, &node.status.addr);
+        let has_address = self.addresses().any(|(_, own)| own.to_string() == *address);
+        (node.id == self.node_id() && node.status.state == "ready" && self.name() != name && !has_address).then(|| {
+            format!(
+                "it has the identity of node {name}, which runs at {address}. If it was cloned from that host, run \"skep swarm leave \
+                 --force\" on the clone first. If it is that host under a new name, restart its daemon"
+            )
+        })
     }
 
     /// Of its daemon; empty if none runs.

@@ -137,6 +137,9 @@ impl HostPlan {
             clients: Vec::new(),
         };
         if let Some(node) = node {
+            if let Some(problem) = host.clone_of(node).filter(|_| entry == Entry::IsThere) {
+                return Err(vec![problem]);
+            }
             let wanted = if entry == Entry::IsThere { request.network } else { None };
             plan.address = network::kept_address(host, node, wanted, request.nodes().len())
                 .map_err(|problem| vec![problem])?;

@@ -207,3 +207,14 @@ fn a_problem_is_named_with_its_host() {
         "this computer's clock is the wrong one"
     );
 }
+
+#[test]
+fn a_clone_is_not_taken_for_its_original() {
+    let (original, node) = member(1, "manager");
+    for (lines, is_refused) in [("", true), ("name=h1", false), ("address=eth2 10.0.0.1", false)] {
+        let mut other = host(2, lines);
+        other.info.clone_from(&original.info);
+        let refusal = plan_with(&[other], vec![node.clone()], |_| {}).err().unwrap_or_default();
+        assert_eq!(refusal.contains("identity of node h1"), is_refused, "{lines}: {refusal}");
+    }
+}
