@@ -9,6 +9,7 @@ use std::ffi::OsString;
 use std::io;
 use std::path::PathBuf;
 use std::process::Stdio;
+use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 use sha2::{Digest, Sha256};
@@ -21,6 +22,8 @@ use crate::ssh_stream::{SshStream, failed, until_ended};
 
 /// How long ssh keeps the shared connection after the last session, in seconds.
 const KEPT_SECONDS: u32 = 60;
+/// A command does not join an older shared connection. A script would otherwise keep its login after the key was revoked.
+const LOGIN_AGE_MAX: Duration = Duration::from_secs(600);
 /// How long ssh may take to connect, in seconds. It is Docker's limit.
 const CONNECT_SECONDS: u32 = 30;
 /// The same for a session, which connects by itself if the shared connection fails. The host has been silent for a while then.
@@ -108,7 +111,7 @@ impl Ssh {
         match self.script {
             // Commands with scripts outlast the shared connection when they reboot its host.
             Some(_) => self.open_shared().await?,
-            None => *self.ready.get_or_try_init(|| self.open_shared()).await?,
+            None => *self.ready.get_or_try_init(|| self.open_recent()).await?,
         }
         let mut command =
             self.command(if self.shared.is_some() { RECONNECT_SECONDS } else { CONNECT_SECONDS });
@@ -124,6 +127,15 @@ impl Ssh {
             let _ = input.write_all(script.input.as_bytes()).await;
         }
         Ok(ssh)
+    }
+
+    async fn open_recent(&self) -> io::Result<()> {
+        let age =
+            self.shared.as_ref().and_then(|socket| socket.metadata().ok()?.modified().ok()?.elapsed().ok());
+        if self.asks && age.is_some_and(|age| age > LOGIN_AGE_MAX) {
+            self.stop_sharing().await;
+        }
+        self.open_shared().await
     }
 
     /// Opens the shared connection if there is none. ssh may ask for a password here.
