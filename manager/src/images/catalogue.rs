@@ -89,9 +89,14 @@ impl ImageCatalogue {
             }
             let mut keys = [&image.id].into_iter().chain(&image.names);
             let name = keys.find_map(|key| now.used.named.get(key));
-            if let (Some(name), [only]) = (name, holders.as_slice())
-                && only.node == node
-                && let Some(to) = place(&reports, now, (node, &image.id, name), unfit)
+            if let Some(name) = name
+                && holders.first().is_some_and(|first| first.node == node)
+                && let Some(to) = match holders.len() {
+                    ..COPIES => place(&reports, now, (node, &image.id, name), unfit),
+                    _ => standby_without(now.view, name, &holders)
+                        .filter(|standby| !unfit.contains(standby))
+                        .find_map(|standby| holder(now, standby, reports.get(&standby)?)),
+                }
             {
                 duties.copies.push(ImageCopy {
                     image: image.id.clone(),
@@ -248,6 +253,19 @@ fn place(
         (id, holder.node, now.time.as_secs() / CHOICE_LASTS.as_secs()).hash(&mut hasher);
         (runs(now.view, holder.node, name), hasher.finish())
     })
+}
+
+/// The nodes that lack the image of a service whose volume they have a copy of. After a failover, they may be the only ones left.
+fn standby_without(view: &View, image: &str, holders: &[ImageHolder]) -> impl Iterator<Item = NodeId> {
+    let groups = view.volume_groups().filter(move |group| {
+        let records =
+            group.volumes.iter().flat_map(|volume| view.volumes_named(&volume.name, Some(group.node)));
+        let mut users = records.filter_map(|record| view.service_named(&record.service));
+        !group.copies.is_empty()
+            && users.any(|service| service.spec.task.container.images().any(|own| own == image))
+    });
+    let nodes = groups.flat_map(|group| &group.copies).map(|copy| copy.node);
+    nodes.filter(move |node| holders.iter().all(|holder| holder.node != *node))
 }
 
 /// Whether the node has a task with this image.

@@ -86,4 +86,23 @@ mod tests {
         journal.cluster.host_mut(1).start();
         assert!(!journal.rows(1, &journal.kept(1)).is_empty());
     }
+
+    #[test]
+    fn each_node_with_a_copy_gets_the_built_image() {
+        let cluster = Cluster::new(1, 2);
+        let host = cluster.host(0);
+        host.import_busybox("busybox");
+        std::fs::create_dir_all(host.path("shop")).unwrap();
+        std::fs::write(host.path("shop/Dockerfile"), "FROM busybox\nENV BUILT=1").unwrap();
+        crate::comeback::tests::up(
+            host,
+            "\n  db: {<<: *quick, image: db, build: ., command: [sleep, '600'], volumes: ['db:/db']}\nvolumes: {db: {x-skep: {copies: 2}}}",
+        );
+        let id = host.skep(&["image", "inspect", "-f", "{{.Id}}", "db"]).ok();
+        for other in [1, 2] {
+            until("it has the image", || {
+                cluster.host(other).skep(&["image", "inspect", id.trim()]).out.contains("BUILT").then_some(())
+            });
+        }
+    }
 }
