@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use skep_identity::valid_until;
+use skep_model::protocol::IMAGE_PORT;
 use skep_model::{Checkup, Diagnosis, NodeId, NodeReport, PathReport, SessionId, Timestamp};
 use skep_plan::alerts::Survey;
 use skep_store::{StoreWriter, View};
@@ -47,7 +48,7 @@ impl Dispatcher {
         let checkup = Checkup {
             id: 0,
             repair,
-            managers: view.manager_addresses(),
+            managers: view.manager_addresses().into_iter().chain(self.exchange_addresses()).collect(),
             routine: false,
             has_routes: view.has_routes(),
         };
@@ -55,6 +56,16 @@ impl Dispatcher {
         // Use the current state for the result, because a node may have been removed in the meantime.
         let view = self.writer.view();
         judge(&self.evidence(&view, connected, answers), self.env.uptime() - began)
+    }
+
+    /// Where nodes take images and volumes from each other. Nothing else tries that port before it is needed.
+    fn exchange_addresses(&self) -> Vec<String> {
+        // All nodes connect to each of them.
+        const TRIED_MAX: usize = 16;
+        self.with_images(|images, now| {
+            let addresses = now.connected.iter().filter_map(|node| images.address(*node, now));
+            addresses.filter(|address| address.ends_with(&format!(":{IMAGE_PORT}"))).take(TRIED_MAX).collect()
+        })
     }
 
     /// Like [`Self::doctor`], with a routine checkup.

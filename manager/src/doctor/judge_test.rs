@@ -314,3 +314,16 @@ fn fewer_than_three_managers_are_reported_unless_one_is_the_best_choice() {
         assert_eq!(super::settings::findings(&store.view()).count(), warnings, "{managers} of {nodes}");
     }
 }
+
+#[test]
+fn a_closed_port_for_images_and_volumes_is_a_warning() {
+    let mut answers = healthy();
+    let closed = |node| ManagerReport { address: format!("10.0.0.{node}:7946"), error: "no answer".into() };
+    answers.get_mut(&NodeId::new(3)).unwrap().report.managers = vec![closed(2), closed(3)];
+    let found = texts(&judged(answers, &[1, 2, 3]).findings);
+    assert!(
+        found.len() == 1
+            && found[0].starts_with("WARN   host3: it cannot exchange images or volumes with host2"),
+        "{found:#?}"
+    );
+}

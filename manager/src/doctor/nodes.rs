@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use skep_model::protocol::IMAGE_PORT;
 use skep_model::{Check, Finding, Node, NodeId, NodeState, TaskState, limits};
 
 use super::{Answer, Evidence};
@@ -168,7 +169,30 @@ fn managers(evidence: &Evidence<'_>, id: NodeId, answer: &Answer) -> Vec<Finding
         .cause("a firewall blocks the port, or there is no route to the address")
         .fix(format!("allow incoming TCP port {port} on {whose}"))
     };
-    failed.map(finding).collect()
+    let judged = failed.filter_map(|tried| match tried.address.strip_suffix(&format!(":{IMAGE_PORT}")) {
+        Some(host) if evidence.manager_at(&tried.address).is_none() => {
+            closed_exchange(evidence, id, host, &tried.error)
+        }
+        _ => Some(finding(tried)),
+    });
+    judged.collect()
+}
+
+/// Only a warning, because a swarm with a registry and without volumes does not need that port.
+fn closed_exchange(evidence: &Evidence<'_>, id: NodeId, host: &str, error: &str) -> Option<Finding> {
+    let other = evidence.view.nodes().find(|node| {
+        node.status.address == host && node.id != id && evidence.answers.contains_key(&node.id)
+    })?;
+    let name = evidence.name(other.id);
+    let finding = Finding::warning(
+        Check::Network,
+        format!("it cannot exchange images or volumes with {name} at {host}:{IMAGE_PORT}: {error}"),
+    );
+    Some(
+        finding
+            .cause("a firewall blocks the port, so drains and copies fail")
+            .fix(format!("allow incoming TCP port {IMAGE_PORT} on {name}")),
+    )
 }
 
 /// The problem of a manager whose agent works, but to which the leader cannot replicate.

@@ -8,7 +8,7 @@ pub struct Checkup {
     pub id: u64,
     /// Whether the node should repair what it can.
     pub repair: bool,
-    /// Addresses of the managers, `host:port`.
+    /// The TCP ports to try, `host:port`: those of the managers, and those at which nodes take images and volumes.
     pub managers: Vec<String>,
     /// Whether it is one of those that alerts repeat all day. The node then leaves out what is costly or would be
     /// noticed: it probes no paths, connects to no ports, runs no programs and times no writes.
