@@ -203,6 +203,10 @@ impl Problem {
             ),
             Self::OutOfMemory { .. } => "raise its memory limit, or let it start fewer processes".into(),
             Self::Paused { container, host } => format!("run \"skep unpause {container}\" on {host}"),
+            Self::DataLeftBehind { .. } if can_return_to_volume(view, service) => format!(
+                "to return to a volume once its node is active: \"skep stop {name}\", delete the NEW one and its writes with \"skep volume \
+                 rm --force --node HOST VOLUME\", and \"skep start {name}\". \"skep volume ls --swarm\" lists both"
+            ),
             Self::Outdated { host } => format!("make room on {host}; the task is then updated"),
             Self::NoEndpoint { .. }
             | Self::Blocked { .. }
@@ -264,4 +268,18 @@ pub fn failure_summary(status: &TaskStatus) -> String {
 
 fn last_line(status: &TaskStatus) -> Option<&String> {
     status.container.as_ref()?.log_tail.iter().rfind(|line| !line.trim().is_empty())
+}
+
+/// Whether a node of the swarm still has a volume that the service has left. Otherwise the new one is all there is.
+fn can_return_to_volume(view: &View, service: &Service) -> bool {
+    view.volumes().filter(|record| record.service == service.spec.name && record.directory.is_empty()).any(
+        |record| {
+            let Some(left) = &record.left else { return false };
+            view.nodes().any(|node| {
+                node.id != record.node
+                    && node.description.hostname == left.hostname
+                    && node.has_volume(&record.name)
+            })
+        },
+    )
 }
