@@ -1,6 +1,6 @@
 //! What the leader knows of the nodes' proxies: what they should serve, and what they have confirmed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
@@ -25,6 +25,8 @@ pub(crate) struct Proxies {
     seen: Mutex<u64>,
     /// The last report on each stream, without its traffic. A node may have a dead stream beside its new one.
     reports: Mutex<BTreeMap<NodeId, (u64, ProxyReport)>>,
+    /// The nodes whose streams have ended, as with each new session. Their proxies go on serving. Locked after `reports`.
+    reconnecting: Mutex<BTreeSet<NodeId>>,
     traffic: Mutex<TrafficLog>,
 }
 
@@ -37,6 +39,7 @@ impl Default for Proxies {
             confirmed,
             seen: Mutex::default(),
             reports: Mutex::default(),
+            reconnecting: Mutex::default(),
             traffic: Mutex::default(),
         }
     }
@@ -73,12 +76,16 @@ impl Proxies {
         // A node that shuts down counts as down, but its proxy still serves.
         let counts =
             |node: NodeId| task.node == Some(node) || view.node(node).is_some_and(|node| node.may_be_up());
-        self.table.read(is_leaving)
-            && self
-                .reports
-                .lock()
-                .iter()
-                .any(|(node, (_, report))| counts(*node) && !report.drained.contains(&task.id))
+        if !self.table.read(is_leaving) {
+            return false;
+        }
+        let reports = self.reports.lock();
+        let mut reconnecting = self.reconnecting.lock();
+        reconnecting.retain(|node| {
+            !reports.contains_key(node) && view.node(*node).is_some_and(|node| node.may_be_up())
+        });
+        !reconnecting.is_empty()
+            || reports.iter().any(|(node, (_, report))| counts(*node) && !report.drained.contains(&task.id))
     }
 
     /// How long the open requests of a task may delay its stop. That is brief if new ones wait for its successor.
@@ -131,7 +138,10 @@ impl Proxies {
     }
 
     pub(super) fn closed(&self, node: NodeId, stream: u64) {
-        self.reports.lock().retain(|known, (number, _)| (*known, *number) != (node, stream));
+        let mut reports = self.reports.lock();
+        reports.retain(|known, (number, _)| (*known, *number) != (node, stream));
+        self.reconnecting.lock().insert(node);
+        drop(reports);
         self.confirmed.set(());
     }
 }

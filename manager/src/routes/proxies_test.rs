@@ -118,6 +118,11 @@ fn a_task_stops_when_every_proxy_that_may_reach_it_has_drained_it() {
     set_state(&store, 2, NodeState::Ready);
     drained((other, 2));
     assert!(!is_used());
+    proxies.closed(other, 2);
+    assert!(is_used(), "its proxy serves on");
+    proxies.opened(other, 3);
+    drained((other, 3));
+    assert!(!is_used());
 }
 
 #[test]
