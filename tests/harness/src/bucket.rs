@@ -13,8 +13,6 @@ use crate::{Host, Namespaces, Ran, Switch};
 
 /// On the switch itself.
 const ADDRESS: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(10, 98, 0, 1), 9000);
-const CREDENTIALS: [(&str, &str); 2] =
-    [("AWS_ACCESS_KEY_ID", "tester"), ("AWS_SECRET_ACCESS_KEY", "not-a-secret")];
 
 /// rclone's S3 server with one bucket, in a switch's namespace. It stops when this is dropped.
 #[derive(Debug)]
@@ -25,6 +23,9 @@ pub struct Bucket {
 }
 
 impl Bucket {
+    /// The variables that a client needs.
+    pub const CREDENTIALS: [(&'static str, &'static str); 2] =
+        [("AWS_ACCESS_KEY_ID", "tester"), ("AWS_SECRET_ACCESS_KEY", "not-a-secret")];
     /// What `skep backup target add` takes.
     pub const URL: &'static str = "s3+http://10.98.0.1:9000/backups";
 
@@ -62,7 +63,7 @@ impl Bucket {
     pub fn resume(&mut self) {
         let mut command = tool("rclone");
         command.args(["serve", "s3", "--config=", "--addr", &ADDRESS.to_string(), "--auth-key"]);
-        command.arg(CREDENTIALS.map(|own| own.1).join(",")).arg(self.directory.path());
+        command.arg(Self::CREDENTIALS.map(|own| own.1).join(",")).arg(self.directory.path());
         command.env("HOME", self.directory.path()).stderr(Stdio::null());
         self.server = Some(Namespaces::inside(&self.namespace, || command.spawn()).expect("rclone starts"));
         until("the S3 server listens", || {
@@ -72,7 +73,9 @@ impl Bucket {
 
     /// Runs `skep` on a host, with the bucket's credentials and this key of the backups, unless that is empty.
     pub fn skep(host: &Host, key: &str, arguments: &[&str]) -> Ran {
-        ran(&output_in_time(host.command().envs(CREDENTIALS).env("SKEP_BACKUP_KEY", key).args(arguments)))
+        ran(&output_in_time(
+            host.command().envs(Self::CREDENTIALS).env("SKEP_BACKUP_KEY", key).args(arguments),
+        ))
     }
 
     /// Runs restic in a directory, on the repository at this path of the bucket.
@@ -81,7 +84,7 @@ impl Bucket {
         command
             .args(["--no-cache", "-r", &format!("s3:http://{ADDRESS}/backups/{repository}")])
             .args(arguments);
-        command.envs(CREDENTIALS).env("RESTIC_PASSWORD", key).current_dir(directory);
+        command.envs(Self::CREDENTIALS).env("RESTIC_PASSWORD", key).current_dir(directory);
         ran(&Namespaces::inside(&self.namespace, || output_in_time(&mut command)))
     }
 }

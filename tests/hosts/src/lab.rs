@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU8, Ordering};
 
 use anyhow::{Context, Result, ensure};
-use skep_harness::{Connection, Host, POSTGRES, PYTHON, REDIS, Registry, Resolver, Switch};
+use skep_harness::{Bucket, Connection, Host, POSTGRES, PYTHON, Packaged, REDIS, Registry, Resolver, Switch};
 
 /// A number on the switch that no machine gets.
 const PULLER: u8 = 200;
@@ -59,6 +59,15 @@ impl Lab {
             puller
         });
         puller.path("data")
+    }
+
+    /// Puts an image where the machines look for Docker Hub.
+    pub(crate) fn publish(&self, image: &Packaged, name: &str) {
+        self.host.publish(image, name);
+    }
+
+    pub(crate) fn start_bucket(&self) -> Bucket {
+        Bucket::start(&self.switch)
     }
 
     /// The registry as `address:port`.

@@ -58,7 +58,17 @@ impl Machine {
             // A test that is killed leaves no machine running.
             .args(["setpriv", "--pdeathsig", "KILL"])
             .args(system.emulator())
-            .args(["-accel", "tcg", "-m", "2G", "-nodefaults", "-display", "none", "-append", &append])
+            .args([
+                "-accel",
+                "tcg",
+                "-m",
+                variant.memory(),
+                "-nodefaults",
+                "-display",
+                "none",
+                "-append",
+                &append,
+            ])
             .args(["-kernel", "kernel", "-initrd", "initrd"])
             .args(["-drive", "file=disk,format=raw,if=virtio,snapshot=on,cache=unsafe"])
             .args(["-drive", &format!("file={},format=raw,if=virtio,readonly=on", supplies.display())])

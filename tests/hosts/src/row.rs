@@ -14,11 +14,11 @@ use crate::supplies::Supplies;
 use crate::system::System::{self, Debian12, Debian12Arm, Debian13, Debian13Selinux};
 use crate::table::Table;
 use crate::variant::Variant::{
-    self, Docker, Firewalld, NetworkManager, NoMemoryController, Plain, Selinux, Ufw, UfwOnlySsh,
+    self, Docker, Firewalld, NetworkManager, NoMemoryController, Plain, Selinux, Small, Ufw, UfwOnlySsh,
 };
 
 /// All rows. Each system meets each variant, and they take turns as the manager.
-pub const ROWS: [Row; 10] = [
+pub const ROWS: [Row; 11] = [
     Row { name: "plain", hosts: &[(Debian12, Plain), (Debian13, Plain)], checks: EVERYWHERE },
     Row { name: "ufw", hosts: &[(Debian13, Ufw), (Debian12, Ufw)], checks: EVERYWHERE },
     Row { name: "firewalld", hosts: &[(Debian12, Firewalld), (Debian13, Firewalld)], checks: EVERYWHERE },
@@ -44,6 +44,7 @@ pub const ROWS: [Row; 10] = [
         hosts: &[(Debian13, UfwOnlySsh), (Debian13, Plain), (Debian13, Plain)],
         checks: &[Check::Laptop],
     },
+    Row { name: "small", hosts: &[(Debian13, Small); 3], checks: &[Check::Database] },
     Row { name: "arm64", hosts: &[(Debian12Arm, Plain)], checks: &[Check::Hello] },
 ];
 
@@ -71,7 +72,9 @@ impl Row {
             self.boot(lab, &checks).map(|up| booted = Some(up)).map(|()| String::new())
         });
         let Some((site, _supplies)) = booted else { return };
-        if checks == [Check::Laptop] || self.step("install", table, || site.install()) {
+        if checks.iter().all(|check| check.installs_over_ssh())
+            || self.step("install", table, || site.install())
+        {
             for check in checks {
                 self.step(&check.name(), table, || check.run(&site));
             }

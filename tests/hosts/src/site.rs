@@ -38,11 +38,8 @@ impl<'a> Site<'a> {
 
     /// Installs the package, and makes the swarm. Returns the releases of the kernels.
     pub(crate) fn install(&self) -> Result<String> {
-        let (mirror, registry) = (self.lab.mirror(), Lab::REGISTRY);
-        let settings =
-            format!(r#"{{"registry-mirrors": ["http://{mirror}"], "insecure-registries": ["{registry}"]}}"#);
         let kernels = self.each(|machine| {
-            machine.run(&format!("mkdir /etc/skep; echo '{settings}' > /etc/skep/daemon.json"))?;
+            self.use_registry(machine)?;
             machine.run("[ ! -d /mnt/data ] || cp -a /mnt/data /var/lib/skep")?;
             machine.run("apt-get install -y /mnt/skep.deb; systemctl is-active skep")?;
             machine.run("uname -r")
@@ -54,6 +51,14 @@ impl<'a> Site<'a> {
             worker.run(&format!("skep swarm join --token {token} {}:2377", manager.address))?;
         }
         Ok(kernels.join(", "))
+    }
+
+    /// Tells a daemon that has yet to be installed about the lab's registry.
+    pub(crate) fn use_registry(&self, machine: &Machine) -> Result<()> {
+        let (mirror, registry) = (self.lab.mirror(), Lab::REGISTRY);
+        let settings =
+            format!(r#"{{"registry-mirrors": ["http://{mirror}"], "insecure-registries": ["{registry}"]}}"#);
+        machine.run(&format!("mkdir /etc/skep; echo '{settings}' > /etc/skep/daemon.json")).map(drop)
     }
 
     pub(crate) fn manager(&self) -> &Machine {

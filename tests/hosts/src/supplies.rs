@@ -26,7 +26,7 @@ impl Supplies {
         let work = tempfile::tempdir_in(own.dir.path())?;
         let root = work.path().join("root");
         fs::create_dir(&root)?;
-        if checks != [Check::Laptop] {
+        if !checks.iter().all(|check| check.installs_over_ssh()) {
             fs::copy(package(system, work.path())?, root.join("skep.deb"))?;
         }
         for (from, to) in [("stacks-examples", "examples"), ("tests/hosts/web", "web")] {

@@ -4,6 +4,8 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Variant {
     Plain,
+    /// With 1 GiB of memory, and no swap.
+    Small,
     Ufw,
     /// As a server is rented.
     UfwOnlySsh,
@@ -51,6 +53,11 @@ impl Variant {
     /// The port of a web server outside any container, which shows what a firewall itself drops.
     pub(crate) const CONTROL_PORT: u16 = 8071;
 
+    /// As QEMU takes it.
+    pub(crate) fn memory(self) -> &'static str {
+        if self == Self::Small { "1G" } else { "2G" }
+    }
+
     pub(crate) fn kernel_arguments(self) -> &'static str {
         match self {
             Self::NoMemoryController => "cgroup_disable=memory",
@@ -64,6 +71,7 @@ impl Variant {
         match self {
             Self::Plain => "grep -w memory /sys/fs/cgroup/cgroup.controllers",
             Self::NoMemoryController => "! grep -w memory /sys/fs/cgroup/cgroup.controllers",
+            Self::Small => "grep -x 'SwapTotal: *0 kB' /proc/meminfo",
             Self::Ufw => UFW,
             Self::UfwOnlySsh => "ufw allow 22/tcp; ufw --force enable; systemctl enable --now ufw",
             Self::Firewalld => FIREWALLD,
@@ -77,7 +85,7 @@ impl Variant {
     pub(crate) fn firewall_restarts(self) -> &'static [&'static str] {
         match self {
             // Each reload of nftables.service begins with this.
-            Self::Plain | Self::NoMemoryController | Self::NetworkManager | Self::Selinux => {
+            Self::Plain | Self::Small | Self::NoMemoryController | Self::NetworkManager | Self::Selinux => {
                 &["nft flush ruleset"]
             }
             Self::Ufw | Self::UfwOnlySsh => &["ufw reload", "systemctl restart ufw"],

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use clap::ValueEnum;
 
-use super::{containers, examples, laptop, programs, restarts, routes, traces, web};
+use super::{containers, examples, laptop, programs, restarts, routes, small_hosts, traces, web};
 use crate::site::Site;
 
 /// The checks for each variant, in the order in which they run.
@@ -64,11 +64,18 @@ pub enum Check {
     Hello,
     /// Over ssh: node add, a site with HTTPS, a failed and a good upgrade, and node reboot
     Laptop,
+    /// Over ssh: the database example through a build, a backup and an upgrade, and nothing is killed for memory
+    Database,
 }
 
 impl Check {
     pub(crate) fn name(self) -> String {
         format!("{self:?}").to_lowercase()
+    }
+
+    /// Whether it needs hosts without Skep.
+    pub(crate) fn installs_over_ssh(self) -> bool {
+        matches!(self, Self::Laptop | Self::Database)
     }
 
     /// Returns what was counted, if anything.
@@ -78,6 +85,7 @@ impl Check {
             Self::Firewall => return restarts::firewall(site),
             Self::Tests => return site.each(programs::run).map(|counts| counts.join(", ")),
             Self::Laptop => return laptop::manages(site),
+            Self::Database => return small_hosts::run_database(site),
             Self::Pull => site.each(containers::pull).map(drop),
             Self::Privileged => site.each(containers::privileged).map(drop),
             Self::Limits => site.each(containers::limits).map(drop),

@@ -35,18 +35,8 @@ const PROJECT: [(&str, &str); 3] = [
 
 /// The two commands give a site. Then the real systemd goes through a failed upgrade, a good one, and reboots.
 pub(super) fn manages(site: &Site<'_>) -> Result<String> {
-    let laptop = Laptop::new(site.lab.namespace());
-    let run =
-        |line: &str| output(laptop.command(&format!("{{ {line}; }} >&2")).stderr(Stdio::inherit())).map(drop);
-    let key = fs::read_to_string(laptop.public_key())?;
-    site.each(|machine| machine.run(&format!("key='{}'\n{ADMIT}", key.trim())))?;
-    for machine in &site.machines {
-        laptop.introduce(
-            &machine.name,
-            machine.address,
-            &machine.run("cat /etc/ssh/ssh_host_ed25519_key.pub")?,
-        );
-    }
+    let laptop = admitted(site)?;
+    let run = |line: &str| run_on(&laptop, line);
     run("mkdir shop; cp /bin/busybox shop/; cp bin/skep new")?;
     if let Some(files) = release() {
         output(Command::new("cp").arg("-rL").arg(files).arg(laptop.path("files")))?;
@@ -84,6 +74,26 @@ pub(super) fn manages(site: &Site<'_>) -> Result<String> {
     answers(site, &laptop)?;
     site.machines[0].run("ufw status | grep -x 'Status: active'")?;
     Ok(String::new())
+}
+
+/// A laptop that can log in to all hosts.
+pub(super) fn admitted(site: &Site<'_>) -> Result<Laptop> {
+    let laptop = Laptop::new(site.lab.namespace());
+    let key = fs::read_to_string(laptop.public_key())?;
+    site.each(|machine| machine.run(&format!("key='{}'\n{ADMIT}", key.trim())))?;
+    for machine in &site.machines {
+        laptop.introduce(
+            &machine.name,
+            machine.address,
+            &machine.run("cat /etc/ssh/ssh_host_ed25519_key.pub")?,
+        );
+    }
+    Ok(laptop)
+}
+
+/// Runs a line of shell, and shows its output as it comes.
+pub(super) fn run_on(laptop: &Laptop, line: &str) -> Result<()> {
+    output(laptop.command(&format!("{{ {line}; }} >&2")).stderr(Stdio::inherit())).map(drop)
 }
 
 fn answers(site: &Site<'_>, laptop: &Laptop) -> Result<()> {

@@ -7,6 +7,7 @@ mod laptop;
 mod programs;
 mod restarts;
 mod routes;
+mod small_hosts;
 mod traces;
 mod web;
 
