@@ -154,14 +154,26 @@ mod tests {
     command: [busybox, httpd, -f]
     depends_on: [db]
     networks: [default]
-    x-skep: {http: ['http://${COMPOSE_PROJECT_NAME}.test', {url: 'http://${COMPOSE_PROJECT_NAME}.test/admin', allow: [10.0.0.1]}]}
+    x-skep: {http: ['http://${COMPOSE_PROJECT_NAME}.test', {url: 'http://${COMPOSE_PROJECT_NAME}.test/admin', allow: [10.0.0.1]}, '${COMPOSE_PROJECT_NAME}.internal']}
 networks: {back: {}}";
         up(&host, services);
         assert!(
             skep(&host, "up --dry-run -p staging").ok().contains("same data as a service of another stack")
         );
         let file = host.path("shop/compose.yml");
-        let moved = fs::read_to_string(&file).unwrap().replace("[default]", "[back]");
+        let deployed = fs::read_to_string(&file).unwrap();
+        fs::write(
+            &file,
+            deployed.replace("depends_on: [db]", "ports: ['8080:80']").replace(", '${", ", 'http://${"),
+        )
+        .unwrap();
+        let plan = skep(&host, "up --dry-run").ok();
+        assert!(
+            plan.contains("published without the restriction")
+                && plan.contains("no longer served over HTTPS"),
+            "{plan}"
+        );
+        let moved = deployed.replace("[default]", "[back]");
         fs::write(&file, moved.replace("http: [", "http: ['http://www.test', ")).unwrap();
         let plan = skep(&host, "up --dry-run").ok();
         assert!(

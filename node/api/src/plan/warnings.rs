@@ -110,6 +110,12 @@ pub(super) fn of_service(before: &View, after: &View, name: &str) -> Vec<String>
             dangers.push(format!("{} loses a restriction.", route.url()));
         }
     }
+    for route in new.iter().flat_map(|new| &new.spec.routes).filter(|route| route.plain) {
+        let served = before.stack_services(stack).into_iter().flat_map(|service| service.served_routes());
+        if route.covering(served).is_some_and(|former| !former.plain) {
+            dangers.push(format!("{} is no longer served over HTTPS.", route.name()));
+        }
+    }
     for route in new.iter().flat_map(|new| &new.paused_routes) {
         if old.is_none_or(|old| !old.paused_routes.contains(route)) {
             dangers.push(format!("{route} is in maintenance, until: skep route resume {route}"));
@@ -118,6 +124,7 @@ pub(super) fn of_service(before: &View, after: &View, name: &str) -> Vec<String>
     if let Some((old, new)) = old.zip(new) {
         dangers.extend(cut_off_dependant(before, old, new));
         dangers.extend(unguarded_alias(old, new));
+        dangers.extend(unguarded_port(old, new));
     }
     if let (None, Some(new)) = (old, new) {
         dangers.extend(second_writer(after, stack, new));
@@ -182,6 +189,23 @@ fn cut_off_dependant(before: &View, old: &Service, new: &Service) -> Option<Stri
         "The running tasks of {} will not reach it. To avoid that, remove the old network in a later deployment.",
         dependant.spec.name
     ))
+}
+
+/// A published port does not pass the proxy.
+fn unguarded_port(old: &Service, new: &Service) -> Option<String> {
+    let mut added = new
+        .spec
+        .endpoint
+        .ports
+        .iter()
+        .filter(|port| port.address.is_none() && !old.spec.endpoint.ports.contains(port));
+    added.find_map(|port| {
+        let guarded = old
+            .served_routes()
+            .iter()
+            .find(|route| route.is_restricted() && [0, port.target].contains(&route.port))?;
+        Some(format!("Its port {} is published without the restriction of {}.", port.target, guarded.url()))
+    })
 }
 
 /// A restriction belongs to one host name, so a further name leads past it.
