@@ -19,6 +19,7 @@ use tokio::time::timeout;
 use crate::doctor::boot::check_start_at_boot;
 use crate::doctor::configuration::check_configuration;
 use crate::doctor::confinement::check_confinement;
+use crate::doctor::saved_ruleset::check_saved_ruleset;
 use crate::engine::Engine;
 use crate::host::disk_space::DiskSpace;
 
@@ -70,6 +71,7 @@ impl Engine {
         findings.extend(self.downtime.finding(self.env.now()));
         findings.extend(check_confinement(&self.env).await);
         findings.extend(check_start_at_boot());
+        findings.extend(check_saved_ruleset().await);
         findings.extend(self.unreadable_containers().chain(unreadable_images(&self.images.store)));
         findings.extend(self.images.swarm.get().into_iter().flat_map(|images| images.findings()));
         findings.extend(self.host_network().check_sessions(&paths).await);

@@ -4,5 +4,6 @@ pub(crate) mod boot;
 pub(crate) mod checkup;
 pub(crate) mod configuration;
 pub(crate) mod confinement;
+mod saved_ruleset;
 mod volume_directories;
 mod volume_disks;
