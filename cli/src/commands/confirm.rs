@@ -16,5 +16,5 @@ pub(super) fn agrees(question: &str) -> Result<bool, Failure> {
     output::raw(format!("{question} [y/N] ").as_bytes())?;
     let mut answer = String::new();
     stdin().lock().read_line(&mut answer).map_err(|error| Failure::operation("reading the input", error))?;
-    Ok(matches!(answer.trim(), "y" | "Y"))
+    Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }

@@ -65,7 +65,8 @@ fn name(request: &Request<'_>, host: &Facts) -> Option<String> {
     let (name, rename) = (host.name(), "rename one with \"hostnamectl set-hostname NAME\"");
     if let Some(node) = request.nodes().iter().find(|node| node.description.hostname == name) {
         return Some(format!(
-            "the swarm already has a node named {name}: {rename}. If that node is gone, run \"skep node rm {}\"",
+            "the swarm already has a node named {name}: {rename}. If that node is gone, run \"skep node rm {}\". If it is this \
+             host and has volumes, first join it by hand (\"skep swarm join-token worker\"), or their tasks start empty elsewhere",
             node.id
         ));
     }
