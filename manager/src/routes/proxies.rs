@@ -92,13 +92,12 @@ impl Proxies {
     pub(crate) fn drain_time(&self, view: &View, task: &Task) -> Duration {
         let grace = view.task_spec(task).and_then(|spec| spec.task.container.stop_grace);
         let table = self.table.get();
-        match table.awaits_task(task.service) {
-            true if self.all_serve(view, task.meta.version.min(table.version)) => grace
-                .unwrap_or_default()
-                .clamp(limits::REQUEST_DRAIN_BRIEF, limits::REQUEST_DRAIN_HOLDING_MAX),
-            true => TABLE_APPLIED,
-            false => grace.unwrap_or(limits::REQUEST_DRAIN_DEFAULT).max(TABLE_APPLIED),
+        if !table.awaits_task(task.service) {
+            return grace.unwrap_or(limits::REQUEST_DRAIN_DEFAULT).max(TABLE_APPLIED);
         }
+        let is_applied = self.all_serve(view, task.meta.version.min(table.version));
+        let least = if is_applied { limits::REQUEST_DRAIN_BRIEF } else { TABLE_APPLIED };
+        grace.unwrap_or_default().clamp(least, limits::REQUEST_DRAIN_HOLDING_MAX)
     }
 
     /// Whether all nodes that are up serve this version of the table.
