@@ -15,12 +15,7 @@ pub(super) fn expected(view: &View, task: &Task) -> ExpectedPorts {
     let Some(spec) = view.task_spec(task).filter(|spec| spec.uses_ingress() && !spec.mode.is_job()) else {
         return ExpectedPorts::default();
     };
-    let others = view
-        .slot_tasks(task.service, task.slot)
-        .take(SAMPLE)
-        .chain(view.wanted_tasks(task.service).take(SAMPLE));
-    let others: Vec<&Task> =
-        others.map(|other| &**other).filter(|other| other.id != task.id && has_run(other)).collect();
+    let others: Vec<&Task> = siblings(view, task).filter(|other| has_run(other)).collect();
     let is_same_program =
         |other: &Task| view.task_spec(other).is_some_and(|own| own.task.container == spec.task.container);
     let predecessor = others
@@ -65,6 +60,33 @@ pub(super) fn merge(view: &View, known: &TaskStatus, reported: &mut TaskStatus) 
     {
         new.open_ports.clear();
     }
+}
+
+/// A task whose release has no route without a port does not look for one. While such a route from before is kept, that leads to
+/// the port of the task's predecessors.
+pub(super) fn inherit_http_port(view: &View, task: &Task, reported: &mut TaskStatus) {
+    let Some(container) = reported.container.as_mut().filter(|container| container.http_port == 0) else {
+        return;
+    };
+    let before = view.service(task.service).and_then(|service| service.spec_before());
+    if before.is_some_and(|before| before.needs_http_port())
+        && view.task_spec(task).is_some_and(|spec| !spec.needs_http_port())
+    {
+        let latest = siblings(view, task)
+            .filter(|other| http_port(&other.status) != 0)
+            .max_by_key(|other| other.meta.created_at);
+        container.http_port =
+            latest.map_or_else(|| recorded_http_port(view, task), |other| http_port(&other.status));
+    }
+}
+
+/// Some other tasks of its slot, and of its service.
+fn siblings<'v>(view: &'v View, task: &Task) -> impl Iterator<Item = &'v Task> {
+    let in_slot = view.slot_tasks(task.service, task.slot).take(SAMPLE);
+    in_slot
+        .chain(view.wanted_tasks(task.service).take(SAMPLE))
+        .map(|other| &**other)
+        .filter(|other| other.id != task.id)
 }
 
 /// The published ports that all other tasks serve while this one starts. Waiting for them keeps no client waiting.
@@ -177,5 +199,19 @@ mod tests {
             merge(&store.view(), &listening(&[80]), &mut reported);
             assert_eq!((http_port(&reported), reported.container.unwrap().open_ports), (80, stored));
         }
+    }
+
+    #[test]
+    fn a_kept_route_leads_to_the_port_that_the_release_before_has_found() {
+        let store = Store::default();
+        let (mut service, release) =
+            Service::new(ServiceId::new(1), spec("new", &[]).into(), Timestamp::from_nanos(1));
+        let deferred = service.releases.get_or_insert_default().deferred.get_or_insert_default();
+        deferred.before = Some(spec("old", &[0]).into());
+        let old = Task { status: listening(&[3000]), ..task(1, 1, 1, &[]) };
+        write(&store, [service.into(), release.into(), old.into()].map(Change::Create).into());
+        let mut reported = listening(&[]);
+        inherit_http_port(&store.view(), &task(2, 1, 1, &[]), &mut reported);
+        assert_eq!(http_port(&reported), 3000);
     }
 }

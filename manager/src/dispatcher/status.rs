@@ -102,6 +102,7 @@ fn change(view: &View, task: TaskId, node: NodeId, status: &TaskStatus, now: Tim
         container.fills_new_data &= skep_plan::stores_releases(view);
     }
     super::ports::merge(view, &known.status, &mut status);
+    super::ports::inherit_http_port(view, known, &mut status);
     merge_running_time(view, &known.status, &mut status);
     let is_new = known.status.state.may_become(status.state) || (same_state && known.status != status);
     is_new.then(|| Change::Update(Object::Task(Arc::new(Task { status, ..Task::clone(known) }))))

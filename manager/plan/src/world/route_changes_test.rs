@@ -212,3 +212,16 @@ fn restrictions_go_back_to_a_service_that_was_renamed_with_its_host() {
         assert_eq!(targets[0].routes, routed(1, 1, &[wanted]).routes);
     }
 }
+
+#[test]
+fn new_tasks_can_serve_the_route_that_is_kept_until_their_release_succeeds() {
+    let mut world = after_releases([vec![routed(1, 1, &["shop.test"])]]);
+    deploy(&mut world, vec![service(1, 2)], ReleasePolicy::default());
+    let ingress = world.view().ingress().unwrap().id;
+    assert_eq!(
+        world.count(
+            |task| task.spec_version == 2 && task.networks.iter().any(|place| place.network == ingress)
+        ),
+        1
+    );
+}

@@ -69,7 +69,7 @@ impl<'v> Round<'v> {
         {
             group.block(error);
         }
-        let networks = networks_of(view, waiting.spec);
+        let networks = networks_of(view, waiting.service, waiting.spec);
         let marks = view.waiting_marks(waiting.service, waiting.version);
         let of_mark = |mark| view.waiting_for(waiting.service, waiting.version, mark);
         let may_have_data = waiting.spec.has_named_volumes()
@@ -272,7 +272,10 @@ impl<'v> Round<'v> {
 }
 
 /// The networks on which tasks of this spec need an address.
-fn networks_of(view: &View, spec: &ServiceSpec) -> Vec<NetworkId> {
+fn networks_of(view: &View, service: ServiceId, spec: &ServiceSpec) -> Vec<NetworkId> {
+    // The routes and ports from before a release stay until it has succeeded, so its tasks serve those too.
+    let before = view.service(service).and_then(|service| service.spec_before());
+    let is_reached = spec.uses_ingress() || before.is_some_and(|before| before.uses_ingress());
     let attachments = spec.task.networks.iter();
     let mut wanted: Vec<NetworkId> = attachments.filter_map(|attachment| attachment.target.id()).collect();
     // Traffic for published ports and routes reaches a task at its address on the ingress network. A task without any
@@ -280,7 +283,7 @@ fn networks_of(view: &View, spec: &ServiceSpec) -> Vec<NetworkId> {
     // host or none, no address is needed.
     if let Some(ingress) = view.ingress()
         && spec.task.network_mode == NetworkMode::Swarm
-        && (wanted.is_empty() || spec.uses_ingress())
+        && (wanted.is_empty() || is_reached)
     {
         wanted.push(ingress.id);
     }

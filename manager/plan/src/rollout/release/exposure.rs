@@ -180,7 +180,7 @@ pub(super) fn same_port<'s>(spec: &'s ServiceSpec, port: &PortConfig) -> Option<
 }
 
 /// The service that takes over this one's last route or port, while it is not proven. Until then this one keeps its old
-/// tasks, because clients could not reach the new ones.
+/// tasks, because the new ones may no longer answer there.
 pub(crate) fn awaited_successor<'v>(view: &'v View, service: &Service) -> Option<&'v Service> {
     let before = service.spec_before()?;
     if service.spec.uses_ingress() {
