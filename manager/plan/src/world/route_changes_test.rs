@@ -77,11 +77,34 @@ fn a_new_name_is_paused_if_all_others_of_its_service_are() {
     }
 }
 
-fn on_port_80() -> World {
-    let mut published = service(1, 1);
+fn publishing(number: u128, published: u16) -> ServiceSpec {
+    let mut spec = service(number, 1);
     let (protocol, mode) = (Protocol::Tcp, PortMode::Ingress);
-    published.endpoint.ports = vec![PortConfig { protocol, target: 80, published: 80, mode, address: None }];
-    after_releases([vec![published]])
+    spec.endpoint.ports = vec![PortConfig { protocol, target: 80, published, mode, address: None }];
+    spec
+}
+
+fn on_port_80() -> World {
+    after_releases([vec![publishing(1, 80)]])
+}
+
+/// A stack whose own web server has been replaced by a route of the service behind it.
+fn after_web_server(url: &str) -> World {
+    let mut world = after_releases([vec![service(1, 1), publishing(2, 80)]]);
+    let id = ServiceId::new(2);
+    let version = world.view().service(id).unwrap().meta.version;
+    world.write(vec![Change::Remove { key: skep_model::ObjectKey::Service(id), version }]);
+    deploy(&mut world, vec![routed(1, 1, &[url])], ReleasePolicy::default());
+    world.finish();
+    world
+}
+
+fn back_to_first(world: &mut World, options: RollbackOptions) -> Result<(), String> {
+    let view = world.view();
+    let new =
+        NewRevision { cause: skep_model::RevisionCause::Rollback, at: world.now, ..NewRevision::default() };
+    world.write(roll_back(&view, view.stack_revision("shop", 1).unwrap(), new, options)?.changes);
+    Ok(())
 }
 
 /// The numbers of published ports and of served routes.
@@ -174,14 +197,7 @@ fn a_rollback_keeps_an_added_service_until_its_path_is_taken_back() {
     ] {
         let split = vec![routed(1, 2, &["shop.test"]), routed(2, 1, &[added])];
         let mut world = after_releases([vec![routed(1, 1, &[restored])], split]);
-        let view = world.view();
-        let new = NewRevision {
-            cause: skep_model::RevisionCause::Rollback,
-            at: world.now,
-            ..NewRevision::default()
-        };
-        let back = roll_back(&view, view.stack_revision("shop", 1).unwrap(), new, RollbackOptions::default());
-        world.write(back.unwrap().changes);
+        back_to_first(&mut world, RollbackOptions::default()).unwrap();
         world.wait(Duration::from_secs(60));
         assert_eq!(world.view().service_named("shop_2").is_some(), stays, "{restored}, {added}");
         world.finish();
@@ -224,4 +240,18 @@ fn new_tasks_can_serve_the_route_that_is_kept_until_their_release_succeeds() {
         ),
         1
     );
+}
+
+#[test]
+fn routes_stay_until_the_web_server_that_replaces_them_is_proven() {
+    let mut deployed = after_releases([vec![routed(1, 1, &["shop.test"])]]);
+    deployed.deploy_as(1, ServiceSpec { task: service(1, 2).task, ..publishing(1, 80) });
+    let mut rolled_back = after_web_server("shop.test");
+    back_to_first(&mut rolled_back, RollbackOptions::default()).unwrap();
+    for mut world in [deployed, rolled_back] {
+        world.wait(Duration::from_secs(60));
+        assert_eq!(ways_in(&world), (0, 1));
+        world.finish();
+        assert_eq!(ways_in(&world), (1, 0));
+    }
 }

@@ -13,7 +13,7 @@ use crate::orchestration::runs::is_job_under_way;
 use crate::placement::scheduler::{SuitableNodes, unmet_dependency, written_at};
 use crate::rollout::obstacles::taken_port;
 use crate::rollout::release::release_state;
-use crate::rollout::web_ports::{is_web_port, proxies_have_web_ports};
+use crate::rollout::web_ports::{brings_back_web_server, is_web_port, proxies_have_web_ports};
 use crate::rounds::reconciler::{Plan, Reconciler};
 use crate::tasks::slots::is_stopped;
 
@@ -71,7 +71,9 @@ pub(super) fn is_needed_during_rollback(view: &View, added: &Service, restored: 
     };
     let mut present = restored.iter().filter_map(|spec| view.service_named(&spec.name));
     let is_used = added.has_routes() || present.any(|other| crate::depends_on(view, other, added));
-    is_used && added.spec.endpoint.ports.is_empty() && added.routes().all(stays_open)
+    is_used
+        && added.spec.endpoint.ports.is_empty()
+        && (added.routes().all(stays_open) || brings_back_web_server(view, restored))
 }
 
 /// Whether one of its `pre_start` steps is at work. Half a migration is worse than a whole one.
@@ -165,7 +167,7 @@ fn must_go(view: &View, pruned: &Service, now: Timestamp) -> bool {
 
 fn has_same_port(old: &ServiceSpec, new: &ServiceSpec) -> bool {
     old.endpoint.ports.iter().any(|port| new.endpoint.ports.iter().any(|wanted| wanted.clashes(port)))
-        || (!old.routes.is_empty() && new.endpoint.ports.iter().any(is_web_port))
+        || (!old.routes.is_empty() && new.endpoint.host_ports().any(is_web_port))
 }
 
 fn has_same_address(old: &ServiceSpec, new: &ServiceSpec) -> bool {

@@ -19,6 +19,7 @@ use crate::rollout::release::{
     keep_restrictions, keep_rotations, keep_route_secrets, lost_authentication, proven_restrictions,
     records_proof, with_rotated_configs, with_rotated_secrets,
 };
+use crate::rollout::web_ports::brings_back_web_server;
 use crate::tasks::new_task::derive_id_value;
 
 /// What a rollback does.
@@ -49,6 +50,7 @@ pub fn roll_back(
         new: &new,
         options,
         has_kept_rotation: false,
+        keeps_routes: false,
         route_secrets: BTreeSet::new(),
         scratch: Scratch::new(view.clone()),
         warnings: Vec::new(),
@@ -141,6 +143,8 @@ struct Rollback<'a> {
     new: &'a NewRevision,
     options: RollbackOptions,
     has_kept_rotation: bool,
+    /// Whether the present routes stay until the rollback has succeeded.
+    keeps_routes: bool,
     /// The secrets of routes that were rotated since the target.
     route_secrets: BTreeSet<String>,
     scratch: Scratch,
@@ -173,6 +177,7 @@ impl Rollback<'_> {
         if !options.lift_restrictions {
             still_restricted = keep_restrictions(&proven_specs(view, name), &mut specs);
         }
+        self.keeps_routes = brings_back_web_server(view, &specs);
         let mut awaiting_success = Vec::new();
         for service in added.filter(|service| is_undone(&service.spec.name)) {
             if records_proof(view) && is_needed_during_rollback(view, service, &specs) {
@@ -402,6 +407,9 @@ impl Rollback<'_> {
         }
         change.set_deployed_replicas(replicas);
         change.set_scale_reset(ScaleReset::None);
+        if is_other && self.keeps_routes && service.has_routes() {
+            change.defer_exposure_until_stack_succeeds();
+        }
         if is_other && self.new.cause == RevisionCause::AutomaticRollback {
             change.forget_previous_spec();
         }

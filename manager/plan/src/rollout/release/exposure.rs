@@ -131,10 +131,12 @@ pub(crate) fn kept_after_failure<'s>(view: &View, service: &'s Service) -> Optio
 pub(crate) struct PortsInForce<'v> {
     /// The ports that services still publish although their wanted releases do not.
     leaving: Vec<(ServiceId, &'v PortConfig)>,
+    proxies_have_web_ports: bool,
 }
 
 impl<'v> PortsInForce<'v> {
     pub(crate) fn new(view: &'v View) -> Self {
+        let proxies_have_web_ports = proxies_have_web_ports(view);
         let mut leaving = Vec::new();
         for service in view.services() {
             let Some(before) = service.spec_before() else { continue };
@@ -145,13 +147,13 @@ impl<'v> PortsInForce<'v> {
                     let publishes = other.spec.endpoint.ports.iter().any(|published| published.clashes(port));
                     publishes && (other.may_take_over() || other.spec.stack() != service.spec.stack())
                 };
-                let is_of_proxy = is_web_port(port) && proxies_have_web_ports(view);
+                let is_of_proxy = is_web_port(port) && proxies_have_web_ports;
                 if !is_of_proxy && !view.services().any(|other| has_taken_it(other)) {
                     leaving.push((service.id, port));
                 }
             }
         }
-        Self { leaving }
+        Self { leaving, proxies_have_web_ports }
     }
 
     pub(crate) fn of(&self, service: &Service) -> Vec<PortConfig> {
@@ -163,6 +165,7 @@ impl<'v> PortsInForce<'v> {
             let old = service.spec_before().map(|before| same_port(before, port));
             match old {
                 _ if port.mode == PortMode::Host => ports.push(*port),
+                _ if is_web_port(port) && self.proxies_have_web_ports => {}
                 _ if self.leaving.iter().any(|(_, other)| other.clashes(port)) => {}
                 // A port that was bound to one address is not opened to all.
                 Some(Some(old)) => ports.push(PortConfig { address: port.address.or(old.address), ..*port }),

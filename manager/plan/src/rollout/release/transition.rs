@@ -164,6 +164,11 @@ impl<'v> Transition<'v> {
         deferred.routes.clear();
     }
 
+    pub(crate) fn defer_exposure_until_stack_succeeds(&mut self) {
+        self.defer_exposure();
+        self.releases.deferred.get_or_insert_default().awaits_stack = true;
+    }
+
     pub(crate) fn set_scale_reset(&mut self, reset: ScaleReset) {
         self.releases.deferred.get_or_insert_default().scale_reset = reset;
     }
