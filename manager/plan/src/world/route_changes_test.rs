@@ -255,3 +255,18 @@ fn routes_stay_until_the_web_server_that_replaces_them_is_proven() {
         assert_eq!(ways_in(&world), (1, 0));
     }
 }
+
+#[test]
+fn a_rollback_publishes_no_port_that_leads_past_a_restriction() {
+    let guarded = routed(1, 2, &["shop.test!"]);
+    let own_port = after_releases([vec![publishing(1, 8080)], vec![guarded.clone()]]);
+    assert!(own_port.rollback_target().is_none());
+    for mut world in [own_port, after_web_server("shop.test!")] {
+        let refusal = back_to_first(&mut world, RollbackOptions::default()).unwrap_err();
+        assert!(refusal.contains("past the restriction of https://shop.test"), "{refusal}");
+        back_to_first(&mut world, RollbackOptions { lift_restrictions: true, ..RollbackOptions::default() })
+            .unwrap();
+    }
+    let still_published = ServiceSpec { endpoint: publishing(1, 8081).endpoint, ..guarded };
+    assert!(after_releases([vec![publishing(1, 8080)], vec![still_published]]).rollback_target().is_some());
+}

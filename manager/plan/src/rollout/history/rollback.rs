@@ -15,9 +15,9 @@ use super::record::{NewRevision, current_revision, record, recorded_spec, servic
 use super::target::is_proven;
 use crate::rollout::obstacles::taken_port;
 use crate::rollout::release::{
-    NoRollback, RollbackOptions, Transition, has_finished, inherited_pauses, is_migration_among,
-    keep_restrictions, keep_rotations, keep_route_secrets, lost_authentication, proven_restrictions,
-    records_proof, with_rotated_configs, with_rotated_secrets,
+    NoRollback, RollbackOptions, Transition, bypassed_restriction, has_finished, inherited_pauses,
+    is_migration_among, keep_restrictions, keep_rotations, keep_route_secrets, lost_authentication,
+    proven_restrictions, records_proof, with_rotated_configs, with_rotated_secrets,
 };
 use crate::rollout::web_ports::brings_back_web_server;
 use crate::tasks::new_task::derive_id_value;
@@ -175,7 +175,11 @@ impl Rollback<'_> {
         }
         let mut still_restricted = BTreeSet::new();
         if !options.lift_restrictions {
-            still_restricted = keep_restrictions(&proven_specs(view, name), &mut specs);
+            let proven = proven_specs(view, name);
+            if let Some(why) = bypassed_restriction(&proven, &specs) {
+                return Err(why);
+            }
+            still_restricted = keep_restrictions(&proven, &mut specs);
         }
         self.keeps_routes = brings_back_web_server(view, &specs);
         let mut awaiting_success = Vec::new();

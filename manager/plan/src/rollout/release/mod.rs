@@ -51,7 +51,9 @@ pub use one_time::{is_migration_among, runs_once};
 pub(crate) use opened_data::data_owner;
 pub use planner::ReleaseStates;
 pub use recovery::Recovery;
-pub(crate) use restrictions::{keep_restrictions, lost_authentication, proven_restrictions};
+pub(crate) use restrictions::{
+    bypassed_restriction, keep_restrictions, lost_authentication, proven_restrictions,
+};
 pub(crate) use rollback::before_update;
 pub use rollback::{
     NoRollback, RollbackOptions, RollbackTarget, follows_rollback, rollback_advice, rollback_target, way_back,

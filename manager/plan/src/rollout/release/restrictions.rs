@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use skep_model::{Route, Service, ServiceSpec};
+use skep_model::{PortConfig, Protocol, Route, Service, ServiceSpec};
 use skep_store::View;
+
+use crate::rollout::web_ports::is_web_port;
 
 /// The spec whose restrictions a rollback keeps. Those of a deployment that has not succeeded end with its rollback.
 pub(crate) fn proven_restrictions(service: &Service) -> &ServiceSpec {
@@ -37,6 +39,38 @@ pub(crate) fn keep_restrictions(proven: &[&ServiceSpec], targets: &mut [ServiceS
         }
     }
     kept
+}
+
+/// Says which restricted URL the `targets` would open by publishing a port again. A port does not pass the proxy, so it cannot keep
+/// a restriction. This has to come before [`keep_restrictions`].
+pub(crate) fn bypassed_restriction(proven: &[&ServiceSpec], targets: &[ServiceSpec]) -> Option<String> {
+    let is_public = |port: &&PortConfig| port.protocol == Protocol::Tcp && port.address.is_none();
+    for target in targets {
+        for port in target.endpoint.ports.iter().filter(is_public) {
+            // On the proxies' ports, it answers for the URLs of all services.
+            for now in proven.iter().filter(|now| now.name == target.name || is_web_port(port)) {
+                let is_published = now.endpoint.ports.iter().any(|other| other.clashes(port))
+                    || now.endpoint.ports.iter().filter(is_public).any(|other| other.target == port.target);
+                let is_bypassed = |route: &&Route| {
+                    let is_added =
+                        route.covering(&target.routes).is_none_or(|former| former.is_more_open_than(route));
+                    let has_same_pages =
+                        is_web_port(port) || (!is_published && [0, port.target].contains(&route.port));
+                    route.is_restricted() && is_added && has_same_pages
+                };
+                if let Some(route) = now.routes.iter().find(is_bypassed) {
+                    return Some(format!(
+                        "that would publish port {} of {} again, which lets clients past the restriction of {}. If you want \
+                         that, add --lift-restrictions",
+                        port.target,
+                        target.name,
+                        route.url()
+                    ));
+                }
+            }
+        }
+    }
+    None
 }
 
 /// The routes of each service whose host name the rollback exchanges for an earlier one, as they would be under that name. The same

@@ -8,7 +8,7 @@ use skep_store::View;
 
 use super::fallback::is_halted;
 use super::legacy::{proven_version, releases_of};
-use super::restrictions::{keep_restrictions, proven_restrictions};
+use super::restrictions::{bypassed_restriction, keep_restrictions, proven_restrictions};
 use super::rotations::{is_same_release, keep_rotations, keep_route_secrets};
 use crate::rollout::obstacles::missing_reference;
 
@@ -27,12 +27,14 @@ pub struct RollbackTarget {
     pub still_restricted: BTreeSet<String>,
 }
 
-/// Why a rollback has nothing to do.
+/// Why a rollback is refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NoRollback {
     NoEarlierRelease,
     /// With the URLs and ports that it would open.
     OnlyRestrictions(BTreeSet<String>),
+    /// With the explanation.
+    BypassesRestriction(String),
     OnlyRotations,
     /// With the names of the secrets.
     OnlyRouteSecrets(BTreeSet<String>),
@@ -47,6 +49,7 @@ impl fmt::Display for NoRollback {
                 "that would only lift the restriction of {}. If you want that, add --lift-restrictions",
                 Vec::from_iter(places.clone()).join(", ")
             ),
+            Self::BypassesRestriction(why) => out.write_str(why),
             Self::OnlyRouteSecrets(names) => write!(
                 out,
                 "that would only change {}, and routes always use the current content of a secret. To change it, use skep secret update",
@@ -93,6 +96,9 @@ pub fn rollback_target(
     }
     let mut still_restricted = BTreeSet::new();
     if !options.lift_restrictions {
+        if let Some(why) = bypassed_restriction(&[proven_restrictions(service)], slice::from_ref(&spec)) {
+            return Err(NoRollback::BypassesRestriction(why));
+        }
         still_restricted = keep_service_restrictions(view, service, &mut spec);
     }
     if is_other(&spec) {
