@@ -264,3 +264,19 @@ fn the_proven_spec_is_judged_again_if_it_is_down_after_a_failed_release() {
         assert_eq!(world.service().releases.as_ref().unwrap().wanted.state, wanted);
     }
 }
+
+#[test]
+fn a_task_is_restarted_while_a_new_constraint_finds_no_node() {
+    let mut world = World::new(2);
+    let mut pinned = super::fixture::spec(1);
+    world.deploy(pinned.clone());
+    world.finish();
+    pinned.task.placement.constraints.push("node.labels.disk==fast".into());
+    world.deploy(pinned);
+    world.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
+    world.finish();
+    assert_eq!(world.running(), 1);
+    world.change_node(2, |node| drop(node.spec.labels.insert("disk".into(), "fast".into())));
+    world.finish();
+    assert_eq!((world.running(), world.homes()), (1, vec![2]));
+}

@@ -68,7 +68,7 @@ impl<'v> SuitableNodes<'v> {
 }
 
 /// Whether the node could provide what a task reserves if nothing else ran there.
-fn is_large_enough(info: &NodeInfo<'_>, group: &Group) -> bool {
+pub(super) fn is_large_enough(info: &NodeInfo<'_>, group: &Group) -> bool {
     let reserved = &group.requirements.reserved;
     let has = &info.node.description;
     let stock = FreeGenericResources::whole(info.node);

@@ -14,6 +14,7 @@ use super::group::{Group, hostname};
 use super::node_set::{NodeInfo, NodeSet};
 use super::refusal::Refusal;
 use super::refusals::Refusals;
+use super::suitable_nodes::is_large_enough;
 use crate::placement::project_home::{has_started, last_node};
 use crate::volumes::groups::stays_for_move;
 use crate::volumes::{Slot, still_holds_data};
@@ -174,7 +175,9 @@ impl Group {
                 let is_stopping = !last.is_wanted() || task.desired == TaskState::Ready;
                 last.node == Some(node) && is_stopping && !last.status.state.is_ended()
             };
-            if let Some(last) = rest.first().filter(makes_room) {
+            if let Some(last) = rest.first().filter(makes_room)
+                && nodes.all.get(position).is_some_and(|info| is_large_enough(info, self))
+            {
                 return Err(TaskError::WaitingForRoom {
                     task: last.id,
                     host: hostname(nodes, position).into(),

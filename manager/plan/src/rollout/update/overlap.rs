@@ -58,6 +58,7 @@ impl Overlap {
             is_trial,
             restarts_old_tasks: is_trial
                 || is_untried(view, service)
+                || has_unmet_placement(view, service)
                 || (unmet_dependency(view, service.id, service.spec_version, &service.spec).is_some()
                     && has_served()),
         }
@@ -67,6 +68,16 @@ impl Overlap {
     pub(super) fn has_clients(self, task: &Task) -> bool {
         task.status.state == TaskState::Running || (self.serves_unhealthy && awaits_health(task))
     }
+}
+
+/// Whether an update has changed where tasks may run, and no node takes them. They are the same tasks otherwise, so the release
+/// does not count as untried.
+fn has_unmet_placement(view: &View, service: &Service) -> bool {
+    let proven = view.release(service.id, service.proven);
+    proven.is_some_and(|proven| proven.spec.task.placement != service.spec.task.placement)
+        && view
+            .wanted_tasks(service.id)
+            .any(|task| task.spec_version == service.spec_version && task.status.state == TaskState::Pending)
 }
 
 fn awaits_health(task: &Task) -> bool {
