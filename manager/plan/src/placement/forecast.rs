@@ -13,6 +13,8 @@ use crate::orchestration::runs::is_job_under_way;
 use crate::rollout::update::Staleness;
 use crate::rounds::reconciler::Reconciler;
 use crate::tasks::handover::has_volumes;
+use crate::volumes::groups::why_no_node_takes;
+use crate::volumes::{Slot, fits_elsewhere};
 use crate::{Allocator, Global, Jobs, Replicated, Scheduler};
 
 /// Each round places about 750 tasks. Those beyond are not looked at, so that a plan stays quick.
@@ -60,9 +62,46 @@ pub fn unplaceable(
     services.iter().filter_map(waiting).collect()
 }
 
-/// The services that would have no task after this node is drained, and why. Those that move with their data or with another
-/// service are left out, and so are those whose release is in doubt.
+/// The services that would have no task after this node is drained, and why.
 pub fn stranded_by_drain(view: &View, node: &Node, now: Timestamp) -> BTreeMap<ServiceId, String> {
+    let mut scratch = Scratch::new(view.clone());
+    // A drain waits for the nodes that are still connecting to a new leader.
+    for other in view.nodes().filter(|other| other.status.state == NodeState::Unknown) {
+        let mut other = Node::clone(other);
+        other.status.state = NodeState::Ready;
+        scratch.apply([Change::Update(other.into())]);
+    }
+    let view = &scratch.view();
+    let mut stranded = without_other_node(view, node, now);
+    for task in view.node_wanted(node.id).filter(|task| task.status.state == TaskState::Running) {
+        let is_replicated = view
+            .service(task.service)
+            .is_some_and(|service| matches!(service.spec.mode, ServiceMode::Replicated { .. }));
+        if is_replicated
+            && !stranded.contains_key(&task.service)
+            && view.service_on_nodes(task.service).all(|(other, _)| other == node.id)
+            && !is_job_under_way(view, task)
+            && let Some(why) = why_tied_to_node(view, task, node, now)
+        {
+            stranded.insert(task.service, why);
+        }
+    }
+    stranded
+}
+
+fn why_tied_to_node(view: &View, task: &Task, node: &Node, now: Timestamp) -> Option<String> {
+    if view.node_count() == 1 {
+        return Some("the swarm has no other node".into());
+    }
+    if !fits_elsewhere(view, view.task_spec(task)?, node) {
+        return Some("no other node meets its constraints".into());
+    }
+    Slot::of_task(view, task)?.bindings().iter().find_map(|record| why_no_node_takes(view, now, record))
+}
+
+/// The services whose tasks the scheduler would not place. It cannot tell for those that move with their data or with another
+/// service, nor for those whose release is in doubt.
+fn without_other_node(view: &View, node: &Node, now: Timestamp) -> BTreeMap<ServiceId, String> {
     let moves_freely = |task: &Task, service: &Service| {
         matches!(service.spec.mode, ServiceMode::Replicated { .. })
             && task.status.state == TaskState::Running
@@ -78,12 +117,6 @@ pub fn stranded_by_drain(view: &View, node: &Node, now: Timestamp) -> BTreeMap<S
     };
     let mut scratch = Scratch::new(view.clone());
     scratch.apply(leaving().map(|task| Change::Remove { key: ObjectKey::Task(task.id), version: 0 }));
-    // A drain waits for the nodes that are still connecting to a new leader.
-    for other in view.nodes().filter(|other| other.status.state == NodeState::Unknown) {
-        let mut other = Node::clone(other);
-        other.status.state = NodeState::Ready;
-        scratch.apply([Change::Update(other.into())]);
-    }
     let mut drained = node.clone();
     drained.spec.availability = Availability::Drain;
     scratch.apply([Change::Update(drained.into())]);

@@ -284,3 +284,24 @@ fn a_failure_counts_although_a_rotation_has_renumbered_the_release() {
     world.report(TaskState::Failed, |task| task.spec_version == 2 && is_to_run(task));
     assert_eq!((world.update().state, world.count(serves)), (UpdateState::Paused, 3));
 }
+
+#[test]
+fn the_forecast_of_a_drain_names_a_database_that_cannot_move() {
+    let forecast = |world: &World| {
+        let view = world.view();
+        String::from_iter(
+            crate::stranded_by_drain(&view, view.node(NodeId::new(3)).unwrap(), world.now).into_values(),
+        )
+    };
+    let mut world = World::protected(None);
+    assert_eq!(forecast(&world), "");
+    world.set_state(1, NodeState::Down);
+    world.change_node(2, |node| node.description.disk_full = true);
+    assert!(forecast(&world).starts_with("no other node can take volume data"));
+
+    let mut world = World::protected(None);
+    let mut pinned = super::volumes_test::db("data", 1);
+    pinned.task.placement.constraints.push(format!("node.id=={}", NodeId::new(3)));
+    world.deploy(pinned);
+    assert!(forecast(&world).starts_with("no other node"));
+}

@@ -47,6 +47,9 @@ mod tests {
 
         let stuck = journal.skep(&format!("node drain host{first}")).failed();
         assert!(stuck.contains("no other node can take volume shop_data"), "{stuck}");
+        journal.until_writing();
+        assert_eq!((journal.home(), journal.tasks()), (first, 3), "the refusal has stopped nothing");
+        journal.skep(&format!("node update --availability drain host{first}")).ok();
         journal.skep(&format!("node update --availability active host{second}")).ok();
         until("it leaves by itself", || (journal.home() == second).then_some(()));
         journal.assert_nothing_lost();

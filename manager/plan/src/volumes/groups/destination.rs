@@ -2,12 +2,29 @@
 
 use std::collections::BTreeMap;
 
-use skep_model::{Availability, Node, NodeId, NodeState, OperationKind, Timestamp, VolumeCopy, VolumeGroup};
+use skep_model::{
+    Availability, Node, NodeId, NodeState, OperationKind, Timestamp, Volume, VolumeCopy, VolumeGroup,
+};
+use skep_store::View;
 
 use super::group_plan::GroupPlan;
+use super::planner::new_group;
 use crate::placement::node_matcher::NodeMatcher;
 use crate::placement::scheduler::explain;
 use crate::volumes::user_of;
+
+/// Why a drain would find no node for this volume and those that go with it.
+pub(crate) fn why_no_node_takes(view: &View, now: Timestamp, record: &Volume) -> Option<String> {
+    let group = match view.group_of(record.node, &record.name) {
+        Some(group) if group.active().is_some() => return None,
+        Some(group) => VolumeGroup::clone(group),
+        None => new_group(view, now, record.node, &record.name),
+    };
+    // What the last move has left behind is out of the way in a moment.
+    let group = VolumeGroup { leftovers: Vec::new(), ..group };
+    let plan = GroupPlan::new(view, now, group);
+    plan.destinations().is_empty().then(|| plan.why_no_destination(&record.name))
+}
 
 impl GroupPlan<'_> {
     /// For each other node: its rank, the lower the better, or why the tasks could not start there with this data. The

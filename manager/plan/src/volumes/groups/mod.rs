@@ -47,6 +47,7 @@ mod routine;
 mod unsaved;
 
 pub use begin::{Request, requested};
+pub(crate) use destination::why_no_node_takes;
 pub use duties::duties;
 pub use health::{Protection, describe_operation, protection};
 pub(crate) use holders::newer_copy;
