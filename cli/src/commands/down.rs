@@ -10,6 +10,7 @@ use skep_rest::{Service, StackVolumes};
 
 use super::down_volumes;
 use super::migration::{self, DOCKER_SOCKET};
+use super::service::dependants::stop_dependants;
 use super::stack::{ProjectFlags, invalid_file, remove, remove_services};
 use crate::commands::stack_services::of_stack;
 use crate::output;
@@ -115,6 +116,7 @@ impl Down {
     }
 
     async fn whole(&self, client: &Client, name: &str) -> Result<(), Failure> {
+        stop_dependants(client, of_stack(client, name).await?, self.timeout).await;
         let tasks = remove(client, name).await?;
         gone(client, &tasks, self.timeout).await?;
         output::line(format!("Stack {name} is gone"))

@@ -130,4 +130,25 @@ secrets: {token: {environment: TOKEN}}
         let said = skep("up typo").failed();
         assert!(said.contains("check services.typo.command in the compose file"), "{said}");
     }
+
+    #[test]
+    fn a_worker_reaches_its_database_until_it_has_stopped() {
+        let host = Host::started();
+        host.import_busybox("busybox");
+        let skep = |line: &str| host.skep_at(&host.path("shop"), line);
+        let usual = "image: busybox, restart: always, deploy: {update_config: {monitor: 1ms}}";
+        let server = "echo saved > /index.html; exec busybox httpd -f -h /";
+        let worker = r#"trap "sleep 1; busybox wget -qO- db >> /data/log; exit" TERM; sleep 1000 & wait"#;
+        write(
+            &host,
+            &format!(
+                "db: {{{usual}, command: [sh, -c, '{server}'], stop_signal: SIGKILL}}, \
+             worker: {{{usual}, command: [sh, -c, '{worker}'], volumes: ['./data:/data'], depends_on: [db]}}"
+            ),
+        );
+        for command in ["up", "stop", "start", "down"] {
+            skep(command).ok();
+        }
+        assert_eq!(fs::read_to_string(host.path("shop/data/log")).unwrap(), "saved\nsaved\n");
+    }
 }

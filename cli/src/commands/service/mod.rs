@@ -3,6 +3,7 @@
 mod command;
 mod cp;
 mod create;
+pub(super) mod dependants;
 mod ended;
 pub(super) mod exec;
 pub(super) mod flags;

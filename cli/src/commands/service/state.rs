@@ -11,6 +11,7 @@ use super::ended::{ServiceExit, has_dead_replica, without_scripts};
 use super::flags::WaitFlags;
 use crate::commands::job;
 use crate::commands::names::{self, NamedObject};
+use crate::commands::stack_services::in_stop_order;
 use crate::output;
 use crate::progress::{Goal, converge};
 
@@ -39,21 +40,63 @@ pub(crate) async fn change(
     of_container: &str,
 ) -> Result<(), Failure> {
     let find = async || match Box::pin(names::find(client, name)).await {
-        Ok(NamedObject::Service(service)) => Some(Ok(vec![*service])),
-        Ok(NamedObject::Stack(all)) => {
-            let all = Box::pin(without_scripts(client, &all, change)).await;
-            Some(all.map(|all| all.into_iter().filter(|service| takes_part(service, change)).collect()))
-        }
+        Ok(NamedObject::Service(service)) => Some(Ok(vec![vec![*service]])),
+        Ok(NamedObject::Stack(all)) => Some(Box::pin(groups_of_stack(client, all, change)).await),
         Ok(NamedObject::Container(_) | NamedObject::Task(_)) | Err(_) => None,
     };
     let named = if names::may_start_id(name) { find().await } else { None };
-    let services = match named {
-        Some(services) => services?,
+    let groups = match named {
+        Some(groups) => groups?,
         None => match client.post::<Nothing>(of_container, &Nothing::Null).await {
             Err(missing) if missing.is_not_found() => find().await.ok_or(missing)??,
             done => return done.and_then(|_| output::line(name)),
         },
     };
+    // A task that does not end must not keep the others running.
+    let mut outcome = Ok(());
+    for (position, mut group) in groups.iter().cloned().enumerate() {
+        // An update names the version that it has read, and these have waited for their turn.
+        for service in group.iter_mut().filter(|_| position > 0) {
+            *service = client.get(&format!("/services/{}", service.id)).await?;
+        }
+        match Box::pin(change_together(client, group, change)).await {
+            Err(failure @ Failure::TimedOut(_)) => outcome = outcome.and(Err(failure)),
+            Err(failure) => {
+                for service in groups.iter().skip(position + 1).flatten() {
+                    output::warning(&format!(
+                        "WARNING: service {} has not been stopped: run the command again",
+                        service.spec.name
+                    ));
+                }
+                return Err(failure);
+            }
+            Ok(()) => {}
+        }
+    }
+    outcome?;
+    output::line(name)
+}
+
+/// The services that are changed with their stack, in groups that take turns.
+async fn groups_of_stack(
+    client: &Client,
+    all: Vec<Service>,
+    change: Change,
+) -> Result<Vec<Vec<Service>>, Failure> {
+    let mut chosen = without_scripts(client, &all, change).await?;
+    chosen.retain(|service| takes_part(service, change));
+    if change != Change::Stop {
+        return Ok(vec![chosen]);
+    }
+    // A service may depend on its database only through a migration, which is left alone.
+    let mut groups = in_stop_order(all);
+    for group in &mut groups {
+        group.retain(|service| chosen.iter().any(|other| other.id == service.id));
+    }
+    Ok(groups)
+}
+
+async fn change_together(client: &Client, services: Vec<Service>, change: Change) -> Result<(), Failure> {
     // Services that start may wait for each other, so all are changed before any is waited for.
     let waiting = WaitFlags { detach: false, quiet: true, timeout: TIMEOUT };
     let mut goals = Vec::new();
@@ -74,10 +117,7 @@ pub(crate) async fn change(
     for goal in goals {
         converge(client, &goal).await?;
     }
-    match first_failure {
-        Some(failure) => Err(failure),
-        None => output::line(name),
-    }
+    first_failure.map_or(Ok(()), Err)
 }
 
 /// Changes one service, and waits for it as the flags say.

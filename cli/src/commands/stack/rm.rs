@@ -8,6 +8,7 @@ use skep_model::units::parse_duration;
 use skep_rest::{Service, StackRemoved};
 
 use crate::commands::each;
+use crate::commands::service::dependants::stop_dependants;
 use crate::output;
 use crate::progress::gone;
 
@@ -53,6 +54,7 @@ pub(crate) async fn remove_services(
     services: &[Service],
     timeout: Duration,
 ) -> Result<(), Failure> {
+    stop_dependants(client, services.to_vec(), timeout).await;
     let mut tasks = Filters::default();
     for service in services {
         output::line(format!("Removing service {}", service.spec.name))?;
