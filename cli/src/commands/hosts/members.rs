@@ -74,13 +74,13 @@ impl Members {
             match hosts.iter().position(|host| host.facts.node_id() == node.id) {
                 Some(at) => all.push(Member { node, host: hosts.swap_remove(at) }),
                 None if node.status.state == "down" => problems.push(format!(
-                    "{0} is down: bring it back, or remove it with \"skep node rm {0}\"",
+                    "{0} is down: bring it back, or give it up with its volumes by \"skep node rm {0}\"",
                     node.description.hostname
                 )),
                 // It may be one of the hosts that have a problem already.
                 None if !all_answered => {}
                 None => problems.push(format!(
-                    "{}: its daemon was not found. If that is running, name its host with --ssh [USER@]HOST",
+                    "{}: no known ssh login leads to its daemon. Make sure that it runs, and name its host with --ssh [USER@]HOST",
                     node.description.hostname
                 )),
             }

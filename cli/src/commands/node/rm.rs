@@ -11,7 +11,7 @@ use crate::output;
 /// Remove one or more nodes from the swarm.
 #[derive(Debug, Args)]
 pub(crate) struct Rm {
-    /// Remove the node even if it is up.
+    /// Remove the node even if it is up, and do not ask about its data.
     #[arg(short, long)]
     force: bool,
     /// Ids or host names.
@@ -24,6 +24,9 @@ impl Rm {
         each(&self.nodes, async |name| {
             // If there is no such node, the removal says so.
             let held = volumes::on(client, &resolve(client, name).await.unwrap_or_default()).await;
+            if !self.force {
+                volumes::confirm_giving_up(&held)?;
+            }
             let path = format!("/nodes/{}", Query::segment(name));
             let _: Nothing = client.delete(Query::new(path).with_flag("force", self.force).as_str()).await?;
             volumes::warn(&held, true);

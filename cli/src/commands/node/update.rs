@@ -38,6 +38,12 @@ impl Update {
         let drains = self.availability.as_deref().is_some_and(|word| word.eq_ignore_ascii_case("drain"));
         let mut held =
             if drains { volumes::on(client, &resolve(client, &self.node).await?).await } else { Vec::new() };
+        if let Some(volume) = held.first().filter(|volume| volume.node_state == "down")
+            && client.get::<skep_rest::Node>(&format!("/nodes/{}", volume.node_id)).await?.spec.availability
+                != "drain"
+        {
+            volumes::confirm_giving_up(&held)?;
+        }
         let role_changes = self.role.is_some();
         change(client, &self.node, |spec| {
             if spec.availability == "drain" {

@@ -1,8 +1,11 @@
 //! Tells the operator what draining or removing a node means for the data on it.
 
-use skep_client::Client;
-use skep_rest::SwarmVolume;
+use std::io::{IsTerminal, stdin};
 
+use skep_client::{Client, Failure};
+use skep_rest::{SwarmVolume, VolumeProtection};
+
+use crate::commands::confirm::confirmed;
 use crate::output;
 
 /// The volumes that services have, or had, on a node, given by id.
@@ -10,6 +13,31 @@ pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
     // An older daemon has no such call.
     let all: Vec<SwarmVolume> = client.get("/swarm/volumes").await.unwrap_or_default();
     all.into_iter().filter(|volume| !volume.service.is_empty() && volume.node_id == node).collect()
+}
+
+/// Asks a user at a terminal before a node is given up with data that exists nowhere else. Scripts go on, as with Docker.
+pub(super) fn confirm_giving_up(volumes: &[SwarmVolume]) -> Result<(), Failure> {
+    let Some(warning) = only_data(volumes) else { return Ok(()) };
+    if !stdin().is_terminal() || !output::stdout_is_terminal() || confirmed(&warning)? {
+        return Ok(());
+    }
+    Err(Failure::Invalid("Cancelled. The tasks keep waiting for their node.".into()))
+}
+
+fn only_data(volumes: &[SwarmVolume]) -> Option<String> {
+    let is_recoverable = |own: &VolumeProtection| {
+        own.copies.iter().any(|copy| !copy.time.is_empty())
+            || !(own.backup.last_success.is_empty() || own.backup.dump)
+    };
+    let needed =
+        volumes.iter().filter(|volume| volume.in_use && volume.slot > 0 && volume.node_state != "ready");
+    let lost = needed.filter(|volume| !volume.protection.as_ref().is_some_and(is_recoverable));
+    let lines: String =
+        lost.map(|volume| format!("\n  {}.{}: {}", volume.service, volume.slot, volume.name)).collect();
+    let host = &volumes.first()?.hostname;
+    (!lines.is_empty()).then(|| {
+        format!("Without {host}, these tasks start with EMPTY volumes:{lines}\nThey keep their data if that host returns or joins again first.")
+    })
 }
 
 /// Warns of each volume of a node that was drained or, with `removed`, removed.
@@ -86,5 +114,25 @@ mod tests {
         };
         let on_node = [record("data", 1, false), record("data", 0, true), record("old", 1, false)];
         assert_eq!(on_node.each_ref().map(|record| has_another_user(record, &on_node)), [true, false, false]);
+    }
+
+    #[test]
+    fn data_is_given_up_if_no_task_could_start_from_a_copy_or_backup() {
+        for (protection, is_lost) in [
+            ("null", true),
+            (r#"{"Copies": [{"Time": "2026-01-01"}]}"#, false),
+            (r#"{"Backup": {"LastSuccess": "2026-01-01"}}"#, false),
+            (r#"{"Backup": {"LastSuccess": "2026-01-01", "Dump": true}}"#, true),
+        ] {
+            let protection = serde_json::from_str(protection).unwrap();
+            let volume = SwarmVolume {
+                in_use: true,
+                slot: 1,
+                node_state: "down".into(),
+                protection,
+                ..SwarmVolume::default()
+            };
+            assert_eq!(only_data(&[volume]).is_some(), is_lost);
+        }
     }
 }
