@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use skep_model::limits::CLUSTER_PORT_DEFAULT;
+use skep_rest::Node;
 
 use super::plan::Request;
 use crate::commands::hosts::Facts;
@@ -19,6 +20,16 @@ pub(super) fn problems(request: &Request<'_>, host: &Facts) -> Vec<String> {
         return vec![problem];
     }
     [clock(request, host), name(request, host), service(host)].into_iter().flatten().collect()
+}
+
+/// After a restore on another host, the workers go on calling the lost managers. No repair of their hosts changes that.
+pub(super) fn lost_managers(request: &Request<'_>, host: &Facts, node: &Node) -> Option<String> {
+    let known = host.info.as_ref()?.swarm.remote_managers.as_ref().filter(|known| !known.is_empty())?;
+    let mut present = request.nodes().iter().filter_map(|node| node.manager_status.as_ref());
+    let knows_one = present.any(|manager| known.iter().any(|peer| peer.addr == manager.addr));
+    (node.status.state == "down" && node.spec.role == "worker" && !knows_one).then(|| {
+        "it knows none of the present managers. Run \"skep swarm leave --force\" there, and try again: its volumes stay".into()
+    })
 }
 
 fn other_swarm(host: &Facts) -> Option<String> {
@@ -64,6 +75,12 @@ fn clock(request: &Request<'_>, host: &Facts) -> Option<String> {
 fn name(request: &Request<'_>, host: &Facts) -> Option<String> {
     let (name, rename) = (host.name(), "rename one with \"hostnamectl set-hostname NAME\"");
     if let Some(node) = request.nodes().iter().find(|node| node.description.hostname == name) {
+        if node.status.state == "down" && node.spec.role == "manager" {
+            return Some(format!(
+                "the swarm already has a manager named {name}, which is down. If this host was that node, run \"skep node demote \
+                 {name}\" and try again. Otherwise {rename}"
+            ));
+        }
         return Some(format!(
             "the swarm already has a node named {name}: {rename}. If that node is gone, run \"skep node rm {}\". If it is this \
              host and has volumes, first join it by hand (\"skep swarm join-token worker\"), or their tasks start empty elsewhere",

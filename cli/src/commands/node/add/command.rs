@@ -5,6 +5,7 @@ use skep_client::{Client, Failure, Shell};
 use skep_model::Subnet;
 
 use super::describe::describe;
+use super::former_nodes::is_former_node;
 use super::plan::{Plan, Request};
 use super::selection::Selection;
 use super::target::Target;
@@ -78,6 +79,12 @@ impl Add {
         let has_lost_host = target.nodes().iter().any(|node| node.status.state == "down");
         hosts.extend(target.other_hosts(&hosts, &mut logins).await?);
         self.survey_networks(&mut hosts, &target).await?;
+        if let Some(swarm) = &mut target.swarm {
+            let replaced = swarm.nodes.extract_if(.., |node| {
+                hosts.iter().take(named).any(|host| is_former_node(node, &host.facts))
+            });
+            swarm.former_nodes = replaced.collect();
+        }
         let request = Request {
             hosts: hosts.iter().map(|host| &host.facts).collect(),
             named,
@@ -102,7 +109,7 @@ impl Add {
         let is_named = |word: &str| hosts.iter().take(named).any(|host| host.facts.name() == word);
         let counts = |place: &str| !has_lost_host || place.split([' ', ',']).any(is_named);
         let is_shut_out = hosts.iter().any(|host| access::is_user_revoked(&host.facts));
-        let client = if is_shut_out { target.manager } else { target.users_client()? };
+        let client = if is_shut_out { target.manager } else { target.users_client().await? };
         Doctor::default().run_for(&client, counts).await
     }
 

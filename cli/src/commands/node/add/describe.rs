@@ -1,6 +1,7 @@
 //! A plan in words.
 
 use super::access::Access;
+use super::former_nodes::is_former_node;
 use super::plan::{Entry, HostPlan, Plan, Request, Role};
 use super::roles;
 use crate::commands::hosts::Facts;
@@ -89,6 +90,11 @@ fn steps(plan: &Plan, own: &HostPlan, host: &Facts) -> Vec<String> {
 
 fn notes(request: &Request<'_>, own: &HostPlan, host: &Facts) -> Vec<String> {
     let mut notes = Access::of(host, own.entry).notes;
+    for former in
+        request.swarm.iter().flat_map(|swarm| &swarm.former_nodes).filter(|node| is_former_node(node, host))
+    {
+        notes.push(format!("It takes the place of node {}, which is down, and gets its labels.", former.id));
+    }
     if own.is_new() && !host.has("roots") {
         notes.push(
             "It has no root certificates, which pulls need: install the package ca-certificates.".into(),

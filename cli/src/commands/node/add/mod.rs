@@ -12,6 +12,7 @@
 //! describe.rs  the plan in words
 //! trials.rs    tries the hosts before anything is installed; paths.rs: the ways between them
 //! steps.rs     carries the plan out; firewall.rs: the rules that it adds
+//! former_nodes.rs  replaces the node that a host was before
 //! ```
 
 mod access;
@@ -21,6 +22,7 @@ mod command;
 mod convergence_test;
 mod describe;
 mod firewall;
+mod former_nodes;
 mod network;
 mod paths;
 mod plan;

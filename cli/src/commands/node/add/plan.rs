@@ -30,6 +30,8 @@ pub(super) struct Request<'a> {
 pub(super) struct Existing {
     pub(super) swarm: Swarm,
     pub(super) nodes: Vec<Node>,
+    /// What the named hosts were before. They are not among the `nodes`.
+    pub(super) former_nodes: Vec<Node>,
 }
 
 #[derive(Debug)]
@@ -137,7 +139,11 @@ impl HostPlan {
             clients: Vec::new(),
         };
         if let Some(node) = node {
-            if let Some(problem) = host.clone_of(node).filter(|_| entry == Entry::IsThere) {
+            if let Some(problem) = host
+                .clone_of(node)
+                .or_else(|| checks::lost_managers(request, host, node))
+                .filter(|_| entry == Entry::IsThere)
+            {
                 return Err(vec![problem]);
             }
             let wanted = if entry == Entry::IsThere { request.network } else { None };

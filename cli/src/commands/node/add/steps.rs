@@ -6,6 +6,7 @@ use skep_client::{Client, Failure, Nothing, Query, RemoteFailure};
 use skep_rest::{Info, Node, NodeSpec, Swarm, SwarmUnlockKey};
 
 use super::access::Access;
+use super::former_nodes::{is_former_node, retire};
 use super::network::{leader_address, manager_port};
 use super::plan::{Entry, HostPlan, Plan, Role};
 use super::target::{Target, existing};
@@ -71,6 +72,11 @@ pub(super) async fn carry_out(plan: &Plan, hosts: &[Host], target: &mut Target) 
             "ready as a {}, with Skep {}",
             node.spec.role, node.description.engine.engine_version
         ))?;
+    }
+    for former in target.swarm.iter().flat_map(|swarm| &swarm.former_nodes) {
+        if let Some(host) = hosts.iter().find(|host| is_former_node(former, &host.facts)) {
+            retire(&manager, former, host).await?;
+        }
     }
     until_reconnected(&manager, plan, hosts).await;
     Ok(())
@@ -172,12 +178,16 @@ async fn join(
     Ok(())
 }
 
-async fn node_id(host: &Host) -> Result<String, Failure> {
+pub(super) async fn node_id(host: &Host) -> Result<String, Failure> {
     Ok(host.client.get::<Info>("/info").await?.swarm.node_id)
 }
 
 /// A node that has just joined is still changing its own record.
-async fn change_node(manager: &Client, id: &str, edit: impl Fn(&mut NodeSpec)) -> Result<(), Failure> {
+pub(super) async fn change_node(
+    manager: &Client,
+    id: &str,
+    edit: impl Fn(&mut NodeSpec),
+) -> Result<(), Failure> {
     patiently(async || change(manager, id, &edit).await).await.map_err(Failure::Invalid)
 }
 

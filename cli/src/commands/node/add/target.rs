@@ -177,8 +177,11 @@ impl Target {
     }
 
     /// The client that the user's next command will have.
-    pub(super) fn users_client(&self) -> Result<Client, Failure> {
-        self.chosen.clone().map_or_else(|| self.context.client(false), Ok)
+    pub(super) async fn users_client(&self) -> Result<Client, Failure> {
+        let Some(chosen) = &self.chosen else { return self.context.client(false) };
+        // It knows only the managers from before this command, which may all be lost.
+        let is_outdated = chosen.host() != self.manager.host() && chosen.get::<Info>("/info").await.is_err();
+        Ok(if is_outdated { &self.manager } else { chosen }.clone())
     }
 }
 
@@ -219,5 +222,5 @@ pub(super) async fn existing(manager: &Client) -> Result<Existing, Failure> {
         )])
     };
     let swarm: Swarm = manager.get("/swarm").await.map_err(advice)?;
-    Ok(Existing { swarm, nodes: manager.get("/nodes").await.map_err(advice)? })
+    Ok(Existing { swarm, nodes: manager.get("/nodes").await.map_err(advice)?, former_nodes: Vec::new() })
 }
