@@ -138,7 +138,12 @@ fn previous_data(
     }
     if !old.directory.is_empty() {
         let suffix = if is_replaced { kept_suffix } else { "" };
-        return Some(format!("The previous data stays on {from}, in {}{suffix}.", old.directory));
+        let advice = if is_replaced {
+            " A shell that was in that directory has to enter the restored one with cd."
+        } else {
+            ""
+        };
+        return Some(format!("The previous data stays on {from}, in {}{suffix}.{advice}", old.directory));
     }
     Some(format!(
         "The previous data stays on {from}. To delete it: skep volume rm --node {from} {name}{kept_suffix}"

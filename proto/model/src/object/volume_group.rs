@@ -277,6 +277,12 @@ impl VolumeOperation {
         format!("{}{}-{}", Self::KEPT, self.kind, Self::time_in_name(self.started_at))
     }
 
+    /// The former name of a volume or directory that a restore has set aside.
+    pub fn name_before_restore(name: &str) -> Option<&str> {
+        let (former, time) = name.rsplit_once(&format!("{}{}-", Self::KEPT, OperationKind::Restore))?;
+        jiff::civil::DateTime::strptime("%Y%m%d-%H%M%S", time).ok().map(|_| former)
+    }
+
     pub(crate) fn time_in_name(time: Timestamp) -> String {
         let time = jiff::Timestamp::from_nanosecond(time.as_nanos().into()).unwrap_or_default();
         time.strftime("%Y%m%d-%H%M%S").to_string()
