@@ -47,6 +47,8 @@ pub struct Outline {
     pub container_names: BTreeMap<String, String>,
     /// The full names of the volumes that are not external, by their keys.
     pub volumes: BTreeMap<String, String>,
+    /// The full names that `volumes_from` has given to anonymous volumes.
+    pub shared_anonymous_volumes: Vec<String>,
 }
 
 /// Converts the files of a stack to its spec. Later files override earlier ones, key by key.
@@ -79,7 +81,7 @@ pub fn builds(sources: &[Source<'_>], caller: Caller<'_>) -> Result<Vec<StackBui
 /// What the files say beside the spec. Skips what cannot be read; [`load`] reports why.
 pub fn outline(sources: &[Source<'_>], caller: Caller<'_>) -> Outline {
     let found = read(sources, LoadOptions { caller, variables_stay: false }, |mut tree, profiles, _, out| {
-        share_volumes(&mut tree, profiles, out);
+        let shared = share_volumes(&mut tree, profiles, out);
         let services = tree.section("services").iter().map(|service| service.key.clone()).collect();
         let has_policy = |service: &Node| {
             service.entry("restart").is_some_and(|it| !it.value.is_null())
@@ -100,6 +102,7 @@ pub fn outline(sources: &[Source<'_>], caller: Caller<'_>) -> Outline {
                     Some((caller.full_name(&key), pull_policy_named(own.text_at("pull_policy")?)?))
                 })
                 .collect(),
+            shared_anonymous_volumes: shared.iter().map(|key| caller.full_name(key)).collect(),
             volumes: crate::convert::own_volumes(&tree, caller),
             without_restart: each()
                 .filter(|(_, own)| !has_policy(own))

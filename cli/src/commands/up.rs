@@ -183,7 +183,7 @@ impl Up {
             tell(is_silent, &note)?;
         }
         if self.renew_anon_volumes {
-            refuse_written_volumes(client, &deployment.spec).await?;
+            refuse_written_volumes(client, &deployment.spec, &outline.shared_anonymous_volumes).await?;
         }
         let clean_exits = CleanExits::of(&deployment.spec, &outline);
         if self.from_docker.is_none() {

@@ -21,10 +21,15 @@ pub(super) fn fix(service: &Service, error: Option<TaskErrorKind>) -> String {
         _ if is_rotation(service) => {
             "check the new content of the secret, and run skep secret update again".into()
         }
-        _ if !originals.is_empty() => format!(
-            "check {} for edits since the last deployment, which no rollback undoes, and run skep up",
-            originals.join(", ")
-        ),
+        // A broken config file shows as a crash, or as a server that does not answer.
+        (_, None | Some("healthcheck" | "ports"))
+            if !originals.is_empty() && error != Some(TaskErrorKind::PortInUse) =>
+        {
+            format!(
+                "check {} for edits since the last deployment, which no rollback undoes, and run skep up",
+                originals.join(", ")
+            )
+        }
         (Some(path), Some(key)) => format!("check {path}.{key} in the compose file, and run skep up again"),
         (Some(path), None) => format!(
             "check image, command and environment of {path} in the compose file{files}, and run skep up again"

@@ -39,7 +39,7 @@ fn automatic_failover(view: &View, group: &VolumeGroup, now: Timestamp) -> Optio
     )
     .cause(format!("it {}", describe_operation(view, group, operation)))
     .fix(format!(
-        "if you need them: once {} is back, it has them in volume {name}{}. This is shown for a day",
+        "if you need them: they are on the disk of {}, in volume {name}, or in {name}{} once that node has returned. This is shown for a day",
         operation.from,
         operation.suffix()
     ));

@@ -14,9 +14,10 @@ use crate::yaml::{MappingEntry, Node, NodeKind, join};
 const CHAIN_MAX: usize = 32;
 
 /// Resolves `volumes_from` of the services that are deployed.
-pub(crate) fn share_volumes(root: &mut Node, profiles: &Profiles, out: &mut Diagnostics) {
+/// Returns the keys that it has given to anonymous volumes.
+pub(crate) fn share_volumes(root: &mut Node, profiles: &Profiles, out: &mut Diagnostics) -> Vec<String> {
     if profiles.active(root).all(|service| service.value.entry("volumes_from").is_none()) {
-        return;
+        return Vec::new();
     }
     let declared = root.section("volumes").iter().map(|volume| volume.key.clone()).collect();
     let services = root.section_mut("services");
@@ -36,12 +37,14 @@ pub(crate) fn share_volumes(root: &mut Node, profiles: &Profiles, out: &mut Diag
         }
     }
     let named = sharing.named;
+    let keys = named.iter().map(|volume| volume.key.clone()).collect();
     if let Some(at) = named.first().map(|volume| volume.at)
         && let Some(Node { kind: NodeKind::Mapping(volumes), .. }) =
             root.get_or_insert("volumes", Node::mapping(at, []))
     {
         volumes.extend(named);
     }
+    keys
 }
 
 struct VolumesFromResolver<'a> {

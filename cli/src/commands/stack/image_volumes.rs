@@ -59,8 +59,20 @@ pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Resul
 }
 
 /// For `skep up -V`. A written volume is data, which only a command of its own deletes.
-pub(crate) async fn refuse_written_volumes(client: &Client, stack: &StackSpec) -> Result<(), Failure> {
+pub(crate) async fn refuse_written_volumes(
+    client: &Client,
+    stack: &StackSpec,
+    shared: &[String],
+) -> Result<(), Failure> {
     let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
+    for name in shared {
+        if let Some(SwarmVolume { hostname, .. }) = volumes.iter().find(|volume| volume.name == *name) {
+            output::warning(&format!(
+                "WARNING: -V does not renew volume {name}, which volumes_from shares, so it hides the image's newer files. To \
+                 delete it: skep down, and then skep volume rm --node {hostname} {name}"
+            ));
+        }
+    }
     let mut anonymous = volumes.iter().filter(|it| !it.target.is_empty());
     match anonymous.find(|it| stack.services.iter().any(|spec| spec.name == it.service)) {
         Some(SwarmVolume { name, hostname, service, target, .. }) => Err(Failure::Invalid(format!(

@@ -84,7 +84,7 @@ fn port_of_proxy(view: &View, own_id: Option<ServiceId>, spec: &ServiceSpec) -> 
     let (publisher, port) = [spec].into_iter().chain(all()).find_map(|spec| Some((spec, web_port(spec)?)))?;
     Some(format!(
         "service '{}' publishes port {port}, and the routes of service '{}' need ports 80 and 443 on every node: give '{0}' a \
-         route instead (x-skep: {{http: NAME}}), or publish it on another port",
+         route instead (x-skep: {{http: NAME}}), or publish it on another port. If one of them is no longer in the file, add --prune",
         publisher.name, routed.name
     ))
 }

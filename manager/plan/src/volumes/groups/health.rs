@@ -16,6 +16,8 @@ use super::planner::is_saved;
 /// A late backup is reported when the next one is due, within these bounds.
 const BACKUP_GRACE_MIN: Duration = Duration::from_secs(300);
 const BACKUP_GRACE_MAX: Duration = Duration::from_secs(3600);
+/// How long an operation waits for a job before that is reported.
+const JOB_WAIT_REPORTED: Duration = Duration::from_secs(60);
 /// How late a copy may be, in addition to two periods.
 const COPY_GRACE: Duration = Duration::from_secs(60);
 
@@ -45,6 +47,7 @@ pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &Gro
     let copies = group.copies.iter().map(|copy| copy.node);
     let problems = [
         plan.stuck(&volume.name).map(|finding| about("placement", finding)),
+        plan.waiting_problem(&volume.name).map(|finding| about("waiting", finding)),
         plan.backup_problem(volume, backup_due_at).map(|finding| about("backup", finding)),
         plan.conflict_problem(&volume.name).map(|finding| about("conflict", finding)),
         plan.copy_problem(&volume.name).map(|finding| about("copies", finding).on(copies)),
@@ -96,8 +99,8 @@ pub fn describe_operation(view: &View, group: &VolumeGroup, operation: &VolumeOp
             format!("waiting for the lease of {from} to expire")
         }
         (Some(VolumeStep::Stop), _) => {
-            match GroupPlan::new(view, operation.started_at, group.clone()).running_job() {
-                Some(job) => format!("waiting for {job} to finish"),
+            match GroupPlan::new(view, operation.started_at, group.clone()).awaited_job() {
+                Some((job, command)) => format!("waiting for {job} to finish (to end it: {command})"),
                 None => "stopping its tasks".into(),
             }
         }
@@ -165,6 +168,37 @@ fn way_past_damage(name: &str, host: &str, intact_at: Timestamp) -> String {
 }
 
 impl GroupPlan<'_> {
+    /// The name of the job that keeps the operation from stopping the tasks, and the command that ends it.
+    fn awaited_job(&self) -> Option<(&str, String)> {
+        let task = self.running_job()?;
+        let owner = self.view.owner(task.service)?;
+        let command = if self.view.is_one_off(task.service) {
+            format!("skep job stop {}", task.id)
+        } else if owner.spec.mode.is_job() || owner.id != task.service {
+            format!("skep job stop {}", owner.spec.name)
+        } else {
+            format!("skep stop {}", owner.spec.name)
+        };
+        Some((&self.view.task_spec(task)?.name, command))
+    }
+
+    /// A command whose terminal is long gone may never end by itself.
+    fn waiting_problem(&self, name: &str) -> Option<Finding> {
+        let operation = self.group.active()?;
+        let order = self.group.order.as_ref()?;
+        if order.step != VolumeStep::Stop || self.now.since(order.since) < JOB_WAIT_REPORTED {
+            return None;
+        }
+        let (job, command) = self.awaited_job()?;
+        let finding =
+            Finding::warning(Check::Services, format!("the {} of volume {name} is waiting", operation.kind));
+        Some(
+            finding
+                .cause(format!("{job} still uses the volume"))
+                .fix(format!("let it finish, or run \"{command}\"")),
+        )
+    }
+
     /// What managers should do by themselves, and cannot.
     fn stuck(&self, name: &str) -> Option<Finding> {
         let last = self.group.operation.as_ref().filter(|last| last.automatic && !last.error.is_empty());

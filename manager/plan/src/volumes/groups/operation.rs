@@ -122,12 +122,10 @@ impl GroupPlan<'_> {
     }
 
     /// The name of a job or step that works on the volumes. To stop it would leave its work half done, or have it done twice.
-    pub(super) fn running_job(&self) -> Option<&str> {
-        let users = tasks_using(self.view, self.group.node, &self.stopped());
-        let job = users
-            .into_iter()
-            .find(|task| is_job_under_way(self.view, task) && self.is_there(self.group.node))?;
-        Some(&self.view.task_spec(job)?.name)
+    pub(super) fn running_job(&self) -> Option<&skep_model::Task> {
+        let mut users =
+            tasks_using(self.view, self.group.node, &self.stopped()).into_iter().map(|task| &**task);
+        users.find(|task| is_job_under_way(self.view, task) && self.is_there(self.group.node))
     }
 
     /// The volumes whose tasks the current operation stops.

@@ -27,6 +27,12 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
         let is_url = reference.contains("://") || !paths.is_empty();
         return is_url.then(|| Err(Refusal::not_found(format!("no route matches {reference}: {others}"))));
     };
+    if route.plain && !asked.plain && reference.contains("://") {
+        let url = route.url();
+        return Some(Err(Refusal::not_found(format!(
+            "no route matches {reference}: that path belongs to {url}, which has no TLS"
+        ))));
+    }
     let (proxies, now) = (proxy_status(api).await, api.env.now());
     let traffic =
         proxies.iter().flat_map(|it| &it.traffic).find(|it| it.route == route.name()).map(|it| &it.traffic);

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
-use skep_model::{Inquiry, PortConfig, Protocol};
+use skep_model::{Inquiry, PortConfig, Protocol, TaskState};
 use skep_rest::{Diagnosis, Finding};
 
 use crate::context::api::Api;
@@ -84,8 +84,20 @@ pub(crate) async fn port(
         Some(IpAddr::V6(_)) => Ipv6Addr::LOCALHOST.into(),
         _ => Ipv4Addr::LOCALHOST.into(),
     };
-    let (service, address) = (service.spec.name.clone(), SocketAddr::new(address, published));
-    Ok(run(&*daemon_host, HostCheck::Answer { service, address, target: port.target }).await)
+    let name = &service.spec.name;
+    let address = SocketAddr::new(address, published);
+    let mut found =
+        run(&*daemon_host, HostCheck::Answer { service: name.clone(), address, target: port.target }).await;
+    let has_program = view
+        .wanted_tasks(service.id)
+        .any(|task| matches!(task.status.state, TaskState::Starting | TaskState::Running));
+    if !has_program {
+        for finding in &mut found.0 {
+            finding.cause = "the service has no running task".into();
+            finding.fix = format!("see \"skep why {name}\"");
+        }
+    }
+    Ok(found)
 }
 
 async fn run(daemon_host: &dyn DaemonHost, check: HostCheck) -> Json<Vec<Finding>> {
