@@ -40,6 +40,10 @@ pub(crate) fn shows_undone_edit(view: &View, service: &Service, version: u64) ->
     if !is_rollback || container.project_files.is_empty() || !container.only_reads_mounts() {
         return false;
     }
+    // The spec does not show an image's VOLUME.
+    if view.anonymous_volumes_of_service(&service.spec.name).next().is_some() {
+        return false;
+    }
     let mut revisions = service.spec.stack().into_iter().flat_map(|stack| view.stack_revisions(stack));
     let deployment = revisions.rfind(|revision| revision.cause == RevisionCause::Deployment);
     let recorded = deployment.and_then(|revision| revision.service(&service.spec.name));

@@ -4,7 +4,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use skep_client::{Client, Failure, Filters, Query};
 use skep_model::{ProjectFile, StackSpec};
-use skep_rest::{Task, from_rfc3339};
+use skep_rest::{SwarmVolume, Task, from_rfc3339};
 
 use crate::commands::stack_services::of_stack;
 use crate::output;
@@ -36,7 +36,11 @@ pub(crate) async fn with_replaced_directories(
             continue;
         };
         let name = service.spec.name;
-        if container.only_reads_mounts() {
+        // The spec does not show an image's VOLUME. An older daemon has no such call.
+        let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await.unwrap_or_default();
+        let has_written_volume =
+            volumes.iter().any(|volume| volume.service == name && volume.in_use && !volume.target.is_empty());
+        if container.only_reads_mounts() && !has_written_volume {
             output::warning(&format!("Service {name} needs new tasks, because {source} has been replaced"));
             names.push(name);
         } else {
