@@ -227,7 +227,7 @@ async fn attempt(
     let goal = if changed.is_empty() && !done.recorded { goal.without_watching() } else { goal };
     until_running(client, deployment, &spec, moves, &goal).await?;
     images::prefetch(client, &spec, &request.registry_logins, timeout).await;
-    if !done.recorded {
+    if !done.recorded && !changed.is_empty() {
         check_not_replaced(client, &spec.name, done.revision, &changed).await?;
     }
     let routed: Vec<&String> =
