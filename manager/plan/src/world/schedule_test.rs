@@ -151,6 +151,11 @@ fn a_suspended_schedule_lets_its_run_finish_and_starts_no_other() {
     world.report(TaskState::Complete, runs);
     world.wait(10 * MINUTE);
     assert_eq!(results(&world), [(RunResult::Succeeded, 0), (RunResult::Skipped, 1)]);
+    world.deploy(job(|_| ()));
+    assert_eq!(
+        crate::health::ServiceHealth::of(&world.view(), &world.service(), world.now).problems.len(),
+        0
+    );
 }
 
 #[test]

@@ -7,6 +7,7 @@ mod clock;
 mod planner;
 mod result;
 
+pub(crate) use planner::was_suspended;
 pub use planner::{Schedules, started};
 pub use result::{cancelled_tasks, current_run, unfinished_tasks};
 pub(crate) use result::{is_job_under_way, result_of_run, runs_only_once};

@@ -119,11 +119,7 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
     if let Some(tick) = tick
         && is_suspended
     {
-        let why = if service.spec.mode.is_suspended_job() {
-            "the job is scaled to 0"
-        } else {
-            "the job is suspended"
-        };
+        let why = if service.spec.mode.is_suspended_job() { SCALED_TO_ZERO } else { SUSPENDED };
         runs.add(without_run(RunResult::Skipped, tick, 1, why, now));
     }
     if service.spec.schedule.is_some() && runs.next_at > now {
@@ -134,6 +130,15 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
         _ if runs == *before => {}
         _ => plan.group([Change::Update(Service { runs: Some(Box::new(runs)), ..service.clone() }.into())]),
     }
+}
+
+const SUSPENDED: &str = "the job is suspended";
+const SCALED_TO_ZERO: &str = "the job is scaled to 0";
+
+/// Whether these ticks had no run because an operator wanted none. A record says so only in its message.
+pub(crate) fn was_suspended(record: &RunRecord) -> bool {
+    record.result == RunResult::Skipped
+        && [SUSPENDED, SCALED_TO_ZERO].contains(&record.message.to_string().as_str())
 }
 
 /// Whether the run was begun with a release that is waiting, as leaders of older versions did.

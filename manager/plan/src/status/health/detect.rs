@@ -68,6 +68,9 @@ fn last_run(view: &View, service: &Service) -> Option<Problem> {
     };
     Some(match record.result {
         RunResult::Failed => Problem::RunFailed { run: record },
+        _ if crate::orchestration::runs::was_suspended(&record) && !service.spec.is_suspended() => {
+            return None;
+        }
         _ => Problem::RunsMissed { runs: record },
     })
 }

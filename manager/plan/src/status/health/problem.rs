@@ -177,6 +177,9 @@ impl Problem {
             Self::RunFailed { .. } => {
                 format!("read \"skep job logs {name}\", then run it again with \"skep job run {name}\"")
             }
+            Self::RunsMissed { .. } if service.spec.is_suspended() => {
+                format!("when it is to run again: skep job resume {name}")
+            }
             Self::RunsMissed { .. } => {
                 format!("see \"skep job history {name}\"; raise its catch_up, or give it a timeout")
             }
