@@ -11,6 +11,7 @@
 //! identity.rs, live.rs    a node's certificate; a renewed one is used for the next connection
 //! tls.rs, peer.rs         TLS between nodes, and who the other end is
 //! coalescing.rs           small writes are sent together
+//! yielding.rs             large transfers take turns with other work
 //! bulk.rs                 connections to any node, for large amounts of data
 //! web.rs                  certificates for routes, and the swarm's authority for private names
 //! key_encryption_key.rs   the key behind an unlock key
@@ -35,6 +36,7 @@ mod tls;
 mod token;
 mod verify;
 pub mod web;
+mod yielding;
 
 pub use authority::{Authority, Subject, key_digest};
 pub use bulk::node_channel;

@@ -23,6 +23,7 @@ use tonic::transport::server::Connected;
 use tonic::transport::{Channel, Endpoint};
 
 use crate::coalescing::CoalescingStream;
+use crate::yielding::YieldingStream;
 use crate::{IdentityError, LiveIdentity, NodeIdentity, Peer};
 
 /// How often an idle connection is probed, to notice a peer that is gone.
@@ -111,7 +112,7 @@ pub(crate) fn connected(
         async move {
             let stream = TcpStream::connect(address).await?;
             stream.set_nodelay(true)?;
-            let stream = CoalescingStream::new(connector.connect(server, stream).await?);
+            let stream = CoalescingStream::new(YieldingStream::new(connector.connect(server, stream).await?));
             Ok::<_, std::io::Error>(TokioIo::new(stream))
         }
     });
@@ -160,7 +161,7 @@ pub struct TlsPeer {
 /// A connection on the server's side, together with its peer.
 #[derive(Debug)]
 pub struct TlsConnection {
-    stream: CoalescingStream<TlsStream<TcpStream>>,
+    stream: CoalescingStream<YieldingStream<TlsStream<TcpStream>>>,
     peer: TlsPeer,
     for_raft: bool,
 }
@@ -173,7 +174,11 @@ impl TlsConnection {
         let address = stream.get_ref().0.peer_addr().ok().map(|address| address.ip());
         let for_raft = stream.get_ref().1.alpn_protocol() == Some(RAFT_PROTOCOL)
             && peer.is_some_and(|peer| peer.role == NodeRole::Manager);
-        Self { stream: CoalescingStream::new(stream), peer: TlsPeer { peer, address }, for_raft }
+        Self {
+            stream: CoalescingStream::new(YieldingStream::new(stream)),
+            peer: TlsPeer { peer, address },
+            for_raft,
+        }
     }
 
     /// Whether a manager has opened it with [`raft_channel`].
@@ -185,7 +190,7 @@ impl TlsConnection {
     /// descriptor it stays where it is, which works too.
     #[must_use]
     pub fn served_here(mut self) -> Self {
-        let socket = self.stream.get_mut().get_mut().0;
+        let socket = self.stream.get_mut().get_mut().get_mut().0;
         if let Ok(here) =
             socket.as_fd().try_clone_to_owned().and_then(|copy| TcpStream::from_std(copy.into()))
         {
