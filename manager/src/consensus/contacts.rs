@@ -48,6 +48,20 @@ pub enum ContactError {
 #[derive(Debug, Error)]
 pub struct NoLeader(Vec<(String, ContactError)>);
 
+impl NoLeader {
+    /// Whether managers answer but none leads, and none can have begun the call.
+    pub(crate) fn is_election(&self) -> bool {
+        let mut reached = self
+            .0
+            .iter()
+            .filter(|(_, reason)| !matches!(reason, ContactError::Silent | ContactError::Unreachable(_)))
+            .peekable();
+        let refusal = super::status::not_leading();
+        reached.peek().is_some()
+            && reached.all(|(_, reason)| matches!(reason, ContactError::Refused(status) if status.message() == refusal.message()))
+    }
+}
+
 impl fmt::Display for NoLeader {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.0.is_empty() {
@@ -181,5 +195,8 @@ mod tests {
         let follower = || async { Err::<(), _>(crate::consensus::status::not_leading().into()) };
         let refused = contacts(&[&address]).ask_leader(|_| follower()).await.unwrap_err();
         assert_eq!(refused.to_string(), format!("{address}: this manager does not lead the swarm"));
+        let broken = || async { Err::<(), _>(Status::unavailable("transport error").into()) };
+        let lost = contacts(&[&address]).ask_leader(|_| broken()).await.unwrap_err();
+        assert_eq!([nobody, refused, lost].map(|error| error.is_election()), [false, true, false]);
     }
 }

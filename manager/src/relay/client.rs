@@ -16,6 +16,7 @@ use crate::consensus::contacts::{ContactError, Contacts, NoLeader};
 
 /// Maximum number of messages queued in each direction.
 pub(super) const PIECES_QUEUED: usize = 16;
+const ELECTION_RETRY: std::time::Duration = std::time::Duration::from_millis(250);
 
 /// A call to a node failed.
 #[derive(Debug, Error)]
@@ -49,8 +50,15 @@ pub async fn call(
     node: NodeId,
     call: &NodeCall,
 ) -> Result<Duplex<CallPiece>, RelayCallError> {
-    let line = contacts.ask_leader(|channel| open(env, channel, node, call)).await?;
-    begun(env, line).await
+    let deadline = env.uptime() + deadlines::LEADER_WAIT;
+    loop {
+        match contacts.ask_leader(|channel| open(env, channel, node, call)).await {
+            Err(refused) if refused.is_election() && env.uptime() < deadline => {
+                env.sleep(ELECTION_RETRY).await
+            }
+            line => return begun(env, line?).await,
+        }
+    }
 }
 
 /// A call of the leader itself, which needs no connection to reach the relay.
