@@ -2,7 +2,7 @@
 
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::rc::Rc;
@@ -18,7 +18,7 @@ use crate::error::UnpackError;
 use crate::options::{Owners, UnpackOptions};
 use crate::reader::{EntryKind, TarEntry};
 use crate::root::{Root, has_mounts, is_directory, is_whiteout, look, parts, remove};
-use crate::system::{is_mount_point, make_node, open_handle, reopen, set_node_mode};
+use crate::system::{is_mount_point, make_node, open_handle, reopen, set_node_mode, start_writeback};
 
 /// Prefixes of entries that mark removed names (OCI image specification, layer.md, "Whiteouts").
 const WHITEOUT: &[u8] = b".wh.";
@@ -30,6 +30,10 @@ const OVERLAY_XATTR: &[u8] = b"trusted.overlay.";
 const OPAQUE_XATTR: &[u8] = b"trusted.overlay.opaque";
 /// Most implied directories that are recorded for a layer. They are looked up whenever a container is created.
 const IMPLIED_MAX: usize = 1000;
+/// Both the decompression and the file system are much slower with the 8 KiB of `io::copy`.
+const PIECE_BYTES: usize = 256 * 1024;
+/// Layers are synced at the end. The disk can write files of this size meanwhile; smaller ones are quicker together.
+const WRITEBACK_BYTES_MIN: u64 = 64 * 1024;
 
 /// The caller adds the entry's path to the error.
 type Result<T> = std::result::Result<T, UnpackError>;
@@ -55,13 +59,22 @@ pub struct Extractor<'a> {
     bytes: u64,
     /// Whether a later entry of this layer replaced an earlier one.
     replaced: bool,
+    piece: Vec<u8>,
 }
 
 impl<'a> Extractor<'a> {
     pub fn new(directory: &'a impl AsFd, options: UnpackOptions) -> Self {
         let (mut root, options) = (Root::new(directory.as_fd()), Rc::new(options));
         root.refuses_links = options.refuses_links;
-        Self { root, options, layer: false, times: Vec::new(), bytes: 0, replaced: false }
+        Self {
+            root,
+            options,
+            layer: false,
+            times: Vec::new(),
+            bytes: 0,
+            replaced: false,
+            piece: vec![0; PIECE_BYTES],
+        }
     }
 
     /// The same for a layer of an image.
@@ -190,12 +203,28 @@ impl<'a> Extractor<'a> {
         let mut file = File::from(made);
         let written = match &entry.sparse {
             Some(sparse) => sparse.write(content, &file),
-            None => io::copy(content, &mut file),
+            None => self.copy(content, &mut file),
         };
         self.bytes += written.map_err(|error| UnpackError::from(error).context("write it"))?;
         let file = OwnedFd::from(file);
         self.describe(&file, entry)?;
+        if self.layer && entry.size >= WRITEBACK_BYTES_MIN {
+            start_writeback(&file);
+        }
         futimens(&file, &times(entry)).map_err(failed_to("set its time"))
+    }
+
+    fn copy(&mut self, content: &mut impl Read, file: &mut File) -> io::Result<u64> {
+        let mut written = 0;
+        loop {
+            let length = match content.read(&mut self.piece) {
+                Ok(0) => return Ok(written),
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+                length => length?,
+            };
+            file.write_all(self.piece.get(..length).unwrap_or_default())?;
+            written += length as u64;
+        }
     }
 
     /// Creates a symbolic link, pipe or device.

@@ -4,5 +4,7 @@ mod open;
 mod zstd;
 
 pub use open::{is_compressed, open};
+// flate2's backend uses vector instructions only with the feature `std`, which this dependency turns on.
+use zlib_rs as _;
 
 const BUFFER_BYTES: usize = 64 * 1024;

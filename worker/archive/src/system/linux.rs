@@ -85,6 +85,12 @@ pub(crate) fn file_system(file: impl AsFd) -> io::Result<u64> {
     Ok(u64::try_from(fstatfs(file)?.f_type).unwrap_or_default())
 }
 
+/// Has the kernel begin to write a file that was just filled. Its pages are dirty, so they stay in the cache despite the advice.
+pub(crate) fn start_writeback(file: &OwnedFd) {
+    // The caller's sync reports errors.
+    let _ = rustix::fs::fadvise(file, 0, None, rustix::fs::Advice::DontNeed);
+}
+
 #[cfg(test)]
 mod tests {
     use std::fs::File;

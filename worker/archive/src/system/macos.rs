@@ -68,3 +68,6 @@ pub(crate) fn is_mount_point(dir: impl AsFd, name: impl rustix::path::Arg) -> bo
 pub(crate) fn file_system(_: impl AsFd) -> io::Result<u64> {
     Ok(0)
 }
+
+/// No layer is unpacked here.
+pub(crate) fn start_writeback(_: &OwnedFd) {}

@@ -14,5 +14,5 @@ use macos as native;
 pub use native::reopen;
 pub(crate) use native::{
     file_system, is_mount_point, make_node, open_handle, path_of, read_link, resolve, resolve_without_links,
-    set_node_mode,
+    set_node_mode, start_writeback,
 };
