@@ -10,8 +10,8 @@ impl Route {
         self.deny || self.internal || self.asks_for_credentials() || !self.allow.is_empty()
     }
 
-    /// This route with the restrictions of both. Where they cannot be combined, as with two lists of users, or lists of
-    /// addresses that have none in common, those of `other` hold.
+    /// This route with the restrictions of both. Where they cannot be combined, as with two lists of users, or an address in
+    /// place of another, those of `other` hold.
     #[must_use]
     pub fn restricted_by(mut self, other: &Self) -> Self {
         if self.deny || (self.internal && !other.deny) {
@@ -22,9 +22,8 @@ impl Route {
         }
         self.basic_auth = other.basic_auth.clone().or(self.basic_auth);
         self.forward_auth = other.forward_auth.clone().or(self.forward_auth);
-        if !other.allow.is_empty() {
-            let common = common_ranges(&self.allow, &other.allow);
-            self.allow = if common.is_empty() { other.allow.clone() } else { common };
+        if self.admits_other_addresses_than(other) {
+            self.allow = narrowed(&other.allow, &self.allow);
         }
         self
     }
@@ -34,13 +33,16 @@ impl Route {
         if self.deny || (self.internal && !other.deny) {
             return false;
         }
-        let admits_other_addresses = !other.allow.is_empty()
-            && (self.allow.is_empty() || self.allow.iter().any(|range| !is_within(range, &other.allow)));
         other.deny
             || other.internal
             || (other.basic_auth.is_some() && self.basic_auth.is_none())
             || (other.forward_auth.is_some() && self.forward_auth.is_none())
-            || admits_other_addresses
+            || self.admits_other_addresses_than(other)
+    }
+
+    fn admits_other_addresses_than(&self, other: &Self) -> bool {
+        !other.allow.is_empty()
+            && (self.allow.is_empty() || self.allow.iter().any(|range| !is_within(range, &other.allow)))
     }
 
     pub fn has_same_name(&self, other: &Self) -> bool {
@@ -55,15 +57,20 @@ impl Route {
     }
 }
 
-/// The addresses that are in both lists. Two ranges are either apart, or one contains the other.
-fn common_ranges(one: &[String], other: &[String]) -> Vec<String> {
-    let mut common: Vec<String> = one.iter().filter(|range| is_within(range, other)).cloned().collect();
-    for range in other {
-        if is_within(range, one) && !is_within(range, &common) {
-            common.push(range.clone());
+/// The list, with each range reduced to the parts of it that the `former` list names. One that is apart from all of those stays: it
+/// takes the place of an address that was dropped, and without both, their user would be locked out.
+fn narrowed(list: &[String], former: &[String]) -> Vec<String> {
+    let mut ranges: Vec<String> = Vec::new();
+    for range in list {
+        let mut parts =
+            Vec::from_iter(former.iter().filter(|part| is_within(part, std::slice::from_ref(range))));
+        if parts.is_empty() || is_within(range, former) {
+            parts = vec![range];
         }
+        parts.retain(|part| !ranges.contains(part));
+        ranges.extend(parts.into_iter().cloned());
     }
-    common
+    ranges
 }
 
 fn is_within(range: &str, list: &[String]) -> bool {
@@ -87,11 +94,14 @@ mod tests {
     }
 
     #[test]
-    fn only_the_addresses_of_both_lists_are_admitted() {
+    fn lists_of_addresses_are_narrowed_but_a_replaced_address_is_admitted() {
         for (own, other, both, is_more_open) in [
             ("", "10.0.0.0/8", "10.0.0.0/8", true),
             ("10.0.0.0/8", "", "10.0.0.0/8", false),
-            ("10.0.0.0/8 ::1", "10.1.0.0/16 192.0.2.1", "10.1.0.0/16", true),
+            ("10.0.0.0/8 ::1", "10.1.0.0/16 192.0.2.1", "10.1.0.0/16 192.0.2.1", true),
+            ("10.0.0.1 10.0.0.9", "10.0.0.2 10.0.0.9", "10.0.0.2 10.0.0.9", true),
+            ("10.0.0.9", "10.0.0.2 10.0.0.9", "10.0.0.9", false),
+            ("10.0.0.0/8 ::1", "0.0.0.0/0", "10.0.0.0/8", true),
             ("10.1.2.3 fd00::/16", "10.0.0.0/8 fd00::/8", "10.1.2.3 fd00::/16", false),
             ("10.0.0.0/8", "10.0.0.0/8", "10.0.0.0/8", false),
             ("::/0", "0.0.0.0/0", "0.0.0.0/0", true),
