@@ -141,6 +141,9 @@ impl ControlApi {
                 let mut gone = StackRemoved::default();
                 for service in view.stack_services(name) {
                     gone.services.push(service.spec.name.clone());
+                    for route in &service.paused_routes {
+                        gone.warnings.push(format!("the maintenance of {route} ends with its stack: the next deployment serves it at once"));
+                    }
                     changes.push(removal(service));
                 }
                 for network in view.stack_networks(name).into_iter().filter(|network| !network.removing) {

@@ -10,6 +10,7 @@ pub(super) mod flags;
 mod inspect;
 mod logs;
 mod ls;
+pub(super) mod opened_routes;
 mod pretty;
 mod promote;
 mod ps;

@@ -16,10 +16,17 @@ pub(crate) struct Rm {
 
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        each(&self.services, async |name| {
-            let _: Nothing = client.delete(&format!("/services/{}", Query::segment(name))).await?;
+        let mut removed = Vec::new();
+        let outcome = each(&self.services, async |name| {
+            let path = format!("/services/{}", Query::segment(name));
+            // If there is no such service, the removal says so.
+            let service = client.get::<skep_rest::Service>(&path).await.ok();
+            let _: Nothing = client.delete(&path).await?;
+            removed.extend(service);
             output::line(name)
         })
-        .await
+        .await;
+        super::opened_routes::warn_of_opened_routes(client, &removed).await;
+        outcome
     }
 }

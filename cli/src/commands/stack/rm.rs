@@ -9,6 +9,7 @@ use skep_rest::{Service, StackRemoved};
 
 use crate::commands::each;
 use crate::commands::service::dependants::stop_dependants;
+use crate::commands::service::opened_routes::warn_of_opened_routes;
 use crate::output;
 use crate::progress::gone;
 
@@ -61,5 +62,6 @@ pub(crate) async fn remove_services(
         let _: Nothing = client.delete(&format!("/services/{}", service.id)).await?;
         tasks.add("service", &service.id);
     }
+    warn_of_opened_routes(client, services).await;
     if services.is_empty() { Ok(()) } else { gone(client, &tasks, timeout).await }
 }

@@ -110,11 +110,9 @@ pub(super) fn of_service(before: &View, after: &View, name: &str) -> Vec<String>
             dangers.push(format!("{} loses a restriction.", route.url()));
         }
     }
-    for route in new.iter().flat_map(|new| &new.spec.routes).filter(|route| route.plain) {
+    for route in new.iter().flat_map(|new| &new.spec.routes) {
         let served = before.stack_services(stack).into_iter().flat_map(|service| service.served_routes());
-        if route.covering(served).is_some_and(|former| !former.plain) {
-            dangers.push(format!("{} is no longer served over HTTPS.", route.name()));
-        }
+        dangers.extend(route.covering(served).into_iter().flat_map(|former| lost_protection(former, route)));
     }
     for route in new.iter().flat_map(|new| &new.paused_routes) {
         if old.is_none_or(|old| !old.paused_routes.contains(route)) {
@@ -134,6 +132,22 @@ pub(super) fn of_service(before: &View, after: &View, name: &str) -> Vec<String>
         && let Some(other) = unawaited_migration(after, stack, new)
     {
         dangers.push(format!("It has the image of {other}, but does not wait for its pre_start steps: add that service to depends_on."));
+    }
+    dangers
+}
+
+/// What a URL loses when it gets this route in place of the one that has served it.
+fn lost_protection(former: &Route, route: &Route) -> Vec<String> {
+    let mut dangers = Vec::new();
+    if route.plain && !former.plain {
+        dangers.push(format!("{} is no longer served over HTTPS.", route.name()));
+    }
+    if !route.has_same_name(former) && route.is_more_open_than(former) {
+        dangers.push(format!(
+            "{} loses a restriction: it inherits nothing from {}.",
+            route.url(),
+            former.url()
+        ));
     }
     dangers
 }
@@ -241,4 +255,20 @@ fn unawaited_migration<'v>(view: &'v View, stack: &str, service: &Service) -> Op
             && !skep_manager::depends_on(view, other, service)
     };
     Some(&view.stack_services(stack).into_iter().find(|other| is_unawaited(other))?.spec.name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_route_below_a_restricted_one_is_a_danger_unless_it_repeats_the_restriction() {
+        let site = Route { allow: vec!["10.0.0.0/8".into()], ..Route::at("shop.test").unwrap() };
+        assert!(
+            lost_protection(&site, &Route::at("shop.test/api").unwrap())
+                .concat()
+                .contains("/api loses a restriction")
+        );
+        assert!(lost_protection(&site, &Route { path: "/api".into(), ..site.clone() }).is_empty());
+    }
 }
