@@ -16,6 +16,7 @@ use crate::commands::stack_services::of_stack;
 impl Project {
     /// Refuses a deployment that would leave the data of the former reading behind.
     pub(crate) async fn check_data(&self, client: &Client, spec: &StackSpec) -> Result<(), Failure> {
+        self.warn_of_new_name(client, spec).await?;
         let former = self.former.loaded(&self.name).map(|loaded| loaded.spec).unwrap_or_default();
         let moved = moved(&former, spec);
         if self.former_name.is_none() && moved.is_empty() {
@@ -48,6 +49,29 @@ impl Project {
                      makes that {to}, which would be empty. Nothing was changed.\nTo keep the data: make the files \
                      name {from} (skep stack config shows what they say).\nTo start empty: {create} {to}"
                 )));
+            }
+        }
+        Ok(())
+    }
+
+    /// A `name` that is added to the file makes another stack, as in Compose. That may be intended, so it is not refused.
+    async fn warn_of_new_name(&self, client: &Client, spec: &StackSpec) -> Result<(), Failure> {
+        let name = &self.name;
+        let former = skep_compose::normalise_project(
+            &self.file.base.file_name().unwrap_or_default().to_string_lossy(),
+        );
+        let is_renamed =
+            former != *name && self.former_name.is_none() && self.file.declared_name().as_ref() == Some(name);
+        if !is_renamed || own_volumes(spec).next().is_none() || !of_stack(client, name).await?.is_empty() {
+            return Ok(());
+        }
+        let volumes = volume_names(client).await.unwrap_or_default();
+        for key in own_volumes(spec) {
+            if volumes.contains(&format!("{former}_{key}")) && !volumes.contains(&format!("{name}_{key}")) {
+                crate::output::warning(&format!(
+                    "WARNING: {name} is a new stack, so its volume {key} starts empty. If this project was named {former}, its data is \
+                     in {former}_{key}: see skep volume rename --help"
+                ));
             }
         }
         Ok(())
