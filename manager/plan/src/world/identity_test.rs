@@ -465,3 +465,15 @@ fn another_service_does_not_take_the_volume_of_a_host_that_has_just_joined_again
     world.deploy_as(78, placed("other", "node.hostname==host1"));
     assert!(world.waits_for("volume data on host1 is that of web"));
 }
+
+#[test]
+fn the_volume_of_a_job_gets_its_first_backup_after_the_run() {
+    let mut world = World::identified();
+    let mode = ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions: 1 };
+    world.deploy(ServiceSpec { mode, ..mounting("report", &["data"], Some(hourly())) });
+    world.work();
+    world.report(TaskState::Complete, |_| true);
+    world.reports(1, volume("data", 1));
+    world.wait(MINUTE);
+    assert_eq!(world.step(), Some((VolumeStep::Backup, 1)));
+}

@@ -185,6 +185,14 @@ impl GroupPlan<'_> {
         let running =
             users.iter().filter(|task| task.status.state == TaskState::Running && volume.data.is_known());
         let first = running.map(|task| task.status.at.plus(FIRST_BACKUP).max(self.group.meta.created_at));
+        // A job may never run for that long. Its record names the last task that was given the volume.
+        let records = self.view.volumes_named(&volume.name, Some(self.group.node));
+        let needs_no_task = users.is_empty() && policy.before.is_empty() && policy.command.is_empty();
+        let completed = records.filter_map(|record| self.view.task(record.task)).filter(|task| {
+            needs_no_task && task.status.state == TaskState::Complete && volume.data.is_known()
+        });
+        let first = first
+            .chain(completed.map(|task| task.status.at.plus(FIRST_BACKUP).max(self.group.meta.created_at)));
         first.chain(tick_after(self.group.meta.created_at)).min()
     }
 

@@ -108,9 +108,10 @@ fn is_pending(view: &View, record: &Volume) -> bool {
     user_of(view, record)
         .is_some_and(|own| own.spec.backup_policy(own.id, record.slot, &record.name).is_some())
         && !is_single_file(view, record)
-        && view
-            .task(record.task)
-            .is_some_and(|task| task.is_wanted() && task.status.state == TaskState::Running)
+        && view.task(record.task).is_some_and(|task| {
+            (task.is_wanted() && task.status.state == TaskState::Running)
+                || task.status.state == TaskState::Complete
+        })
         && view.group_of(record.node, &record.name).is_none()
 }
 
