@@ -139,11 +139,17 @@ fn previous_data(
     if !old.directory.is_empty() {
         let suffix = if is_replaced { kept_suffix } else { "" };
         let advice = if is_replaced {
-            " A shell that was in that directory has to enter the restored one with cd."
+            " If the directory is a symbolic link, look beside its target. A shell that was in that directory has to enter the restored one with cd."
         } else {
             ""
         };
         return Some(format!("The previous data stays on {from}, in {}{suffix}.{advice}", old.directory));
+    }
+    // After two operations in one second, that name is the earlier one's, and the node has appended a number.
+    if last_operation.is_some_and(|last| last.kept_suffix == *kept_suffix) {
+        return Some(format!(
+            "The previous data stays on {from}, as {name}{kept_suffix} with a number appended."
+        ));
     }
     Some(format!(
         "The previous data stays on {from}. To delete it: skep volume rm --node {from} {name}{kept_suffix}"

@@ -422,7 +422,10 @@ fn a_directory_that_was_replaced_is_reported() {
         node.description.put_volume(directory(9));
         node.description.data.as_mut().unwrap().removed.push(volume("", 1).id);
     });
-    assert_eq!(world.warnings(), ["web.1 no longer has its data: /srv/data on host1 was replaced"]);
+    assert_eq!(
+        world.warnings(),
+        ["web.1 no longer has its data, unless you have copied it: /srv/data on host1 was replaced"]
+    );
 }
 
 #[test]

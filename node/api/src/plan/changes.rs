@@ -72,7 +72,9 @@ fn danger(
         "x-skep.backup" if is_gone && *item == *VolumePolicy::ALL_DATA => {
             Some("Its data gets no more backups, except for volumes that have their own.".into())
         }
-        "x-skep.backup" if is_gone => Some(format!("Volume {item} gets no more backups.")),
+        "x-skep.backup" if is_gone && !has_backup_of_service(after, item) => {
+            Some(format!("Volume {item} gets no more backups."))
+        }
         "x-skep.backup.keep" if keep(before?, item)?.has_more_than(&keep(after, item)?) => {
             let data =
                 if *item == *VolumePolicy::ALL_DATA { "its data".into() } else { format!("volume {item}") };
@@ -95,6 +97,12 @@ fn danger(
         }
         _ => None,
     }
+}
+
+/// Whether the backup of all the service's data covers this volume.
+fn has_backup_of_service(spec: &ServiceSpec, volume: &str) -> bool {
+    spec.policy_for_all_data().is_some_and(|policy| policy.backup.is_some())
+        && spec.named_volumes().any(|(_, mounted)| mounted.name == volume)
 }
 
 fn keep(spec: &ServiceSpec, volume: &str) -> Option<Retention> {

@@ -101,3 +101,17 @@ proptest! {
         prop_assert_eq!(differences(&one, &other).is_empty(), differences(&other, &one).is_empty());
     }
 }
+
+#[test]
+fn a_backup_that_moves_from_a_volume_to_its_service_goes_on() {
+    let [of_volume, of_service] = ["data", skep_model::VolumePolicy::ALL_DATA].map(|volume| {
+        let policy = skep_model::VolumePolicy {
+            volume: volume.into(),
+            backup: Some(Box::new(skep_model::BackupPolicy { cron: "@daily".into(), ..Default::default() })),
+            ..Default::default()
+        };
+        ServiceSpec { volume_policies: vec![policy], ..with_volume(&[], false) }
+    });
+    assert!(!differences(&of_volume, &of_service).concat().contains("no more backups"));
+    assert!(differences(&of_volume, &with_volume(&[], false)).concat().contains("no more backups"));
+}

@@ -92,7 +92,7 @@ impl Volume {
         if left.found_another && left.hostname == *hostname && !self.directory.is_empty() {
             let directory = &self.directory;
             return Some(format!(
-                "{service}.{slot} no longer has its data: {directory} on {hostname} was replaced"
+                "{service}.{slot} no longer has its data, unless you have copied it: {directory} on {hostname} was replaced"
             ));
         }
         if left.hostname != *hostname && !self.directory.is_empty() {

@@ -320,7 +320,7 @@ impl GroupPlan<'_> {
         }
         if let Some(other) = others.first() {
             return Err(format!(
-                "no task mounts {other} together with {}: restore them one by one",
+                "no task mounts {other} together with {}: check the name, or restore them one by one",
                 place.volume
             ));
         }
