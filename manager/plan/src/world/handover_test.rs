@@ -305,3 +305,28 @@ fn the_forecast_of_a_drain_names_a_database_that_cannot_move() {
     world.deploy(pinned);
     assert!(forecast(&world).starts_with("no other node"));
 }
+
+#[test]
+fn a_host_shuts_down_after_it_has_copied_the_last_writes() {
+    let state = |world: &World| world.view().node(NodeId::new(1)).unwrap().status.state;
+    for answers in [true, false] {
+        let mut world = World::running_on(&["data"], Some(super::groups_test::copies(1, true)));
+        world.go_to(None);
+        world.wait(Duration::from_secs(5));
+        shut_down(&mut world);
+        assert_eq!(world.step(), None, "the database still writes");
+        world.wait(Duration::from_secs(5));
+        world.work();
+        assert_eq!(
+            (world.step(), state(&world)),
+            (Some((skep_model::VolumeStep::Copy, 1)), NodeState::Ready)
+        );
+        if answers {
+            world.order_ends("");
+            assert_eq!(world.group().copies[0].taken_at, world.now);
+        } else {
+            world.wait(skep_model::deadlines::SHUTDOWN_HANDOVER);
+        }
+        assert_eq!(state(&world), NodeState::Down);
+    }
+}

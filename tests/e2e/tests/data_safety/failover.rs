@@ -105,4 +105,18 @@ mod tests {
             });
         }
     }
+
+    #[test]
+    fn a_failover_after_a_clean_shutdown_loses_nothing() {
+        let mut journal = Journal::start(Cluster::new(1, 1), 1, "copies: 1, every: 1h");
+        until("there is a copy", || {
+            (!journal.volume(0)?["Protection"]["Copies"][0]["Time"].as_str()?.is_empty()).then_some(())
+        });
+        journal.until_writing();
+        journal.cluster.host(1).skep(&["system", "drain"]).ok();
+        journal.cluster.host_mut(1).kill_everything();
+        journal.skep("volume failover shop_data").ok();
+        journal.until_writing();
+        journal.assert_nothing_lost();
+    }
 }

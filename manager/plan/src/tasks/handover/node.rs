@@ -53,8 +53,9 @@ pub(super) fn finish_drain(view: &View, now: Timestamp, node: &Node, plan: &mut 
     if !node.status.shutting_down {
         return;
     }
-    let is_busy =
-        live().next().is_some() || view.node_tasks(node.id).any(|task| awaits_successor(view, node, task));
+    let is_busy = live().next().is_some()
+        || view.node_tasks(node.id).any(|task| awaits_successor(view, node, task))
+        || crate::volumes::groups::awaits_last_copy(view, now, node.id);
     if is_busy && !plan.has_passed(node.status.since, deadlines::SHUTDOWN_HANDOVER, now) {
         return;
     }

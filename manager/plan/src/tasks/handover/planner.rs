@@ -22,7 +22,7 @@ impl Reconciler for Handovers {
     }
 
     fn watches(&self) -> &'static [Kind] {
-        &[Kind::Service, Kind::Task, Kind::Node]
+        &[Kind::Service, Kind::Task, Kind::Node, Kind::VolumeGroup]
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {

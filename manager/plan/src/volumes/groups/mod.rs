@@ -16,7 +16,7 @@
 //! planner.rs       creates groups, and looks at each
 //! members.rs       which volumes, services and tasks belong to a group; regroup.rs: when that changes
 //! destination.rs   which nodes can take it
-//! routine.rs       scheduled copies and backups; cost.rs: their freezes and their room
+//! routine.rs       scheduled copies and backups; cost.rs: their freezes and their room; last_copy.rs: at a shutdown
 //! holders.rs       compares the generations of volumes and copies; old_disk.rs: when a node returns
 //! begin.rs         starts operations; automatic.rs: those that nobody has to ask for
 //! operation.rs     takes them from step to step; completion.rs: the last write; leftovers.rs: what remains on other nodes
@@ -37,6 +37,7 @@ mod group_plan;
 mod health;
 mod holders;
 mod holds;
+mod last_copy;
 mod leftovers;
 mod members;
 mod old_disk;
@@ -53,6 +54,7 @@ pub use health::{Protection, describe_operation, protection};
 pub(crate) use holders::newer_copy;
 pub use holders::reported_copies;
 pub(crate) use holds::{Holds, stays_for_move};
+pub(crate) use last_copy::awaits_last_copy;
 pub use members::is_single_file;
 pub use old_disk::without_tasks_on_old_disk;
 pub use planner::VolumeGroups;

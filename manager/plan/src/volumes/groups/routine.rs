@@ -76,7 +76,7 @@ impl GroupPlan<'_> {
         };
         let Some(due_at) = self.next_copy(policy) else { return };
         let due_at = due_at.max(backup.since.plus(self.copy_period()));
-        if due_at > self.now {
+        if due_at > self.now && !self.needs_last_copy() {
             return self.wake(due_at);
         }
         let order = self.order_copy(policy.copies as usize);
@@ -146,12 +146,16 @@ impl GroupPlan<'_> {
     }
 
     /// When copies are to be made next. One that is missing does not wait for the period.
-    fn next_copy(&self, policy: &VolumePolicy) -> Option<Timestamp> {
+    pub(super) fn next_copy(&self, policy: &VolumePolicy) -> Option<Timestamp> {
         if policy.copies == 0
             || self.carried_volumes().is_empty()
             || newer_copy(self.view, &self.group).is_some()
         {
             return None;
+        }
+        if self.needs_last_copy() {
+            // That puts it before any backup.
+            return Some(Timestamp::NEVER);
         }
         let is_good =
             |copy: &&VolumeCopy| self.view.node(copy.node).is_some_and(|node| self.keeps_copy(node));
