@@ -1,6 +1,6 @@
 //! Asks the user to confirm a command that removes things.
 
-use std::io::{BufRead, stdin};
+use std::io::{BufRead, IsTerminal, stdin};
 
 use skep_client::Failure;
 
@@ -17,4 +17,9 @@ pub(super) fn agrees(question: &str) -> Result<bool, Failure> {
     let mut answer = String::new();
     stdin().lock().read_line(&mut answer).map_err(|error| Failure::operation("reading the input", error))?;
     Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
+}
+
+/// Whether somebody would see a question, and could answer it.
+pub(super) fn is_interactive() -> bool {
+    stdin().is_terminal() && output::stdout_is_terminal()
 }

@@ -10,6 +10,7 @@ mod ps;
 mod reboot;
 mod rm;
 mod role;
+mod role_constraints;
 mod successors;
 mod update;
 mod volumes;

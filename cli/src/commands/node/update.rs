@@ -44,6 +44,10 @@ impl Update {
         {
             volumes::confirm_giving_up(&held)?;
         }
+        if let Some(role) = self.role.as_deref().filter(|role| ["manager", "worker"].contains(role)) {
+            let node = client.get(&format!("/nodes/{}", resolve(client, &self.node).await?)).await?;
+            super::role_constraints::confirm_role(client, &node, role).await?;
+        }
         let role_changes = self.role.is_some();
         change(client, &self.node, |spec| {
             if spec.availability == "drain" {

@@ -1,11 +1,9 @@
 //! Tells the operator what draining or removing a node means for the data on it.
 
-use std::io::{IsTerminal, stdin};
-
 use skep_client::{Client, Failure};
 use skep_rest::{SwarmVolume, VolumeProtection};
 
-use crate::commands::confirm::confirmed;
+use crate::commands::confirm::{confirmed, is_interactive};
 use crate::output;
 
 /// The volumes that services have, or had, on a node, given by id.
@@ -18,7 +16,7 @@ pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
 /// Asks a user at a terminal before a node is given up with data that exists nowhere else. Scripts go on, as with Docker.
 pub(super) fn confirm_giving_up(volumes: &[SwarmVolume]) -> Result<(), Failure> {
     let Some(warning) = only_data(volumes) else { return Ok(()) };
-    if !stdin().is_terminal() || !output::stdout_is_terminal() || confirmed(&warning)? {
+    if !is_interactive() || confirmed(&warning)? {
         return Ok(());
     }
     Err(Failure::Invalid("Cancelled. The tasks keep waiting for their node.".into()))

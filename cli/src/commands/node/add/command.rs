@@ -12,6 +12,7 @@ use super::target::Target;
 use super::{access, network, steps, trials};
 use crate::commands::doctor::Doctor;
 use crate::commands::hosts::{Binaries, BinaryFlags, Consent, Host, Logins, refuse, scripts, together};
+use crate::commands::node::role_constraints::services_excluding;
 use crate::output;
 
 /// Install Skep on hosts over ssh, and add them to the swarm or make one of them.
@@ -84,6 +85,8 @@ impl Add {
                 hosts.iter().take(named).any(|host| is_former_node(node, &host.facts))
             });
             swarm.former_nodes = replaced.collect();
+            let services = services_excluding(&target.manager, "manager").await?;
+            swarm.needing_workers = services.into_iter().map(|service| service.spec.name).collect();
         }
         let request = Request {
             hosts: hosts.iter().map(|host| &host.facts).collect(),

@@ -32,6 +32,8 @@ pub(super) struct Existing {
     pub(super) nodes: Vec<Node>,
     /// What the named hosts were before. They are not among the `nodes`.
     pub(super) former_nodes: Vec<Node>,
+    /// The names of the services that cannot run on a manager.
+    pub(super) needing_workers: Vec<String>,
 }
 
 #[derive(Debug)]

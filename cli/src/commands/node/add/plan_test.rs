@@ -231,3 +231,16 @@ fn a_worker_that_knows_only_lost_managers_is_not_waited_for() {
         assert_eq!(plan_with(&[worker], vec![manager.clone(), node], |_| {}).is_err(), is_refused);
     }
 }
+
+#[test]
+fn workers_that_a_service_needs_are_promoted_only_on_request() {
+    let ((first, manager), (second, worker)) = (member(1, "manager"), member(2, "worker"));
+    let swarm = Existing {
+        nodes: vec![manager, worker],
+        needing_workers: vec!["shop_db".into()],
+        ..Existing::default()
+    };
+    let hosts = [first, second, host(3, "")];
+    assert!(promoted(plan_for(&hosts, &swarm, |_| {})).is_empty());
+    assert_eq!(promoted(plan_for(&hosts, &swarm, |request| request.managers = Some(3))), [1, 2]);
+}

@@ -26,9 +26,11 @@ pub(super) fn promote(request: &Request<'_>, hosts: &mut [HostPlan]) -> Result<(
     let is_promotable = |node: &Node| {
         node.status.state == "ready" && node.spec.labels.contains_key(skep_model::Node::PROMOTABLE_LABEL)
     };
+    let keeps_workers = request.managers.is_none() && needing_workers(request).is_some();
     let mut candidates = Vec::new();
     for (plan, host) in hosts.iter_mut().zip(&request.hosts) {
         if !plan.is_manager()
+            && (plan.is_new() || !keeps_workers)
             && (plan.entry != Entry::LooksOn || request.node_of(host).is_some_and(is_promotable))
         {
             candidates.push(plan);
@@ -49,8 +51,19 @@ pub(super) fn promote(request: &Request<'_>, hosts: &mut [HostPlan]) -> Result<(
 pub(super) fn shortage(request: &Request<'_>, hosts: &[HostPlan]) -> Option<String> {
     let (nodes, managers) = (hosts.len() + request.unseen().count(), managers_after(request, hosts));
     (request.managers.is_none() && nodes >= SAFE_MANAGERS && managers < SAFE_MANAGERS).then(|| {
-        format!("The swarm will have too few managers: {managers} of {SAFE_MANAGERS}. Name the hosts of workers too, to promote them.")
+        let advice = match needing_workers(request) {
+            Some(services) => {
+                format!("Its workers are not promoted, because {services} cannot run on a manager.")
+            }
+            None => "Name the hosts of workers too, to promote them.".into(),
+        };
+        format!("The swarm will have too few managers: {managers} of {SAFE_MANAGERS}. {advice}")
     })
+}
+
+/// The services that a promotion would stop, as a list for users.
+pub(super) fn needing_workers(request: &Request<'_>) -> Option<String> {
+    Some(request.swarm?.needing_workers.join(", ")).filter(|names| !names.is_empty())
 }
 
 fn managers_after(request: &Request<'_>, hosts: &[HostPlan]) -> usize {

@@ -222,5 +222,5 @@ pub(super) async fn existing(manager: &Client) -> Result<Existing, Failure> {
         )])
     };
     let swarm: Swarm = manager.get("/swarm").await.map_err(advice)?;
-    Ok(Existing { swarm, nodes: manager.get("/nodes").await.map_err(advice)?, former_nodes: Vec::new() })
+    Ok(Existing { swarm, nodes: manager.get("/nodes").await.map_err(advice)?, ..Existing::default() })
 }
