@@ -21,7 +21,14 @@ impl Nodes {
         self.become_role(client, "manager", "promoted to a manager in the swarm").await
     }
 
-    pub(crate) async fn demote(self, client: &Client) -> Result<(), Failure> {
+    pub(crate) async fn demote(mut self, client: &Client) -> Result<(), Failure> {
+        // The manager that answers goes last, since it can demote no others afterwards.
+        let answering = client.get::<skep_rest::Info>("/info").await?.swarm.node_id;
+        for name in self.nodes.clone() {
+            if resolve(client, &name).await.is_ok_and(|id| id == answering) {
+                self.nodes.sort_by_key(|other| *other == name);
+            }
+        }
         self.become_role(client, "worker", "demoted in the swarm").await
     }
 
