@@ -36,7 +36,17 @@ pub(super) fn silent(evidence: &Evidence<'_>, node: &Node) -> Finding {
         Finding::fault(Check::Managers, "it is not connected to the managers")
     };
     let new_leader = if node.status.state == NodeState::Down { "" } else { "the leader has just changed, " };
-    let finding = if node.is_restarting() {
+    let has_joined_again = evidence.view.nodes().any(|other| {
+        other.meta.created_at > node.meta.created_at
+            && evidence.connected.contains(&other.id)
+            && (&other.description.hostname, &other.status.address) == (&node.description.hostname, address)
+    });
+    let finding = if has_joined_again {
+        finding.cause("its host has joined the swarm again, as another node").fix(format!(
+            "if a task waits for its volumes, run \"skep volume failover\" or \"skep volume restore\"; then run \"skep node rm {}\"",
+            node.id
+        ))
+    } else if node.is_restarting() {
         let seconds = evidence.now.since(node.status.since).as_secs();
         finding.cause(format!("its daemon was stopped or restarted {seconds} s ago ({seen})")).fix(format!(
             "wait for it, or start the daemon on {name}; to replace its tasks now: skep node drain {name}"

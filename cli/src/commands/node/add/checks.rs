@@ -25,9 +25,13 @@ pub(super) fn problems(request: &Request<'_>, host: &Facts) -> Vec<String> {
 /// After a restore on another host, the workers go on calling the lost managers. No repair of their hosts changes that.
 pub(super) fn lost_managers(request: &Request<'_>, host: &Facts, node: &Node) -> Option<String> {
     let known = host.info.as_ref()?.swarm.remote_managers.as_ref().filter(|known| !known.is_empty())?;
-    let mut present = request.nodes().iter().filter_map(|node| node.manager_status.as_ref());
+    let mut present = request
+        .nodes()
+        .iter()
+        .filter(|node| node.spec.role == "manager")
+        .filter_map(|node| node.manager_status.as_ref());
     let knows_one = present.any(|manager| known.iter().any(|peer| peer.addr == manager.addr));
-    (node.status.state == "down" && node.spec.role == "worker" && !knows_one).then(|| {
+    (node.status.state != "ready" && node.spec.role == "worker" && !knows_one).then(|| {
         "it knows none of the present managers. Run \"skep swarm leave --force\" there, and try again: its volumes stay".into()
     })
 }

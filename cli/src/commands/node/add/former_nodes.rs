@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use skep_client::{Client, Failure, Nothing};
-use skep_rest::{Node, SwarmVolume};
+use skep_rest::{Diagnosis, Node, SwarmVolume};
 
 use super::steps::{change_node, node_id};
 use crate::commands::hosts::{Facts, Host, within};
@@ -13,11 +13,12 @@ use crate::output;
 
 /// How long the managers may take to find the volumes on the new node.
 const VOLUMES_FOUND: Duration = Duration::from_secs(10);
+const PATHS_RENEWED: Duration = Duration::from_secs(15);
 
-/// Whether the node is a worker that is down, with the host's name and address.
+/// Whether the node is a worker that is not connected, with the host's name and address.
 pub(super) fn is_former_node(node: &Node, host: &Facts) -> bool {
     node.id != host.node_id()
-        && node.status.state == "down"
+        && node.status.state != "ready"
         && node.spec.role == "worker"
         && node.description.hostname == host.name()
         && host.addresses().any(|(_, address)| address.to_string() == node.status.addr)
@@ -51,6 +52,16 @@ pub(super) async fn retire(manager: &Client, former: &Node, host: &Host) -> Resu
         return Ok(());
     }
     let _: Nothing = manager.delete(&format!("/nodes/{id}")).await?;
+    // The other nodes need a moment to reach the same address with its new key. What remains is left to the closing checks.
+    let settled = within(PATHS_RENEWED, Duration::ZERO, async || {
+        let found: Diagnosis = manager.get("/doctor").await.map_err(|failure| failure.to_string())?;
+        if found.findings.iter().any(|finding| finding.is_fault()) {
+            Err("the checks do not pass yet".into())
+        } else {
+            Ok(())
+        }
+    });
+    drop(settled.await);
     host.say(&format!("has taken the place of node {id}"))
 }
 

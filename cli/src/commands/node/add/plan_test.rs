@@ -225,7 +225,7 @@ fn a_worker_that_knows_only_lost_managers_is_not_waited_for() {
     manager.manager_status.get_or_insert_default().addr = "10.0.0.1:2377".into();
     for (address, is_refused) in [("10.0.0.1:2377", false), ("10.0.0.9:2377", true)] {
         let (mut worker, mut node) = member(2, "worker");
-        node.status.state = "down".into();
+        node.status.state = "unknown".into();
         worker.info.as_mut().unwrap().swarm.remote_managers =
             Some(vec![skep_rest::Peer { node_id: String::new(), addr: address.into() }]);
         assert_eq!(plan_with(&[worker], vec![manager.clone(), node], |_| {}).is_err(), is_refused);
