@@ -25,6 +25,10 @@ const PROMOTABLE: &str = skep_model::Node::PROMOTABLE_LABEL;
 pub(super) async fn carry_out(plan: &Plan, hosts: &[Host], target: &mut Target) -> Result<(), Failure> {
     let (all, manager) = (|| plan.hosts.iter().zip(hosts), target.manager.clone());
     together(all().map(|(own, host)| grant_access(own, host, target.nodes()))).await?;
+    // Logins take turns. Of two questions for a passphrase, the first answer would turn the terminal's echo on for the second.
+    for (own, host) in all() {
+        renew_login(own, host).await?;
+    }
     together(all().filter(|(own, _)| own.installs && own.is_new()).map(|(_, host)| host.install())).await?;
     // One at a time, for the sake of the quorum.
     for (_, host) in all().filter(|(own, _)| own.installs && !own.is_new()) {
@@ -115,8 +119,17 @@ async fn grant_access(own: &HostPlan, host: &Host, nodes: &[Node]) -> Result<(),
         let user = if access.admits_user { host.facts.get("user") } else { "" };
         host.run(scripts::GRANT, &[("user", user), ("records", &access.records.join(" "))]).await?;
     }
-    if access.admits_user || (host.facts.has("grouped") && !host.facts.has("grouped-in-this-login")) {
+    Ok(())
+}
+
+/// A new group counts from the next login on.
+async fn renew_login(own: &HostPlan, host: &Host) -> Result<(), Failure> {
+    let facts = &host.facts;
+    if Access::of(facts, own.entry).admits_user
+        || (facts.has("grouped") && !facts.has("grouped-in-this-login"))
+    {
         host.shell.log_out().await;
+        host.run("true", &[]).await?;
     }
     Ok(())
 }
