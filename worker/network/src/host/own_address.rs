@@ -27,3 +27,7 @@ pub(super) fn own_address(family: Family) -> Option<IpAddr> {
         }
     })
 }
+
+pub(super) fn own_addresses() -> [Option<IpAddr>; 2] {
+    [Family::V4, Family::V6].map(own_address)
+}

@@ -82,6 +82,8 @@ pub(crate) struct Host {
     pub(super) sysctls: Sysctls,
     /// The nft generation at which the table was last found correct.
     pub(super) sound_at: Option<u32>,
+    /// The host's addresses at the last audit of the tables.
+    pub(super) own_addresses: [Option<std::net::IpAddr>; 2],
     /// When the kernel's configuration is next compared with the wanted one.
     pub(super) audits: AuditSchedule,
     /// Whether services or a tunnel of a previous daemon are kept until the first table.
@@ -124,6 +126,7 @@ impl Host {
             adopted,
             sysctls,
             sound_at: None,
+            own_addresses: super::own_address::own_addresses(),
             audits: AuditSchedule::new(AUDIT_DELAY),
             table: EndpointTable::default(),
             owners: Owners::default(),

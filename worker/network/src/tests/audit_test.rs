@@ -237,3 +237,16 @@ fn whatever_tables_came_the_kernel_has_what_the_last_one_wants() {
         }
     });
 }
+
+#[test]
+fn another_address_of_the_host_is_no_damage() {
+    in_lab(|lab| async move {
+        let (nodes, _cells) = pair(&lab).await;
+        let [one, _] = &nodes;
+        one.network.suspend_repairs().await;
+        run(one, "ip address add 192.0.2.77/32 dev lo");
+        run(one, "nft add table ip unrelated");
+        assert_eq!(found(&one.network, false).await, []);
+        assert!(run(one, "nft list chain ip skep leave").contains("192.0.2.77"));
+    });
+}

@@ -3,6 +3,7 @@
 use super::Deviation;
 use crate::host::Host;
 use crate::host::links;
+use crate::host::own_address::own_addresses;
 use crate::host::own_table::OwnTable;
 use crate::host::ruleset::SETS;
 use crate::host::services::Part;
@@ -107,6 +108,12 @@ impl Host {
             let there = Contents::read(&mut self.filter, table.name(), &SETS)?;
             found.extend(wanted.drift(&there).iter().map(|drift| format!("{drift}{of}")));
         }
+        // The rules name an address of the host. Nobody has tampered with them if that has changed.
+        let before = std::mem::replace(&mut self.own_addresses, own_addresses());
+        if before != self.own_addresses && !found.is_empty() {
+            self.rebuild_tables()?;
+            return Ok(Vec::new());
+        }
         self.sound_at = now.filter(|_| found.is_empty());
         Ok(found)
     }
@@ -147,6 +154,12 @@ impl Host {
         Ok(missing.chain(strange).collect())
     }
 
+    fn rebuild_tables(&mut self) -> Result<()> {
+        let part = |table: &OwnTable| Part { keys: None, plan: table.plan.clone() };
+        let parts: Vec<_> = self.tables.iter().map(part).collect();
+        self.rebuild(&parts)
+    }
+
     /// Restores the intended configuration.
     fn bring_back(&mut self) -> Result<()> {
         self.sysctls.set()?;
@@ -158,9 +171,7 @@ impl Host {
             return Ok(());
         }
         if !self.table_deviations()?.is_empty() {
-            let part = |table: &OwnTable| Part { keys: None, plan: table.plan.clone() };
-            let parts: Vec<_> = self.tables.iter().map(part).collect();
-            self.rebuild(&parts)?;
+            self.rebuild_tables()?;
         }
         for container_link in self.containers.values() {
             if let Err(error) =
