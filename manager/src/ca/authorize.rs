@@ -57,9 +57,10 @@ impl Authorizer {
         let view = self.store.view();
         match view.node(peer.node) {
             Some(node) if node.role == NodeRole::Worker => Ok(Peer { role: NodeRole::Worker, ..peer }),
-            None if view.nodes().next().is_some() => {
-                Err(unknown_node(format!("node {} was removed from the swarm", peer.node)))
-            }
+            None if view.nodes().next().is_some() => Err(unknown_node(format!(
+                "node {} was removed from the swarm, unless this manager is still catching up",
+                peer.node
+            ))),
             _ => Ok(peer),
         }
     }

@@ -10,7 +10,7 @@ if [ -n "$package" ]; then
   dpkg-deb --fsys-tarfile "$part.deb" | tar -xO ./usr/bin/skep > "$part"
 fi
 chmod 755 "$part"
-version=$(timeout 60 "$part" --version 2>&1) || fail "the new binary does not run here: $version"
+version=$(timeout 60 "$part" --version 2>&1) || fail "the new binary does not run here: ${version:-it ends with code $?}"
 [ "${version#skep }" != "$version" ] || fail "the new binary is not Skep"
 timeout 60 "$part" daemon --help >/dev/null 2>&1 || fail "the new binary is only the client, without the daemon"
 sync "$part"
