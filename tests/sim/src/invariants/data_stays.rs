@@ -15,6 +15,11 @@ impl Data {
         self.0.retain(|_, node| view.node(*node).is_some_and(|node| !node.status.given_up));
         // Whether a move has brought all data is checked on the disks.
         for group in view.volume_groups().filter(|group| group.operation.is_some()) {
+            // The record of an earlier move does not undo that the operator has given up the only data.
+            let is_given_up = view.node(group.node).is_some_and(|node| node.status.given_up);
+            if is_given_up && group.active().is_none() && group.copies.is_empty() {
+                continue;
+            }
             self.0.extend(group.names().into_iter().map(|name| (name, group.node)));
         }
         for task in view.tasks().filter(|task| task.is_wanted() && task.status.state == TaskState::Running) {
