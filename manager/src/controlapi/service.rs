@@ -275,7 +275,8 @@ fn rollback_warnings(
         warnings.push(text);
     }
     for place in still_restricted {
-        warnings.push(format!("{place} keeps its restriction. To lift it, deploy a version without it"));
+        let kept = skep_plan::describe_kept_restriction(place, &target.routes);
+        warnings.push(format!("{kept}. To lift it, deploy a version without it"));
     }
     warnings
 }

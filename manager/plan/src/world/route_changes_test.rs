@@ -270,3 +270,30 @@ fn a_rollback_publishes_no_port_that_leads_past_a_restriction() {
     let still_published = ServiceSpec { endpoint: publishing(1, 8081).endpoint, ..guarded };
     assert!(after_releases([vec![publishing(1, 8080)], vec![still_published]]).rollback_target().is_some());
 }
+
+#[test]
+fn a_port_of_another_service_counts_if_the_restriction_is_newer() {
+    for mode in [PortMode::Ingress, PortMode::Host] {
+        for (former, is_refused) in [(&[][..], true), (&["shop.test"], true), (&["shop.test!"], false)] {
+            let mut front = publishing(1, 8080);
+            front.endpoint.ports[0].mode = mode;
+            let mut world = after_releases([
+                vec![front, routed(2, 1, former)],
+                vec![service(1, 2), routed(2, 2, &["shop.test!"])],
+            ]);
+            assert_eq!(world.rollback_target().is_none(), is_refused, "{mode:?} {former:?}");
+            assert_eq!(back_to_first(&mut world, RollbackOptions::default()).is_err(), is_refused);
+        }
+    }
+}
+
+#[test]
+fn a_rollback_names_the_addresses_that_it_goes_on_allowing() {
+    let mut moved = routed(1, 2, &["shop.test"]);
+    moved.routes[0].allow = vec!["192.0.2.1".into()];
+    let view = after_releases([vec![routed(1, 1, &["shop.test!"])], vec![moved]]).view();
+    let first = view.stack_revision("shop", 1).unwrap();
+    let warnings =
+        roll_back(&view, first, NewRevision::default(), RollbackOptions::default()).unwrap().warnings;
+    assert!(warnings.concat().contains("still allows 192.0.2.1"), "{warnings:?}");
+}

@@ -15,9 +15,9 @@ use super::record::{NewRevision, current_revision, record, recorded_spec, servic
 use super::target::is_proven;
 use crate::rollout::obstacles::taken_port;
 use crate::rollout::release::{
-    NoRollback, RollbackOptions, Transition, bypassed_restriction, has_finished, inherited_pauses,
-    is_migration_among, keep_restrictions, keep_rotations, keep_route_secrets, lost_authentication,
-    proven_restrictions, records_proof, with_rotated_configs, with_rotated_secrets,
+    NoRollback, RollbackOptions, Transition, bypassed_restriction, describe_kept_restriction, has_finished,
+    inherited_pauses, is_migration_among, keep_restrictions, keep_rotations, keep_route_secrets,
+    lost_authentication, proven_restrictions, records_proof, with_rotated_configs, with_rotated_secrets,
 };
 use crate::rollout::web_ports::brings_back_web_server;
 use crate::tasks::new_task::derive_id_value;
@@ -79,12 +79,15 @@ pub fn roll_back(
             )
         }));
     }
-    warnings.extend(still_restricted.iter().map(|place| {
-        format!(
-            "{place} keeps its restriction. To lift it: skep stack rollback --lift-restrictions {name} {}",
+    for place in &still_restricted {
+        let after = scratch.view();
+        let routes = after.stack_services(name).into_iter().flat_map(|service| &service.spec.routes);
+        warnings.push(format!(
+            "{}. To lift it: skep stack rollback --lift-restrictions {name} {}",
+            describe_kept_restriction(place, routes),
             target.revision
-        )
-    }));
+        ));
+    }
     scratch.apply(inherited_pauses(view, &scratch.view(), name));
     if matches!(target.outcome, RevisionOutcome::Failed | RevisionOutcome::RolledBack) {
         warnings.insert(0, format!("revision {} has failed: {}", target.revision, target.error));
@@ -176,7 +179,9 @@ impl Rollback<'_> {
         let mut still_restricted = BTreeSet::new();
         if !options.lift_restrictions {
             let proven = proven_specs(view, name);
-            if let Some(why) = bypassed_restriction(&proven, &specs) {
+            let untouched = proven.iter().copied().filter(|spec| !is_undone(&spec.name));
+            let former_routes = Vec::from_iter(untouched.chain(&specs).flat_map(|spec| spec.routes.clone()));
+            if let Some(why) = bypassed_restriction(&proven, &specs, &former_routes) {
                 return Err(why);
             }
             still_restricted = keep_restrictions(&proven, &mut specs);

@@ -51,6 +51,7 @@ pub use one_time::{is_migration_among, runs_once};
 pub(crate) use opened_data::data_owner;
 pub use planner::ReleaseStates;
 pub use recovery::Recovery;
+pub use restrictions::describe_kept_restriction;
 pub(crate) use restrictions::{
     bypassed_restriction, keep_restrictions, lost_authentication, proven_restrictions,
 };

@@ -5,8 +5,6 @@ use std::collections::BTreeSet;
 use skep_model::{PortConfig, Protocol, Route, Service, ServiceSpec};
 use skep_store::View;
 
-use crate::rollout::web_ports::is_web_port;
-
 /// The spec whose restrictions a rollback keeps. Those of a deployment that has not succeeded end with its rollback.
 pub(crate) fn proven_restrictions(service: &Service) -> &ServiceSpec {
     service.spec_before().unwrap_or(&service.spec)
@@ -41,36 +39,60 @@ pub(crate) fn keep_restrictions(proven: &[&ServiceSpec], targets: &mut [ServiceS
     kept
 }
 
-/// Says which restricted URL the `targets` would open by publishing a port again. A port does not pass the proxy, so it cannot keep
-/// a restriction. This has to come before [`keep_restrictions`].
-pub(crate) fn bypassed_restriction(proven: &[&ServiceSpec], targets: &[ServiceSpec]) -> Option<String> {
-    let is_public = |port: &&PortConfig| port.protocol == Protocol::Tcp && port.address.is_none();
-    for target in targets {
-        for port in target.endpoint.ports.iter().filter(is_public) {
-            // On the proxies' ports, it answers for the URLs of all services.
-            for now in proven.iter().filter(|now| now.name == target.name || is_web_port(port)) {
-                let is_published = now.endpoint.ports.iter().any(|other| other.clashes(port))
-                    || now.endpoint.ports.iter().filter(is_public).any(|other| other.target == port.target);
-                let is_bypassed = |route: &&Route| {
-                    let is_added =
-                        route.covering(&target.routes).is_none_or(|former| former.is_more_open_than(route));
-                    let has_same_pages =
-                        is_web_port(port) || (!is_published && [0, port.target].contains(&route.port));
-                    route.is_restricted() && is_added && has_same_pages
-                };
-                if let Some(route) = now.routes.iter().find(is_bypassed) {
-                    return Some(format!(
-                        "that would publish port {} of {} again, which lets clients past the restriction of {}. If you want \
-                         that, add --lift-restrictions",
-                        port.target,
-                        target.name,
-                        route.url()
-                    ));
-                }
+/// Says which restricted URL the `targets` could open by publishing a port again. `former_routes` are those that the stack had when
+/// it last published that port.
+///
+/// A port does not pass the proxy, so it cannot keep a restriction. Any service's port counts, because nothing shows whether that
+/// service forwards requests to the restricted one.
+pub(crate) fn bypassed_restriction(
+    proven: &[&ServiceSpec],
+    targets: &[ServiceSpec],
+    former_routes: &[Route],
+) -> Option<String> {
+    let is_newer = |route: &&Route| {
+        route.is_restricted()
+            && route.covering(former_routes).is_none_or(|former| former.is_more_open_than(route))
+    };
+    let route = proven.iter().flat_map(|spec| &spec.routes).find(is_newer)?;
+    targets.iter().find_map(|target| {
+        let port = reopened_port(proven, target)?;
+        Some(format!(
+            "that would publish port {} of {} again, which may let clients past the restriction of {}. Deploy the earlier \
+             version without that port, or add --lift-restrictions",
+            port.target,
+            target.name,
+            route.url()
+        ))
+    })
+}
+
+/// A TCP port that the target opens to everybody, and that is closed now.
+pub(super) fn reopened_port<'t>(proven: &[&ServiceSpec], target: &'t ServiceSpec) -> Option<&'t PortConfig> {
+    let is_public = |port: &PortConfig| port.protocol == Protocol::Tcp && port.address.is_none();
+    let is_published = |port: &PortConfig, now: &ServiceSpec| {
+        now.endpoint.ports.iter().any(|other| {
+            if is_public(other) {
+                now.name == target.name && (other.target == port.target || other.clashes(port))
+            } else {
+                // The rollback keeps its address.
+                other.clashes(port)
             }
-        }
+        })
+    };
+    target
+        .endpoint
+        .ports
+        .iter()
+        .find(|port| is_public(port) && !proven.iter().any(|now| is_published(port, now)))
+}
+
+/// For a warning about a `place` that keeps its restriction: the addresses that it still admits. The earlier release may not have
+/// had all of them.
+pub fn describe_kept_restriction<'r>(place: &str, routes: impl IntoIterator<Item = &'r Route>) -> String {
+    match routes.into_iter().find(|route| route.url() == place && !route.allow.is_empty()) {
+        Some(route) => format!("{place} keeps its restriction, and still allows {}", route.allow.join(", ")),
+        None => format!("{place} keeps its restriction"),
     }
-    None
 }
 
 /// The routes of each service whose host name the rollback exchanges for an earlier one, as they would be under that name. The same

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::{fmt, slice};
 
-use skep_model::{OperatorSettings, ReleaseCause, Service, ServiceSpec};
+use skep_model::{OperatorSettings, ReleaseCause, Service, ServiceSpec, StackRevision};
 use skep_store::View;
 
 use super::fallback::is_halted;
 use super::legacy::{proven_version, releases_of};
-use super::restrictions::{bypassed_restriction, keep_restrictions, proven_restrictions};
+use super::restrictions::{bypassed_restriction, keep_restrictions, proven_restrictions, reopened_port};
 use super::rotations::{is_same_release, keep_rotations, keep_route_secrets};
 use crate::rollout::obstacles::missing_reference;
 
@@ -96,7 +96,7 @@ pub fn rollback_target(
     }
     let mut still_restricted = BTreeSet::new();
     if !options.lift_restrictions {
-        if let Some(why) = bypassed_restriction(&[proven_restrictions(service)], slice::from_ref(&spec)) {
+        if let Some(why) = bypassed_in_stack(view, service, &spec) {
             return Err(NoRollback::BypassesRestriction(why));
         }
         still_restricted = keep_service_restrictions(view, service, &mut spec);
@@ -144,6 +144,30 @@ pub fn way_back(view: &View, service: &Service) -> String {
         Some(command) if !has_target => command,
         _ => format!("skep service rollback {}", service.spec.name),
     }
+}
+
+/// Whether a port of the `target` leads past a restriction that the service, or another of its stack, has got since.
+fn bypassed_in_stack(view: &View, service: &Service, target: &ServiceSpec) -> Option<String> {
+    let mut proven = vec![proven_restrictions(service)];
+    let port = reopened_port(&proven, target)?;
+    let mut former_routes = target.routes.clone();
+    let release_in = |revision: &StackRevision, service: &Service| {
+        let recorded = revision.service(&service.spec.name)?;
+        view.release(recorded.id, recorded.spec_version)
+    };
+    if let Some(stack) = service.spec.stack()
+        && let Some(revision) = view.stack_revisions(stack).rfind(|revision| {
+            release_in(revision, service).is_some_and(|release| release.spec.endpoint.ports.contains(port))
+        })
+    {
+        for other in view.stack_services(stack).into_iter().filter(|other| other.id != service.id) {
+            proven.push(proven_restrictions(other));
+            if let Some(release) = release_in(revision, other) {
+                former_routes.extend_from_slice(&release.spec.routes);
+            }
+        }
+    }
+    bypassed_restriction(&proven, slice::from_ref(target), &former_routes)
 }
 
 /// A restricted route stays as it is if its URL would fall to a more open route of another service.

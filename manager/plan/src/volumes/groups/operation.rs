@@ -121,7 +121,7 @@ impl GroupPlan<'_> {
         }
     }
 
-    /// The name of a job or step that works on the volumes. To stop it would leave its work half done, or have it done twice.
+    /// The task of a job or step that works on the volumes. To stop it would leave its work half done, or have it done twice.
     pub(super) fn running_job(&self) -> Option<&skep_model::Task> {
         let mut users =
             tasks_using(self.view, self.group.node, &self.stopped()).into_iter().map(|task| &**task);
