@@ -1,6 +1,6 @@
 //! Compares two specs of a service, and says which differences are dangerous.
 
-use skep_model::{MountKind, Retention, ServiceSpec, VolumePolicy};
+use skep_model::{BackupPolicy, MountKind, ServiceSpec, VolumePolicy};
 use skep_rest::{Setting, SettingChange};
 use skep_store::View;
 
@@ -72,14 +72,18 @@ fn danger(
         "x-skep.backup" if is_gone && *item == *VolumePolicy::ALL_DATA => {
             Some("Its data gets no more backups, except for volumes that have their own.".into())
         }
-        "x-skep.backup" if is_gone && !has_backup_of_service(after, item) => {
+        "x-skep.backup" if is_gone && backup(after, item).is_none() => {
             Some(format!("Volume {item} gets no more backups."))
         }
-        "x-skep.backup.keep" if keep(before?, item)?.has_more_than(&keep(after, item)?) => {
-            let data =
-                if *item == *VolumePolicy::ALL_DATA { "its data".into() } else { format!("volume {item}") };
-            Some(format!("The next backup of {data} may remove older ones that are kept now."))
+        // The volume changes between a backup of its own and that of its service.
+        "x-skep.backup" if is_gone || change.before.is_none() => {
+            let (old, new) = (backup(before?, item)?, backup(after, item)?);
+            let dangers = Vec::from_iter(
+                shorter_retention(old, new, item).into_iter().chain(lost_command(old, new, item)),
+            );
+            Some(dangers.join(" "))
         }
+        "x-skep.backup.keep" => shorter_retention(own_backup(before?, item)?, own_backup(after, item)?, item),
         "x-skep.copies" if is_gone && after.named_volumes().any(|it| it.1.name == *item) => {
             Some(format!("The copies of volume {item} on other nodes are deleted."))
         }
@@ -99,14 +103,27 @@ fn danger(
     }
 }
 
-/// Whether the backup of all the service's data covers this volume.
-fn has_backup_of_service(spec: &ServiceSpec, volume: &str) -> bool {
-    spec.policy_for_all_data().is_some_and(|policy| policy.backup.is_some())
-        && spec.named_volumes().any(|(_, mounted)| mounted.name == volume)
+fn own_backup<'s>(spec: &'s ServiceSpec, volume: &str) -> Option<&'s BackupPolicy> {
+    spec.volume_policies.iter().find(|policy| policy.volume == volume)?.backup.as_deref()
 }
 
-fn keep(spec: &ServiceSpec, volume: &str) -> Option<Retention> {
-    Some(spec.volume_policies.iter().find(|policy| policy.volume == volume)?.backup.as_ref()?.keep)
+/// The volume's own backup, or else that of all the service's data.
+fn backup<'s>(spec: &'s ServiceSpec, volume: &str) -> Option<&'s BackupPolicy> {
+    let is_mounted = spec.named_volumes().any(|(_, mounted)| mounted.name == volume);
+    own_backup(spec, volume).or(own_backup(spec, VolumePolicy::ALL_DATA).filter(|_| is_mounted))
+}
+
+fn shorter_retention(old: &BackupPolicy, new: &BackupPolicy, volume: &str) -> Option<String> {
+    let data = if volume == VolumePolicy::ALL_DATA { "its data".into() } else { format!("volume {volume}") };
+    old.keep
+        .has_more_than(&new.keep)
+        .then(|| format!("The next backup of {data} may remove older ones that are kept now."))
+}
+
+fn lost_command(old: &BackupPolicy, new: &BackupPolicy, volume: &str) -> Option<String> {
+    let runs_command = |backup: &BackupPolicy| !backup.before.is_empty() || !backup.command.is_empty();
+    (runs_command(old) && !runs_command(new))
+        .then(|| format!("The backups of volume {volume} no longer run their command."))
 }
 
 /// Where the data is that tasks see at this path.

@@ -114,4 +114,15 @@ fn a_backup_that_moves_from_a_volume_to_its_service_goes_on() {
     });
     assert!(!differences(&of_volume, &of_service).concat().contains("no more backups"));
     assert!(differences(&of_volume, &with_volume(&[], false)).concat().contains("no more backups"));
+
+    for (mut before, after) in [(of_volume.clone(), &of_service), (of_service.clone(), &of_volume)] {
+        let backup = before.volume_policies[0].backup.as_mut().unwrap();
+        backup.keep.yearly += 5;
+        backup.before = vec!["sync".into()];
+        let said = differences(&before, after).concat();
+        assert!(
+            said.contains("may remove older ones") && said.contains("no longer run their command"),
+            "{said}"
+        );
+    }
 }
