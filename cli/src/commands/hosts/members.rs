@@ -74,7 +74,7 @@ impl Members {
             match hosts.iter().position(|host| host.facts.node_id() == node.id) {
                 Some(at) => all.push(Member { node, host: hosts.swap_remove(at) }),
                 None if node.status.state == "down" => problems.push(format!(
-                    "{0} is down: bring it back, or give it up with its volumes by \"skep node rm {0}\"",
+                    "{0} is down: bring it back, or run \"skep node rm {0}\", which also gives up its volumes",
                     node.description.hostname
                 )),
                 // It may be one of the hosts that have a problem already.

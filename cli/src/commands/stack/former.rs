@@ -57,9 +57,7 @@ impl Project {
     /// A `name` that is added to the file makes another stack, as in Compose. That may be intended, so it is not refused.
     async fn warn_of_new_name(&self, client: &Client, spec: &StackSpec) -> Result<(), Failure> {
         let name = &self.name;
-        let former = skep_compose::normalise_project(
-            &self.file.base.file_name().unwrap_or_default().to_string_lossy(),
-        );
+        let Some(former) = super::file::name_of(&self.file.base) else { return Ok(()) };
         let is_renamed =
             former != *name && self.former_name.is_none() && self.file.declared_name().as_ref() == Some(name);
         if !is_renamed || own_volumes(spec).next().is_none() || !of_stack(client, name).await?.is_empty() {

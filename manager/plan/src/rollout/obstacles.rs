@@ -82,9 +82,12 @@ fn port_of_proxy(view: &View, own_id: Option<ServiceId>, spec: &ServiceSpec) -> 
     let all = || rivals().flat_map(|service| claims(view, service, spec));
     let routed = [spec].into_iter().chain(all()).find(|spec| is_routed(spec))?;
     let (publisher, port) = [spec].into_iter().chain(all()).find_map(|spec| Some((spec, web_port(spec)?)))?;
+    let may_be_orphan =
+        spec.stack().is_some() && publisher.stack() == routed.stack() && publisher.name != routed.name;
+    let prune = if may_be_orphan { ". If one of them is no longer in the file, add --prune" } else { "" };
     Some(format!(
         "service '{}' publishes port {port}, and the routes of service '{}' need ports 80 and 443 on every node: give '{0}' a \
-         route instead (x-skep: {{http: NAME}}), or publish it on another port. If one of them is no longer in the file, add --prune",
+         route instead (x-skep: {{http: NAME}}), or publish it on another port{prune}",
         publisher.name, routed.name
     ))
 }

@@ -22,7 +22,8 @@ pub(super) fn problems(request: &Request<'_>, host: &Facts) -> Vec<String> {
     [clock(request, host), name(request, host), service(host)].into_iter().flatten().collect()
 }
 
-/// After a restore on another host, the workers go on calling the lost managers. No repair of their hosts changes that.
+/// After all managers have moved, or a restore on another host, the workers go on calling the old addresses.
+/// No repair of their hosts changes that.
 pub(super) fn lost_managers(request: &Request<'_>, host: &Facts, node: &Node) -> Option<String> {
     let known = host.info.as_ref()?.swarm.remote_managers.as_ref().filter(|known| !known.is_empty())?;
     let mut present = request
@@ -32,7 +33,9 @@ pub(super) fn lost_managers(request: &Request<'_>, host: &Facts, node: &Node) ->
         .filter_map(|node| node.manager_status.as_ref());
     let knows_one = present.any(|manager| known.iter().any(|peer| peer.addr == manager.addr));
     (node.status.state != "ready" && node.spec.role == "worker" && !knows_one).then(|| {
-        "it knows none of the present managers. Run \"skep swarm leave --force\" there, and try again: its volumes stay".into()
+        "it knows none of the present managers. If they have new addresses, run the command from \"skep swarm join-token worker\" \
+         there, which keeps its tasks. If the swarm was restored, run \"skep swarm leave --force\" there, which keeps its volumes, \
+         and try again".into()
     })
 }
 
