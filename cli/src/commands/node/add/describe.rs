@@ -107,7 +107,9 @@ fn notes(request: &Request<'_>, own: &HostPlan, host: &Facts) -> Vec<String> {
         notes.push("It has neither ufw nor firewalld, so --allow-clients changes nothing there.".into());
     }
     if own.role == Role::Promoted {
-        if let Some(services) = roles::needing_workers(request).filter(|_| !own.is_new()) {
+        if let Some(services) =
+            roles::needing_workers(request).filter(|_| roles::has_been_node(request, host))
+        {
             notes.push(format!("WARNING: as a manager, it can no longer run {services}."));
         }
         notes.extend(

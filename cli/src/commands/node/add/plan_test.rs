@@ -244,3 +244,14 @@ fn workers_that_a_service_needs_are_promoted_only_on_request() {
     assert!(promoted(plan_for(&hosts, &swarm, |_| {})).is_empty());
     assert_eq!(promoted(plan_for(&hosts, &swarm, |request| request.managers = Some(3))), [1, 2]);
 }
+
+#[test]
+fn a_worker_that_a_service_needs_returns_as_a_worker() {
+    let ((first, manager), (_, mut former)) = (member(1, "manager"), member(2, "worker"));
+    former.status.state = "down".into();
+    let mut swarm = Existing { nodes: vec![manager], former_nodes: vec![former], ..Existing::default() };
+    let hosts = [first, host(2, ""), host(3, "")];
+    assert_eq!(promoted(plan_for(&hosts, &swarm, |_| {})), [1, 2]);
+    swarm.needing_workers = vec!["shop_db".into()];
+    assert!(promoted(plan_for(&hosts, &swarm, |_| {})).is_empty());
+}

@@ -2,7 +2,9 @@
 
 use skep_rest::Node;
 
+use super::former_nodes::is_former_node;
 use super::plan::{Entry, HostPlan, Request, Role};
+use crate::commands::hosts::Facts;
 
 /// The fewest managers that outlast the loss of one. Two are no safer than one.
 const SAFE_MANAGERS: usize = 3;
@@ -29,8 +31,9 @@ pub(super) fn promote(request: &Request<'_>, hosts: &mut [HostPlan]) -> Result<(
     let keeps_workers = request.managers.is_none() && needing_workers(request).is_some();
     let mut candidates = Vec::new();
     for (plan, host) in hosts.iter_mut().zip(&request.hosts) {
+        let stays_worker = keeps_workers && has_been_node(request, host);
         if !plan.is_manager()
-            && (plan.is_new() || !keeps_workers)
+            && !stays_worker
             && (plan.entry != Entry::LooksOn || request.node_of(host).is_some_and(is_promotable))
         {
             candidates.push(plan);
@@ -59,6 +62,12 @@ pub(super) fn shortage(request: &Request<'_>, hosts: &[HostPlan]) -> Option<Stri
         };
         format!("The swarm will have too few managers: {managers} of {SAFE_MANAGERS}. {advice}")
     })
+}
+
+/// Whether the host may have tasks, or data that tasks wait for.
+pub(super) fn has_been_node(request: &Request<'_>, host: &Facts) -> bool {
+    let mut former_nodes = request.swarm.iter().flat_map(|swarm| &swarm.former_nodes);
+    request.node_of(host).is_some() || former_nodes.any(|node| is_former_node(node, host))
 }
 
 /// The services that a promotion would stop, as a list for users.
