@@ -31,7 +31,7 @@ mod pulled_images;
 mod quota;
 mod release_flags;
 mod renamed_database;
-pub(super) mod replaced_project;
+mod replaced_project;
 mod rm;
 mod rollback;
 mod selection;
