@@ -1,10 +1,13 @@
 //! Asks the user to confirm a command that removes things.
 
-use std::io::{BufRead, IsTerminal, stdin};
+use std::io::{BufRead, IsTerminal, stderr, stdin};
+use std::time::Duration;
 
 use skep_client::Failure;
 
 use crate::output;
+
+const TIME_TO_CANCEL: Duration = Duration::from_secs(20);
 
 /// Prints a warning and asks whether to continue.
 pub(super) fn confirmed(warning: &str) -> Result<bool, Failure> {
@@ -19,7 +22,12 @@ pub(super) fn agrees(question: &str) -> Result<bool, Failure> {
     Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }
 
-/// Whether somebody would see a question, and could answer it.
-pub(super) fn is_interactive() -> bool {
-    stdin().is_terminal() && output::stdout_is_terminal()
+/// Warns, and gives a user at a terminal time to cancel. This is for commands that Docker has too: a question would block their
+/// scripts, which also run in terminals.
+pub(super) async fn warn_and_pause(warning: &str) {
+    output::warning(&format!("WARNING: {warning}"));
+    if stderr().is_terminal() {
+        output::warning(&format!("Continuing in {} s. Press Ctrl-C to cancel.", TIME_TO_CANCEL.as_secs()));
+        tokio::time::sleep(TIME_TO_CANCEL).await;
+    }
 }

@@ -11,7 +11,7 @@ use crate::output;
 /// Remove one or more nodes from the swarm.
 #[derive(Debug, Args)]
 pub(crate) struct Rm {
-    /// Remove the node even if it is up, and do not ask about its data.
+    /// Remove the node even if it is up, and without a pause if it has the only copy of a volume.
     #[arg(short, long)]
     force: bool,
     /// Ids or host names.
@@ -25,7 +25,7 @@ impl Rm {
             // If there is no such node, the removal says so.
             let held = volumes::on(client, &resolve(client, name).await.unwrap_or_default()).await;
             if !self.force {
-                volumes::confirm_giving_up(&held)?;
+                volumes::warn_before_giving_up(&held).await;
             }
             let path = format!("/nodes/{}", Query::segment(name));
             let _: Nothing = client.delete(Query::new(path).with_flag("force", self.force).as_str()).await?;

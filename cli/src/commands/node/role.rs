@@ -38,7 +38,7 @@ impl Nodes {
             if node.spec.role == role {
                 return output::line(format!("Node {name} is already a {role}."));
             }
-            super::role_constraints::confirm_role(client, &node, role).await?;
+            super::role_constraints::warn_before_role_change(client, &node, role).await?;
             change(client, name, |spec| role.clone_into(&mut spec.role)).await?;
             if role == "manager" {
                 output::line(format!("Node {name} {done}."))

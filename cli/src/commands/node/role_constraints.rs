@@ -4,8 +4,7 @@ use skep_client::{Client, Failure, Filters, Query};
 use skep_model::{Constraint, NodeProperty, ServiceSpec};
 use skep_rest::{Node, Service, Task};
 
-use crate::commands::confirm::{confirmed, is_interactive};
-use crate::output;
+use crate::commands::confirm::warn_and_pause;
 
 /// The services whose constraints exclude nodes with this role. Global ones are meant to follow the roles.
 pub(super) async fn services_excluding(client: &Client, role: &str) -> Result<Vec<Service>, Failure> {
@@ -25,8 +24,8 @@ fn excludes(constraint: &str, role: &str) -> bool {
     })
 }
 
-/// Says which tasks the new role would stop. A user at a terminal is asked; scripts go on, as with Docker.
-pub(super) async fn confirm_role(client: &Client, node: &Node, role: &str) -> Result<(), Failure> {
+/// Says which tasks the new role would stop.
+pub(super) async fn warn_before_role_change(client: &Client, node: &Node, role: &str) -> Result<(), Failure> {
     let mut services = services_excluding(client, role).await?;
     let filters = Filters::default().with("node", &node.id).with("desired-state", "running").json();
     let tasks: Option<Vec<Task>> =
@@ -40,11 +39,7 @@ pub(super) async fn confirm_role(client: &Client, node: &Node, role: &str) -> Re
         Vec::from_iter(services.into_iter().map(|service| service.spec.name)).join(", "),
         node.description.hostname
     );
-    if !is_interactive() {
-        output::warning(&format!("WARNING: {warning}"));
-    } else if !confirmed(&warning)? {
-        return Err(Failure::Invalid("Cancelled. The node keeps its role.".into()));
-    }
+    warn_and_pause(&warning).await;
     Ok(())
 }
 

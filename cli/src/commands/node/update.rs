@@ -42,11 +42,11 @@ impl Update {
             && client.get::<skep_rest::Node>(&format!("/nodes/{}", volume.node_id)).await?.spec.availability
                 != "drain"
         {
-            volumes::confirm_giving_up(&held)?;
+            volumes::warn_before_giving_up(&held).await;
         }
         if let Some(role) = self.role.as_deref().filter(|role| ["manager", "worker"].contains(role)) {
             let node = client.get(&format!("/nodes/{}", resolve(client, &self.node).await?)).await?;
-            super::role_constraints::confirm_role(client, &node, role).await?;
+            super::role_constraints::warn_before_role_change(client, &node, role).await?;
         }
         let role_changes = self.role.is_some();
         change(client, &self.node, |spec| {

@@ -1,9 +1,9 @@
 //! Tells the operator what draining or removing a node means for the data on it.
 
-use skep_client::{Client, Failure};
+use skep_client::Client;
 use skep_rest::{SwarmVolume, VolumeProtection};
 
-use crate::commands::confirm::{confirmed, is_interactive};
+use crate::commands::confirm::warn_and_pause;
 use crate::output;
 
 /// The volumes that services have, or had, on a node, given by id.
@@ -13,13 +13,11 @@ pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
     all.into_iter().filter(|volume| !volume.service.is_empty() && volume.node_id == node).collect()
 }
 
-/// Asks a user at a terminal before a node is given up with data that exists nowhere else. Scripts go on, as with Docker.
-pub(super) fn confirm_giving_up(volumes: &[SwarmVolume]) -> Result<(), Failure> {
-    let Some(warning) = only_data(volumes) else { return Ok(()) };
-    if !is_interactive() || confirmed(&warning)? {
-        return Ok(());
+/// Warns before a node is given up with data that exists nowhere else.
+pub(super) async fn warn_before_giving_up(volumes: &[SwarmVolume]) {
+    if let Some(warning) = only_data(volumes) {
+        warn_and_pause(&warning).await;
     }
-    Err(Failure::Invalid("Cancelled. The tasks keep waiting for their node.".into()))
 }
 
 fn only_data(volumes: &[SwarmVolume]) -> Option<String> {
@@ -34,7 +32,7 @@ fn only_data(volumes: &[SwarmVolume]) -> Option<String> {
         lost.map(|volume| format!("\n  {}.{}: {}", volume.service, volume.slot, volume.name)).collect();
     let host = &volumes.first()?.hostname;
     (!lines.is_empty()).then(|| {
-        format!("Without {host}, these tasks start with EMPTY volumes:{lines}\nThey keep their data if that host returns or joins again first.")
+        format!("without {host}, these tasks start with EMPTY volumes:{lines}\nThey keep their data if that host returns or joins again first.")
     })
 }
 
