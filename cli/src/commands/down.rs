@@ -19,7 +19,7 @@ use crate::progress::gone;
 /// Remove a stack and wait until its tasks are gone.
 #[derive(Debug, Args)]
 pub(crate) struct Down {
-    /// Maximum time to wait for the tasks to end.
+    /// Maximum time to wait for the tasks to end. Before that, services that depend on others get the same time to stop.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "2m")]
     timeout: Duration,
     /// Also delete the stack's named and anonymous volumes, on all nodes. External volumes and backups stay.

@@ -2,10 +2,12 @@
 
 use clap::Args;
 use skep_client::{Client, Failure, Query};
+use skep_rest::Service;
 
 use crate::commands::each;
 use crate::commands::project_names::full_names;
 use crate::commands::service::state::{Change, change};
+use crate::commands::stack_services::in_stop_order;
 
 /// Stop containers, services or stacks.
 #[derive(Debug, Args)]
@@ -23,7 +25,16 @@ pub(crate) struct Stop {
 impl Stop {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let time = self.time.map(|seconds| seconds.to_string());
-        each(&full_names(client, &self.containers).await?, async |name| {
+        let mut names = full_names(client, &self.containers).await?;
+        // These are keys of the project's file, as for Compose. Other names stop in the order given, as with Docker.
+        if names.len() > 1 && names != self.containers {
+            let groups =
+                in_stop_order(client.get::<Option<Vec<Service>>>("/services").await?.unwrap_or_default());
+            names.sort_by_key(|name| {
+                groups.iter().position(|group| group.iter().any(|service| service.spec.name == *name))
+            });
+        }
+        each(&names, async |name| {
             let path = format!("/containers/{}/stop", Query::segment(name));
             let query =
                 Query::new(path).with_some("t", time.as_deref()).with_some("signal", self.signal.as_deref());

@@ -16,6 +16,7 @@ use super::plan::MovePlan;
 use super::volumes::Staging;
 use super::{DOCKER_SOCKET, images};
 use crate::commands::confirm::confirmed;
+use crate::commands::service::dependants::stop_dependants;
 use crate::commands::stack::{Deployment, Project, deploy, remove, with_dependencies};
 use crate::commands::stack_services::of_stack;
 use crate::output;
@@ -240,6 +241,7 @@ pub(crate) async fn move_back(
     let moved = Box::pin(async {
         staging.copy(&plan, true, &stop).await?;
         if !inventory.deployed.is_empty() {
+            stop_dependants(client, inventory.deployed.clone(), timeout).await;
             remove(client, name).await?;
         }
         gone(client, &Filters::default().with_stack(name), timeout).await?;

@@ -10,10 +10,11 @@ use skep_rest::{Service, Task};
 use super::flags::WaitFlags;
 use super::state::{Change, change_one};
 use crate::commands::stack_services::{in_stop_order, stack_path};
+use crate::output;
 use crate::progress::POLL_PERIOD;
 
-/// Stops all but the last of a stack's services, in order. It gives up at the first obstacle, since the removal ends them anyway
-/// and reports what is wrong.
+/// Stops a stack's services in order, except for the last group, which the removal ends. It gives up at the first obstacle, since the
+/// removal ends the others too, and reports what is wrong.
 pub(crate) async fn stop_dependants(client: &Client, services: Vec<Service>, timeout: Duration) {
     let stack = services
         .iter()
@@ -40,6 +41,9 @@ async fn stop_together(client: &Client, services: &[Service], deadline: Instant)
         .iter()
         .filter(|service| service.spec.mode.as_ref().is_some_and(|mode| mode.replicated.is_some()))
     {
+        if output::stdout_is_terminal() {
+            output::line(format!("Stopping service {}", service.spec.name))?;
+        }
         let current = client.get(&format!("/services/{}", service.id)).await?;
         Box::pin(change_one(client, current, Change::Stop, &detached)).await?;
         filters.add("service", &service.id);
