@@ -14,14 +14,27 @@ pub(super) async fn check_saved_ruleset() -> Vec<Finding> {
 }
 
 fn judge(path: &str, ruleset: &str) -> Option<Finding> {
-    ruleset.lines().any(|line| ["table ip skep {", "table ip6 skep {"].contains(&line.trim())).then(|| {
-        Finding::warning(
-            Check::Network,
-            format!("{path} has Skep's own rules, so the host may boot without its firewall"),
+    if !ruleset.lines().any(|line| ["table ip skep {", "table ip6 skep {"].contains(&line.trim())) {
+        return None;
+    }
+    let is_of_older_version = ruleset.contains("comment \"skep-");
+    let (effect, cause) = if is_of_older_version {
+        (
+            "the host may boot without its firewall",
+            "nft cannot read back those of version 0.5 or earlier, and then loads nothing of the file",
         )
-        .cause("nft cannot read them back, and then loads nothing of the file")
-        .fix(format!("delete the tables named skep from it, and check it with \"nft -c -f {path}\""))
-    })
+    } else {
+        (
+            "outdated ones are loaded at boot",
+            "until the daemon replaces them, they block the ports that were published when they were saved",
+        )
+    };
+    let finding = Finding::warning(Check::Network, format!("{path} has Skep's own rules, so {effect}"));
+    Some(
+        finding
+            .cause(cause)
+            .fix(format!("delete the tables named skep from it, and check it with \"nft -c -f {path}\"")),
+    )
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use super::frame::Frame;
 use super::links;
 use super::own_table::OwnTable;
 use super::range::Range;
-use super::ruleset::{EGRESS, OWN, SOURCES};
+use super::ruleset::{EGRESS, OWN, SOURCES, link_key};
 use crate::kernel::conntrack::StaleFlows;
 use crate::kernel::family::{Family, octets};
 use crate::kernel::nft::{Batch, Element, elements};
@@ -52,7 +52,7 @@ impl ContainerLink {
     }
 
     fn sources(&self, family: Family) -> Vec<Element> {
-        let key = |address: Vec<u8>| [self.index.to_ne_bytes().as_slice(), &address].concat();
+        let key = |address: Vec<u8>| [link_key(self.index).as_slice(), &address].concat();
         self.octets(family).map(|(address, _)| Element::Key(key(address))).collect()
     }
 

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use skep_model::{NetworkId, Subnet};
 
 use super::range::Range;
-use super::ruleset::{EGRESS, SOURCES};
+use super::ruleset::{EGRESS, SOURCES, link_key};
 use super::{Host, links};
 use crate::Result;
 use crate::kernel::family::Family;
@@ -27,7 +27,7 @@ impl Host {
         let sources = elements(&mut self.filter, table.name(), &SOURCES)?;
         let address = |source: &Element| {
             let Element::Key(key) = source else { return None };
-            let octets: [u8; 4] = key.strip_prefix(&index.to_ne_bytes())?.try_into().ok()?;
+            let octets: [u8; 4] = key.strip_prefix(&link_key(index))?.try_into().ok()?;
             let address = Ipv4Addr::from(octets);
             let subnet = table.frame.subnets.iter().find_map(|range| subnet_with(*range, address))?;
             let internal = !outside.contains(&Element::Key(octets.to_vec()));

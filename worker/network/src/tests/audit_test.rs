@@ -124,8 +124,6 @@ fn damage_is_named_and_brought_back() {
         let link = one.observed().await.links[0].clone();
         one.network.suspend_repairs().await;
         assert_eq!(found(&one.network, false).await, [], "nobody has changed anything");
-        // People inspect the rules with the nft program, so it must be able to read them.
-        run(one, "nft list ruleset");
         for (damage, wanted) in &damages(one) {
             run(one, damage);
             let seen = found(&one.network, false).await;

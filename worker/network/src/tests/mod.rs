@@ -10,6 +10,7 @@ mod left_out_test;
 mod name_test;
 mod probe_test;
 mod restart_test;
+mod saved_ruleset_test;
 mod scale_bench;
 mod sealed_bench;
 mod sealed_guard_test;

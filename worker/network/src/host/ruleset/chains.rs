@@ -65,8 +65,11 @@ pub(crate) fn install(batch: &mut Batch, own: Option<IpAddr>, end: Option<&Tunne
 fn spoof(batch: &mut Batch) {
     let family = batch.family();
     let from_us = container(MetaKey::GroupIn, true);
-    let index = Expression::Meta { key: MetaKey::InterfaceIn, to: R0 };
-    batch.rule("spoof", &rule([&from_us, &[index, source(family, R1), member(&SOURCES, true), drop()]]));
+    let link = [
+        Expression::Meta { key: MetaKey::InterfaceIn, to: R0 },
+        Expression::Flip { register: R0, bits: sets::UNNAMED_LINK.to_ne_bytes().to_vec() },
+    ];
+    batch.rule("spoof", &rule([&from_us, &link, &[source(family, R1), member(&SOURCES, true), drop()]]));
     // The kernel would drop these only after translation, when a port on 127.0.0.1 has already led them to a container.
     let not_lo = [
         Expression::Meta { key: MetaKey::InterfaceIn, to: R0 },

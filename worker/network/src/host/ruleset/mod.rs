@@ -21,6 +21,9 @@
 //! There is one such table for IPv4 and one for IPv6. The tunnel's outer packets and the nodes' probes always
 //! use IPv4.
 //!
+//! What `nft list ruleset` prints must load again, also after a reboot. Operators save their firewalls that way, and one line that `nft`
+//! refuses leaves the host without any. A table that was loaded from such a file is replaced.
+//!
 //! Isolation checks the destination before translation. This is enough: a virtual address and its backends
 //! are always on the same network, and everybody who reaches the host may use a published port. The sending
 //! node isolates, so packets that arrive through the tunnel have been checked there. So no container may connect to an
@@ -35,7 +38,7 @@ pub(crate) use chains::{install, table};
 pub(crate) use sets::{
     BACK, EGRESS, HOPS, INGRESS, OWN, PUBLISHED, PUBLISHED_AT, PUBLISHED_AT_TARGETS, PUBLISHED_AT_TURNS,
     PUBLISHED_TARGETS, PUBLISHED_TURNS, SAME, SEALED, SETS, SOURCES, SUBNETS, VIP_TARGETS, VIP_TURNS, VIPS,
-    peer_elements, peer_of_hop, peer_of_pair, range_elements, range_of_element,
+    link_key, peer_elements, peer_of_hop, peer_of_pair, range_elements, range_of_element, upgraded_source,
 };
 pub(crate) use terms::REFUSE;
 pub(in crate::host) use terms::{destination, source};

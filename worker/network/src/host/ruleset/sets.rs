@@ -24,7 +24,7 @@ const fn map(name: &'static str, fields: &'static [Field], value: Value) -> Set 
     Set { name, fields, ranges: false, value }
 }
 
-/// (link of a container . its address).
+/// ([`link_key`] of a container . its address).
 pub(crate) const SOURCES: Set =
     Set { name: "sources", fields: &[Field::Link, Field::Address], ranges: false, value: Value::None };
 /// (address . the same address) of each container.
@@ -94,6 +94,22 @@ pub(crate) const SETS: [&Set; 19] = [
     &HOPS,
     &BACK,
 ];
+
+/// Is set in the indexes of links in [`SOURCES`]. Without it, `nft` would list the links by name, and could not load that list after a reboot.
+pub(super) const UNNAMED_LINK: u32 = 1 << 30;
+
+/// How [`SOURCES`] names the link with this index.
+pub(crate) fn link_key(index: u32) -> [u8; 4] {
+    (index ^ UNNAMED_LINK).to_ne_bytes()
+}
+
+/// Converts an element of [`SOURCES`] from version 0.5 or earlier, which has the plain index. None for any other.
+pub(crate) fn upgraded_source(element: &Element) -> Option<Element> {
+    let Element::Key(key) = element else { return None };
+    let (index, address) = key.split_first_chunk()?;
+    let index = u32::from_ne_bytes(*index);
+    (index & UNNAMED_LINK == 0).then(|| Element::Key([&link_key(index), address].concat()))
+}
 
 /// The elements of [`SUBNETS`] and of a set of pairs like [`SAME`] for these ranges, which do not overlap.
 pub(crate) fn range_elements<'a>(ranges: impl Iterator<Item = &'a Range>) -> (Vec<Element>, Vec<Element>) {

@@ -3,7 +3,7 @@
 use super::{Balance, ChoiceChain, Key};
 use crate::host::ruleset::{REFUSE, source};
 use crate::kernel::family::Family;
-use crate::kernel::nft::{Batch, Expression, Field, Register, Verdict};
+use crate::kernel::nft::{Batch, Expression, Field, MetaKey, Register, Verdict};
 
 /// Rules in a chain that choose one of `count` tasks. All services with the same number of tasks share them;
 /// maps contain the tasks.
@@ -47,7 +47,7 @@ impl Chooser {
         let kind = self.chain.kind;
         let family = batch.family();
         let (mut mine, place) = kind.read(family);
-        mine.push(Expression::Immediate { to: place, value: self.number().to_ne_bytes().to_vec() });
+        mine.extend(constant_as_mark(self.number(), place));
         mine.push(Expression::Member { set: kind.choices().name, from: Register(0), inverted: false });
         if self.count == 0 {
             mine.push(Expression::End(Verdict::Goto(REFUSE.into())));
@@ -63,7 +63,7 @@ impl Chooser {
         ];
         let first = || vec![Expression::Immediate { to: place, value: vec![0; 4] }];
         for choose in [self.choose(family, place).unwrap_or_else(first), first()] {
-            batch.rule(&chain, &[mine.as_slice(), &choose, &lead].concat());
+            batch.rule(&chain, &[mine.as_slice(), &choose, &as_mark(place), &lead].concat());
         }
     }
 
@@ -77,6 +77,27 @@ impl Chooser {
             vec![Expression::Next { modulus, to }]
         })
     }
+}
+
+/// Loads a number in a way that the `nft` program can list and read back. It has no syntax for a constant inside a key.
+fn constant_as_mark(number: u32, register: Register) -> [Expression; 3] {
+    [
+        Expression::Meta { key: MetaKey::Mark, to: register },
+        Expression::Mask { register, mask: vec![0; 4] },
+        Expression::Flip { register, bits: number.to_ne_bytes().to_vec() },
+    ]
+}
+
+/// Passes a number through the packet's mark, which it restores. That changes nothing for the kernel, but `nft` reads a rule back only
+/// if its key has the map's type. Declaring the map with plain numbers instead makes `nft` 0.9.8 abort whenever it lists the rules.
+fn as_mark(register: Register) -> [Expression; 4] {
+    let (key, saved) = (MetaKey::Mark, Register(15));
+    [
+        Expression::Meta { key, to: saved },
+        Expression::SetMeta { key, from: register },
+        Expression::Meta { key, to: register },
+        Expression::SetMeta { key, from: saved },
+    ]
 }
 
 #[cfg(test)]

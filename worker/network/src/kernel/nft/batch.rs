@@ -2,7 +2,7 @@
 
 use nix::errno::Errno;
 
-use super::encoding::{GET_TABLE, SUBSYSTEM};
+use super::encoding::{GET_TABLE, RULE_HASH, SUBSYSTEM};
 use super::{Contents, Element, Expression, Set, Table};
 use crate::kernel::family::Family;
 use crate::kernel::netlink::{Message, NetlinkSocket};
@@ -117,8 +117,8 @@ impl Batch {
         self.message(DELETE_RULE, 0, format!("empty the nft chain {name}")).text(2, name);
     }
 
-    /// Appends a rule. Its comment is a hash of the rule's content. The kernel does not change rules, so a
-    /// rule with the same comment is the same rule, and the audit does not have to read its details.
+    /// Appends a rule. Its user data is a hash of the rule's content. The kernel does not change rules, so a
+    /// rule with the same hash is the same rule, and the audit does not have to read its details.
     pub(crate) fn rule(&mut self, chain: &str, expressions: &[Expression]) {
         let family = self.family();
         let message = self.message(NEW_RULE, CREATE | APPEND, format!("add an nft rule to {chain}"));
@@ -129,9 +129,9 @@ impl Batch {
             }
         });
         let mark = mark(message.body.get(before..).unwrap_or_default());
-        // User data: kind 0 is the comment; its length includes the terminating zero byte.
+        // The length includes the terminating zero byte.
         let length = u8::try_from(mark.len() + 1).unwrap_or(u8::MAX);
-        message.bytes(7, &[&[0, length], mark.as_bytes(), &[0]].concat());
+        message.bytes(7, &[&[RULE_HASH, length], mark.as_bytes(), &[0]].concat());
         if let Some(contents) = &mut self.contents {
             contents.chains.entry(chain.to_owned()).or_default().rules.push(mark);
         }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use super::encoding::{DUMP_CHAINS, DUMP_RULES, GET_ELEMENTS, GET_TABLE, SUBSYSTEM};
+use super::encoding::{DUMP_CHAINS, DUMP_RULES, GET_ELEMENTS, GET_TABLE, RULE_COMMENT, RULE_HASH, SUBSYSTEM};
 use super::{Element, Set, Table};
 use crate::Result;
 use crate::kernel::family::octets;
@@ -88,13 +88,18 @@ impl Contents {
         for body in of_table(socket.dump(dump(DUMP_RULES, table, "list the nft rules"))?) {
             let list = body.get(4..).unwrap_or_default();
             let Some(chain) = first_attribute(list, 2).map(text) else { continue };
-            let mark = first_attribute(list, 7).map(comment).unwrap_or_default();
+            let mark = first_attribute(list, 7).map(rule_hash).unwrap_or_default();
             contents.chains.entry(chain).or_default().rules.push(mark);
         }
         for set in sets {
             contents.sets.insert(set.name.to_owned(), elements(socket, table, set)?);
         }
         Ok(contents)
+    }
+
+    /// Whether none of its rules is ours, as when `nft` has loaded them from a file.
+    pub(crate) fn is_copy(&self) -> bool {
+        self.chains.values().flat_map(|chain| &chain.rules).all(String::is_empty)
     }
 
     /// The differences between this wanted content and `found`, the one in the kernel.
@@ -145,11 +150,11 @@ fn dormant(socket: &mut NetlinkSocket, table: Table) -> Result<bool> {
     Ok(answers.iter().filter_map(flags).any(|flags| flags & 1 != 0))
 }
 
-/// The comment in a rule's user data, which is a list of kind, length and value; kind 0 is the comment.
-fn comment(mut data: &[u8]) -> String {
+/// The hash in a rule's user data, which is a list of kind, length and value.
+fn rule_hash(mut data: &[u8]) -> String {
     while let [kind, length, rest @ ..] = data {
         let (value, rest) = rest.split_at_checked(usize::from(*length)).unwrap_or((rest, &[]));
-        if *kind == 0 {
+        if [RULE_HASH, RULE_COMMENT].contains(kind) {
             return text(value);
         }
         data = rest;

@@ -10,6 +10,11 @@ pub(super) const DUMP_CHAINS: u16 = 4;
 pub(super) const DUMP_RULES: u16 = 7;
 pub(super) const GET_ELEMENTS: u16 = 13;
 
+/// The kind of a rule's user data in which version 0.5 and earlier keep its hash.
+pub(super) const RULE_COMMENT: u8 = 0;
+/// A kind that `nft` does not list. A rule that it has loaded from a listing may work differently, and must not pass for ours.
+pub(super) const RULE_HASH: u8 = 0x73;
+
 impl Expression {
     fn name(&self) -> &'static str {
         match self {
