@@ -100,10 +100,14 @@ fn after_web_server(url: &str) -> World {
 }
 
 fn back_to_first(world: &mut World, options: RollbackOptions) -> Result<(), String> {
+    back_to(world, 1, options)
+}
+
+fn back_to(world: &mut World, revision: u64, options: RollbackOptions) -> Result<(), String> {
     let view = world.view();
     let new =
         NewRevision { cause: skep_model::RevisionCause::Rollback, at: world.now, ..NewRevision::default() };
-    world.write(roll_back(&view, view.stack_revision("shop", 1).unwrap(), new, options)?.changes);
+    world.write(roll_back(&view, view.stack_revision("shop", revision).unwrap(), new, options)?.changes);
     Ok(())
 }
 
@@ -296,4 +300,21 @@ fn a_rollback_names_the_addresses_that_it_goes_on_allowing() {
     let warnings =
         roll_back(&view, first, NewRevision::default(), RollbackOptions::default()).unwrap().warnings;
     assert!(warnings.concat().contains("still allows 192.0.2.1"), "{warnings:?}");
+}
+
+#[test]
+fn a_second_rollback_goes_further_back_although_a_restriction_has_changed_its_service() {
+    let mut world = after_releases([
+        vec![routed(1, 1, &["shop.test"])],
+        vec![routed(1, 2, &["shop.test"])],
+        vec![service(1, 3), routed(2, 1, &["shop.test!"])],
+    ]);
+    let id = ServiceId::new(1);
+    let version = world.view().service(id).unwrap().meta.version;
+    world.write(vec![Change::Remove { key: skep_model::ObjectKey::Service(id), version }]);
+    back_to(&mut world, 2, RollbackOptions::default()).unwrap();
+    world.finish();
+    let view = world.view();
+    let target = crate::default_target(&view, "shop", RollbackOptions::default());
+    assert_eq!(target.map(|target| target.revision), Some(1));
 }

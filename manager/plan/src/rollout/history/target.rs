@@ -152,6 +152,13 @@ pub fn original<'v>(view: &'v View, record: &'v Arc<StackRevision>) -> &'v Arc<S
 /// Whether the stack is where a rollback to this revision would take it.
 fn is_current_release(view: &View, record: &StackRevision, options: RollbackOptions) -> bool {
     let Some(last) = view.stack_revisions(&record.name).next_back() else { return false };
+    // Whatever that rollback has kept, such as another service's restriction, the next one would keep too.
+    if last.cause == RevisionCause::Rollback
+        && last.restores == record.revision
+        && options == RollbackOptions::default()
+    {
+        return true;
+    }
     let is_deployed = |recorded: &RecordedService| {
         let Some((spec, service)) = recorded_spec(view, recorded).zip(view.service_named(&recorded.name))
         else {
