@@ -26,10 +26,9 @@ impl Stop {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let time = self.time.map(|seconds| seconds.to_string());
         let mut names = full_names(client, &self.containers).await?;
-        // These are keys of the project's file, as for Compose. Other names stop in the order given, as with Docker.
-        if names.len() > 1 && names != self.containers {
-            let groups =
-                in_stop_order(client.get::<Option<Vec<Service>>>("/services").await?.unwrap_or_default());
+        if names.len() > 1 {
+            // Containers can also be stopped on a worker, or outside a swarm.
+            let groups = in_stop_order(client.get::<Vec<Service>>("/services").await.unwrap_or_default());
             names.sort_by_key(|name| {
                 groups.iter().position(|group| group.iter().any(|service| service.spec.name == *name))
             });
