@@ -383,3 +383,37 @@ fn a_service_without_an_earlier_release_goes_back_with_its_stack() {
     let advice = [1, 3].map(|id| crate::way_back(&view, view.service(ServiceId::new(id)).unwrap()));
     assert_eq!(advice, ["skep service rollback shop_1", "skep stack rollback shop"]);
 }
+
+#[test]
+fn a_rollback_leaves_the_backup_of_a_service_with_that_service_under_any_name() {
+    let database = |number, tag| {
+        let mut spec = service(number, tag);
+        spec.task.container.mounts = super::volumes_test::db("rows", 1).task.container.mounts;
+        spec
+    };
+    let mut renamed = database(3, 2);
+    renamed.volume_policies = vec![skep_model::VolumePolicy {
+        volume: skep_model::VolumePolicy::ALL_DATA.into(),
+        backup: Some(Box::new(skep_model::BackupPolicy { cron: "@daily".into(), ..Default::default() })),
+        ..Default::default()
+    }];
+    let mut world = World::new(1);
+    deploy(&mut world, vec![service(1, 1), database(2, 1)], ReleasePolicy::default());
+    world.finish();
+    let id = ServiceId::new(2);
+    let version = world.view().service(id).unwrap().meta.version;
+    world.write(vec![Change::Remove { key: skep_model::ObjectKey::Service(id), version }]);
+    world.deploy_as(3, renamed);
+    deploy(&mut world, vec![service(1, 2)], ReleasePolicy::default());
+    world.finish();
+    let view = world.view();
+    let new =
+        NewRevision { cause: skep_model::RevisionCause::Rollback, at: world.now, ..NewRevision::default() };
+    world.write(
+        crate::roll_back(&view, view.stack_revision("shop", 1).unwrap(), new, Default::default())
+            .unwrap()
+            .changes,
+    );
+    let has_backup = |name| world.view().service_named(name).unwrap().spec.policy_for_all_data().is_some();
+    assert_eq!(["shop_1", "shop_2"].map(has_backup), [false, true]);
+}

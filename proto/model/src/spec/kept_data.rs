@@ -181,7 +181,8 @@ impl ServiceSpec {
                 let (_, volume) = spec.named_volumes().find(|(_, volume)| volume.name == policy.volume)?;
                 Some(volume.options.clone())
             };
-            if self.mode.is_global() || options(&self) != options(other) {
+            let is_of_other_service = policy.is_for_all_data() && self.name != other.name;
+            if is_of_other_service || self.mode.is_global() || options(&self) != options(other) {
                 continue;
             }
             match self.volume_policies.iter_mut().find(|existing| existing.volume == policy.volume) {

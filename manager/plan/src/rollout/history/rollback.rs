@@ -120,6 +120,16 @@ fn check_reachable(before: &View, after: &View, stack: &str, kept: &BTreeSet<Str
     }
 }
 
+fn has_same_data(one: &ServiceSpec, other: &ServiceSpec) -> bool {
+    let mut shared =
+        one.task.container.mounts.iter().filter(|mount| other.task.container.mounts.contains(mount));
+    shared.any(|mount| {
+        !mount.read_only
+            && !mount.is_of_system()
+            && !matches!(mount.kind, skep_model::MountKind::Tmpfs { .. })
+    })
+}
+
 /// The specs whose restrictions stay. A service that no successful revision has yet is left out.
 fn proven_specs<'v>(view: &'v View, stack: &str) -> Vec<&'v ServiceSpec> {
     let last_success =
@@ -276,6 +286,13 @@ impl Rollback<'_> {
         let mut spec = recorded_spec(view, recorded).ok_or("its spec is no longer stored")?;
         for deployed in view.stack_services(&self.target.name) {
             spec = spec.with_data_protection_of(&deployed.spec);
+            let is_renamed = service.is_none()
+                && self.target.service(&deployed.spec.name).is_none()
+                && has_same_data(&spec, &deployed.spec);
+            if is_renamed {
+                let itself = ServiceSpec { name: spec.name.clone(), ..ServiceSpec::clone(&deployed.spec) };
+                spec = spec.with_data_protection_of(&itself);
+            }
         }
         if service.is_some_and(|service| {
             service.spec.mode.word() != spec.mode.word() || service.spec.stack() != spec.stack()
