@@ -14,7 +14,7 @@ use crate::placement::allocator::lacks_static_address;
 use crate::restarts::comeback::was_dependency_down;
 use crate::rollout::release::version_for_replacement;
 use crate::rounds::reconciler::{Plan, Reconciler, services_to_check};
-use crate::tasks::handover::{stays_for_now, update_config_of};
+use crate::tasks::handover::{awaits_dependants, stays_for_now, update_config_of};
 use crate::tasks::new_task::{dismiss, running_state};
 use crate::tasks::replacement::{Replacement, start_afresh};
 use crate::tasks::slots::{in_same_slot, is_stopped, may_be_running, reason_to_leave};
@@ -50,7 +50,9 @@ impl Reconciler for Restart {
                 let moves = |service: &&Arc<Service>| {
                     !service.spec.mode.is_global() && !runs_only_once(service, task)
                 };
-                if let Some(service) = view.service(task.service).filter(moves) {
+                if let Some(service) = view.service(task.service).filter(moves)
+                    && !awaits_dependants(view, now, task, &mut plan)
+                {
                     // The task is not to blame, so there is no delay and the restart does not count.
                     plan.group(
                         Replacement::of(view, now, service, task).replace_now(&reason_to_leave(view, node)),

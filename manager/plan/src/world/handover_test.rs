@@ -330,3 +330,41 @@ fn a_host_shuts_down_after_it_has_copied_the_last_writes() {
         assert_eq!(state(&world), NodeState::Down);
     }
 }
+
+/// A single host that shuts down with a service, and a worker that depends on it.
+fn shutdown_with_worker(have_data: [bool; 2]) -> World {
+    let mut specs = [1, 2].map(|number| super::history_test::service(number, 1));
+    specs[1].depends_on = vec![skep_model::Dependency {
+        service: specs[0].name.clone(),
+        condition: skep_model::DependencyCondition::Started,
+        required: true,
+    }];
+    let mut world = World::new(1);
+    for ((id, mut spec), has_data) in (1..).zip(specs).zip(have_data) {
+        spec.mode = ServiceMode::Replicated { replicas: 1 };
+        if has_data {
+            spec.task.container.mounts = super::volumes_test::db(&spec.name, 1).task.container.mounts;
+        }
+        world.deploy_as(id, spec);
+        world.finish();
+    }
+    shut_down(&mut world);
+    world
+}
+
+#[test]
+fn at_a_shutdown_a_service_outlasts_its_dependants_but_keeps_time_to_stop() {
+    let stopping = |world: &World| {
+        [1, 2].map(|id| world.count(|task| is_stopping(task) && task.service == ServiceId::new(id)))
+    };
+    for have_data in [[true, false], [true, true], [false, true], [false, false]] {
+        let mut world = shutdown_with_worker(have_data);
+        assert_eq!(stopping(&world), [0, 1], "{have_data:?}");
+        world.report(TaskState::Shutdown, is_stopping);
+        assert_eq!(stopping(&world), [1, 0], "{have_data:?}");
+
+        let mut world = shutdown_with_worker(have_data);
+        world.wait(deadlines::SHUTDOWN_HANDOVER / 2 + Duration::from_secs(1));
+        assert_eq!((stopping(&world), state(&world)), ([1, 1], NodeState::Ready), "{have_data:?}");
+    }
+}

@@ -6,6 +6,7 @@ use skep_model::{
 use skep_store::View;
 
 use crate::orchestration::runs::is_job_under_way;
+use crate::rollout::release::depends_on;
 use crate::rounds::reconciler::Plan;
 use crate::tasks::new_task::dismiss;
 use crate::tasks::slots::{may_be_running, reason_to_leave};
@@ -19,13 +20,41 @@ pub(crate) fn stays_for_now(view: &View, task: &Task) -> bool {
     let is_needed = || {
         let is_busy = |other: &Task| {
             is_job_under_way(view, other)
-                || (other.status.state == TaskState::Running && reason_to_move(view, other).is_some())
+                || (other.status.state == TaskState::Running && reason_to_move(view, other).is_some()
+ // Those two would wait for each other.
+ && !dependants_on(view, node, other).any(|dependant| has_data(view, dependant)))
         };
         node.status.shutting_down && view.node_wanted(node.id).any(|other| is_busy(other))
     };
     is_job_under_way(view, task)
         || stays_for_move(view, task, node.id)
         || (task.status.state == TaskState::Running && (!has_data(view, task) || is_needed()))
+}
+
+/// Whether a task that ends with its host has to serve others there first, which are still finishing. They get half of a shutdown's
+/// time: a database needs the rest to stop, and for its last copy.
+pub(crate) fn awaits_dependants(view: &View, now: Timestamp, task: &Task, plan: &mut Plan) -> bool {
+    let Some(node) = draining_node(view, task).filter(|node| node.status.shutting_down) else { return false };
+    task.status.state == TaskState::Running
+        && dependants_on(view, node, task).next().is_some()
+        && !plan.has_passed(node.status.since, deadlines::SHUTDOWN_HANDOVER / 2, now)
+}
+
+/// The running tasks on the node that depend on this one, and can stop before it.
+fn dependants_on<'v>(view: &'v View, node: &'v Node, task: &Task) -> impl Iterator<Item = &'v Task> {
+    let mut services = Vec::new();
+    if let Some(service) = view.service(task.service)
+        && let Some(stack) = service.spec.stack()
+    {
+        services = view.stack_services(stack);
+        services.retain(|other| depends_on(view, other, service) && !depends_on(view, service, other));
+    }
+    let tasks = services
+        .into_iter()
+        .flat_map(|service| view.node_tasks(node.id).filter(|other| other.service == service.id));
+    tasks.map(|other| &**other).filter(|other| {
+        other.status.state == TaskState::Running && other.slot != 0 && other.network_of.is_none()
+    })
 }
 
 /// Why a running task needs a successor on another node. None for a task with data, which moves together with its

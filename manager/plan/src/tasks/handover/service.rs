@@ -10,7 +10,7 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::node::reason_to_move;
+use super::node::{awaits_dependants, reason_to_move};
 use super::rules::{blocks_successor, is_node_connecting, order_of_moves, proof_time, update_config_of};
 use crate::orchestration::runs::is_job_under_way;
 use crate::placement::scheduler::{SuitableNodes, has_run};
@@ -224,7 +224,9 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         }
         match (next.status.state, cause) {
             // The node is to be empty even if no other can take the task. One that is connecting to the leader may.
-            (TaskState::Pending, Cause::Drain(_)) => !is_node_connecting(view),
+            (TaskState::Pending, Cause::Drain(_)) => {
+                !is_node_connecting(view) && !awaits_dependants(view, now, old, self.plan)
+            }
             (TaskState::Pending, Cause::Rebalance) => false,
             (TaskState::Running, _) => {
                 let proof =
