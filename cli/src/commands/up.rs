@@ -216,7 +216,7 @@ impl Up {
     fn open(&self) -> Result<(Project, Vec<String>), Failure> {
         self.release.check()?;
         let (project, chosen) = self.project.open_for(&self.file)?;
-        project.refuse_if_replaced()?;
+        project.file.refuse_if_replaced()?;
         if self.from_docker.is_some() && !chosen.is_empty() {
             return Err(Failure::Usage("--from-docker moves the whole project: name no services"));
         }

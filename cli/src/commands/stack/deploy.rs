@@ -71,6 +71,7 @@ impl Deploy {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         self.release.check()?;
         let file = ComposeFile::read_all(&self.compose_file)?;
+        file.refuse_if_replaced()?;
         let spec = file.spec(&self.stack)?;
         // An image that has a name may have been built and pushed before.
         let mut builds = file.builds(&self.stack)?;

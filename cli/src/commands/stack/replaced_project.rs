@@ -1,20 +1,20 @@
-//! Keeps `skep up` from deploying a project's directory from before its restore.
+//! Refuses to deploy a project's directory from before its restore.
 
 use std::path::Path;
 
 use skep_client::Failure;
 use skep_model::VolumeOperation;
 
-use super::Project;
+use super::file::ComposeFile;
 
-impl Project {
+impl ComposeFile {
     /// A restore renames the directory. A shell that was in it goes along, although its prompt still shows the old name.
     pub(crate) fn refuse_if_replaced(&self) -> Result<(), Failure> {
-        match restored_directory(&self.file.base) {
+        match restored_directory(&self.base) {
             Some(restored) => Err(Failure::Invalid(format!(
                 "{restored} has been restored, and {} is the project with the previous data. Nothing was changed.\n\
                  To enter the restored one: cd {restored}\nTo deploy the previous data instead, rename its directory first.",
-                self.file.base.display()
+                self.base.display()
             ))),
             None => Ok(()),
         }
