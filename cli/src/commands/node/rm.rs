@@ -5,6 +5,7 @@ use skep_client::{Client, Failure, Nothing, Query};
 
 use super::change::resolve;
 use super::volumes;
+use crate::commands::confirm::warn_and_pause;
 use crate::commands::each;
 use crate::output;
 
@@ -21,12 +22,18 @@ pub(crate) struct Rm {
 
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        each(&self.nodes, async |name| {
-            // If there is no such node, the removal says so.
-            let held = volumes::on(client, &resolve(client, name).await.unwrap_or_default()).await;
-            if !self.force {
-                volumes::warn_before_giving_up(&held).await;
+        // If there is no such node, the removal says so.
+        let volumes_on =
+            async |name: &str| volumes::on(client, &resolve(client, name).await.unwrap_or_default()).await;
+        if !self.force {
+            let mut warnings = Vec::new();
+            for name in &self.nodes {
+                warnings.extend(volumes::only_data(&volumes_on(name).await));
             }
+            warn_and_pause(&warnings).await;
+        }
+        each(&self.nodes, async |name| {
+            let held = volumes_on(name).await;
             let path = format!("/nodes/{}", Query::segment(name));
             let _: Nothing = client.delete(Query::new(path).with_flag("force", self.force).as_str()).await?;
             volumes::warn(&held, true);

@@ -5,6 +5,7 @@ use skep_client::{Client, Failure};
 use skep_rest::Node;
 
 use super::{change, resolve};
+use crate::commands::confirm::warn_and_pause;
 use crate::commands::{each, swarm_warnings};
 use crate::output;
 
@@ -22,23 +23,34 @@ impl Nodes {
     }
 
     pub(crate) async fn demote(mut self, client: &Client) -> Result<(), Failure> {
-        // The manager that answers goes last, since it can demote no others afterwards.
+        // Lost managers go first, since the quorum may need all others. The one that answers goes last, since it can demote no
+        // others afterwards.
         let answering = client.get::<skep_rest::Info>("/info").await?.swarm.node_id;
         for name in self.nodes.clone() {
-            if resolve(client, &name).await.is_ok_and(|id| id == answering) {
+            let Ok(node) = find(client, &name).await else { continue };
+            if node.id == answering {
                 self.nodes.sort_by_key(|other| *other == name);
+            } else if node.manager_status.is_some_and(|manager| manager.reachability == "unreachable") {
+                self.nodes.sort_by_key(|other| *other != name);
             }
         }
         self.become_role(client, "worker", "demoted in the swarm").await
     }
 
     async fn become_role(self, client: &Client, role: &str, done: &str) -> Result<(), Failure> {
+        let mut warnings = Vec::new();
+        for name in &self.nodes {
+            // If there is no such node, its turn says so.
+            if let Ok(node) = find(client, name).await {
+                warnings.extend(super::role_constraints::role_warning(client, &node, role).await?);
+            }
+        }
+        warn_and_pause(&warnings).await;
         each(&self.nodes, async |name| {
-            let node: Node = client.get(&format!("/nodes/{}", resolve(client, name).await?)).await?;
+            let node = find(client, name).await?;
             if node.spec.role == role {
                 return output::line(format!("Node {name} is already a {role}."));
             }
-            super::role_constraints::warn_before_role_change(client, &node, role).await?;
             change(client, name, |spec| role.clone_into(&mut spec.role)).await?;
             if role == "manager" {
                 output::line(format!("Node {name} {done}."))
@@ -49,4 +61,8 @@ impl Nodes {
         .await?;
         swarm_warnings::warn(client).await
     }
+}
+
+async fn find(client: &Client, name: &str) -> Result<Node, Failure> {
+    client.get(&format!("/nodes/{}", resolve(client, name).await?)).await
 }

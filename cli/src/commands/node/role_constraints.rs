@@ -4,8 +4,6 @@ use skep_client::{Client, Failure, Filters, Query};
 use skep_model::{Constraint, NodeProperty, ServiceSpec};
 use skep_rest::{Node, Service, Task};
 
-use crate::commands::confirm::warn_and_pause;
-
 /// The services whose constraints exclude nodes with this role. Global ones are meant to follow the roles.
 pub(super) async fn services_excluding(client: &Client, role: &str) -> Result<Vec<Service>, Failure> {
     let mut services = client.get::<Option<Vec<Service>>>("/services").await?.unwrap_or_default();
@@ -25,22 +23,25 @@ fn excludes(constraint: &str, role: &str) -> bool {
 }
 
 /// Says which tasks the new role would stop.
-pub(super) async fn warn_before_role_change(client: &Client, node: &Node, role: &str) -> Result<(), Failure> {
+pub(super) async fn role_warning(
+    client: &Client,
+    node: &Node,
+    role: &str,
+) -> Result<Option<String>, Failure> {
     let mut services = services_excluding(client, role).await?;
     let filters = Filters::default().with("node", &node.id).with("desired-state", "running").json();
     let tasks: Option<Vec<Task>> =
         client.get(Query::new("/tasks").with_some("filters", filters.as_deref()).as_str()).await?;
     services.retain(|service| tasks.iter().flatten().any(|task| task.service_id == service.id));
     if services.is_empty() {
-        return Ok(());
+        return Ok(None);
     }
     let warning = format!(
         "{} cannot run on a {role}. The tasks on {} stop, and stay down if their data is there or no other node fits.",
         Vec::from_iter(services.into_iter().map(|service| service.spec.name)).join(", "),
         node.description.hostname
     );
-    warn_and_pause(&warning).await;
-    Ok(())
+    Ok(Some(warning))
 }
 
 #[cfg(test)]

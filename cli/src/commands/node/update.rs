@@ -5,6 +5,7 @@ use skep_client::{Client, Failure};
 
 use super::change::{change, resolve};
 use super::volumes;
+use crate::commands::confirm::warn_and_pause;
 use crate::commands::swarm_warnings;
 use crate::output;
 
@@ -38,16 +39,18 @@ impl Update {
         let drains = self.availability.as_deref().is_some_and(|word| word.eq_ignore_ascii_case("drain"));
         let mut held =
             if drains { volumes::on(client, &resolve(client, &self.node).await?).await } else { Vec::new() };
+        let mut warnings = Vec::new();
         if let Some(volume) = held.first().filter(|volume| volume.node_state == "down")
             && client.get::<skep_rest::Node>(&format!("/nodes/{}", volume.node_id)).await?.spec.availability
                 != "drain"
         {
-            volumes::warn_before_giving_up(&held).await;
+            warnings.extend(volumes::only_data(&held));
         }
         if let Some(role) = self.role.as_deref().filter(|role| ["manager", "worker"].contains(role)) {
             let node = client.get(&format!("/nodes/{}", resolve(client, &self.node).await?)).await?;
-            super::role_constraints::warn_before_role_change(client, &node, role).await?;
+            warnings.extend(super::role_constraints::role_warning(client, &node, role).await?);
         }
+        warn_and_pause(&warnings).await;
         let role_changes = self.role.is_some();
         change(client, &self.node, |spec| {
             if spec.availability == "drain" {

@@ -3,7 +3,6 @@
 use skep_client::Client;
 use skep_rest::{SwarmVolume, VolumeProtection};
 
-use crate::commands::confirm::warn_and_pause;
 use crate::output;
 
 /// The volumes that services have, or had, on a node, given by id.
@@ -13,14 +12,8 @@ pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
     all.into_iter().filter(|volume| !volume.service.is_empty() && volume.node_id == node).collect()
 }
 
-/// Warns before a node is given up with data that exists nowhere else.
-pub(super) async fn warn_before_giving_up(volumes: &[SwarmVolume]) {
-    if let Some(warning) = only_data(volumes) {
-        warn_and_pause(&warning).await;
-    }
-}
-
-fn only_data(volumes: &[SwarmVolume]) -> Option<String> {
+/// The warning for giving up a node with these volumes, if some exist nowhere else.
+pub(super) fn only_data(volumes: &[SwarmVolume]) -> Option<String> {
     let is_recoverable = |own: &VolumeProtection| {
         own.copies.iter().any(|copy| !copy.time.is_empty())
             || !(own.backup.last_success.is_empty() || own.backup.dump)
