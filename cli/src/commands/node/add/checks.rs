@@ -25,7 +25,9 @@ pub(super) fn problems(request: &Request<'_>, host: &Facts) -> Vec<String> {
 /// After all managers have moved, or a restore on another host, the workers go on calling the old addresses.
 /// No repair of their hosts changes that.
 pub(super) fn lost_managers(request: &Request<'_>, host: &Facts, node: &Node) -> Option<String> {
-    let known = host.info.as_ref()?.swarm.remote_managers.as_ref().filter(|known| !known.is_empty())?;
+    let swarm = &host.info.as_ref()?.swarm;
+    let known =
+        swarm.remote_managers.as_ref().filter(|known| swarm.control_available || !known.is_empty())?;
     let mut present = request
         .nodes()
         .iter()
@@ -33,6 +35,14 @@ pub(super) fn lost_managers(request: &Request<'_>, host: &Facts, node: &Node) ->
         .filter_map(|node| node.manager_status.as_ref());
     let knows_one = present.any(|manager| known.iter().any(|peer| peer.addr == manager.addr));
     (node.status.state != "ready" && node.spec.role == "worker" && !knows_one).then(|| {
+        if swarm.control_available {
+            return format!(
+                "it was a manager, and has not found the present ones. If their addresses have changed, run \"skep swarm leave --force\" \
+                 there, which keeps its volumes, and the command from \"skep swarm join-token worker\". Once its tasks run again, remove \
+                 its old node with \"skep node rm {}\", and try again",
+                node.id
+            );
+        }
         "it knows none of the present managers. If they have new addresses, run the command from \"skep swarm join-token worker\" \
          there, which keeps its tasks. If the swarm was restored, run \"skep swarm leave --force\" there, which keeps its volumes, \
          and try again".into()

@@ -255,3 +255,13 @@ fn a_worker_that_a_service_needs_returns_as_a_worker() {
     swarm.needing_workers = vec!["shop_db".into()];
     assert!(promoted(plan_for(&hosts, &swarm, |_| {})).is_empty());
 }
+
+#[test]
+fn a_former_manager_that_knows_nobody_is_not_waited_for() {
+    let ((_, manager), (mut former, mut node)) = (member(1, "manager"), member(2, "worker"));
+    node.status.state = "unknown".into();
+    let swarm = &mut former.info.as_mut().unwrap().swarm;
+    (swarm.control_available, swarm.remote_managers) = (true, Some(Vec::new()));
+    let refusal = plan_with(&[former], vec![manager, node], |_| {}).unwrap_err();
+    assert!(format!("{refusal:?}").contains("skep node rm 2"), "{refusal:?}");
+}
