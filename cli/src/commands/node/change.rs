@@ -27,3 +27,8 @@ pub(crate) async fn change(
     let _: Nothing = client.post(query.as_str(), &spec).await?;
     Ok(())
 }
+
+/// The node with this id or host name, or `self`.
+pub(super) async fn find(client: &Client, name: &str) -> Result<Node, Failure> {
+    client.get(&format!("/nodes/{}", resolve(client, name).await?)).await
+}

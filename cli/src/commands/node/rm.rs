@@ -3,7 +3,7 @@
 use clap::Args;
 use skep_client::{Client, Failure, Nothing, Query};
 
-use super::change::resolve;
+use super::change::{find, resolve};
 use super::volumes;
 use crate::commands::confirm::warn_and_pause;
 use crate::commands::each;
@@ -22,23 +22,30 @@ pub(crate) struct Rm {
 
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        // If there is no such node, the removal says so.
-        let volumes_on =
-            async |name: &str| volumes::on(client, &resolve(client, name).await.unwrap_or_default()).await;
         if !self.force {
-            let mut warnings = Vec::new();
-            for name in &self.nodes {
-                warnings.extend(volumes::only_data(&volumes_on(name).await));
-            }
-            warn_and_pause(&warnings).await;
+            self.warn_of_lost_data(client).await;
         }
         each(&self.nodes, async |name| {
-            let held = volumes_on(name).await;
+            // If there is no such node, the removal says so.
+            let held = volumes::on(client, &resolve(client, name).await.unwrap_or_default()).await;
             let path = format!("/nodes/{}", Query::segment(name));
             let _: Nothing = client.delete(Query::new(path).with_flag("force", self.force).as_str()).await?;
             volumes::warn(&held, true);
             output::line(name)
         })
         .await
+    }
+
+    async fn warn_of_lost_data(&self, client: &Client) {
+        let mut nodes = Vec::new();
+        for name in &self.nodes {
+            nodes.extend(find(client, name).await.ok());
+        }
+        let hosts = Vec::from_iter(nodes.iter().map(|node| node.description.hostname.as_str()));
+        let mut warnings = Vec::new();
+        for node in &nodes {
+            warnings.extend(volumes::only_data(&volumes::on(client, &node.id).await, &hosts));
+        }
+        warn_and_pause(&warnings).await;
     }
 }

@@ -2,9 +2,9 @@
 
 use clap::Args;
 use skep_client::{Client, Failure};
-use skep_rest::Node;
 
-use super::{change, resolve};
+use super::change;
+use super::change::find;
 use crate::commands::confirm::warn_and_pause;
 use crate::commands::{each, swarm_warnings};
 use crate::output;
@@ -61,8 +61,4 @@ impl Nodes {
         .await?;
         swarm_warnings::warn(client).await
     }
-}
-
-async fn find(client: &Client, name: &str) -> Result<Node, Failure> {
-    client.get(&format!("/nodes/{}", resolve(client, name).await?)).await
 }

@@ -44,7 +44,7 @@ impl Update {
             && client.get::<skep_rest::Node>(&format!("/nodes/{}", volume.node_id)).await?.spec.availability
                 != "drain"
         {
-            warnings.extend(volumes::only_data(&held));
+            warnings.extend(volumes::only_data(&held, &[]));
         }
         if let Some(role) = self.role.as_deref().filter(|role| ["manager", "worker"].contains(role)) {
             let node = client.get(&format!("/nodes/{}", resolve(client, &self.node).await?)).await?;

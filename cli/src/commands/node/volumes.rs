@@ -12,10 +12,12 @@ pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
     all.into_iter().filter(|volume| !volume.service.is_empty() && volume.node_id == node).collect()
 }
 
-/// The warning for giving up a node with these volumes, if some exist nowhere else.
-pub(super) fn only_data(volumes: &[SwarmVolume]) -> Option<String> {
+/// The warning for giving up a node with these volumes, if some exist nowhere else, or only on hosts that are removed with it.
+pub(super) fn only_data(volumes: &[SwarmVolume], removed_hosts: &[&str]) -> Option<String> {
     let is_recoverable = |own: &VolumeProtection| {
-        own.copies.iter().any(|copy| !copy.time.is_empty())
+        own.copies
+            .iter()
+            .any(|copy| !copy.time.is_empty() && !removed_hosts.contains(&copy.hostname.as_str()))
             || !(own.backup.last_success.is_empty() || own.backup.dump)
     };
     let needed =
@@ -109,6 +111,7 @@ mod tests {
     fn data_is_given_up_if_no_task_could_start_from_a_copy_or_backup() {
         for (protection, is_lost) in [
             ("null", true),
+            (r#"{"Copies": [{"Time": "2026-01-01", "Hostname": "removed"}]}"#, true),
             (r#"{"Copies": [{"Time": "2026-01-01"}]}"#, false),
             (r#"{"Backup": {"LastSuccess": "2026-01-01"}}"#, false),
             (r#"{"Backup": {"LastSuccess": "2026-01-01", "Dump": true}}"#, true),
@@ -121,7 +124,7 @@ mod tests {
                 protection,
                 ..SwarmVolume::default()
             };
-            assert_eq!(only_data(&[volume]).is_some(), is_lost);
+            assert_eq!(only_data(&[volume], &["removed"]).is_some(), is_lost);
         }
     }
 }
