@@ -20,9 +20,10 @@ pub(crate) fn stays_for_now(view: &View, task: &Task) -> bool {
     let is_needed = || {
         let is_busy = |other: &Task| {
             is_job_under_way(view, other)
-                || (other.status.state == TaskState::Running && reason_to_move(view, other).is_some()
- // Those two would wait for each other.
- && !dependants_on(view, node, other).any(|dependant| has_data(view, dependant)))
+                || (other.status.state == TaskState::Running
+                    && reason_to_move(view, other).is_some()
+                    // Not one that waits for a task with data: they could wait for each other.
+                    && !dependants_on(view, node, other).any(|dependant| has_data(view, dependant)))
         };
         node.status.shutting_down && view.node_wanted(node.id).any(|other| is_busy(other))
     };
