@@ -162,6 +162,15 @@ impl SealedReader {
         Ok(Some(Self { file, path, cipher, number: 0, offset, plain, taken: 0, ended: false }))
     }
 
+    /// Goes back to the start of the file that was opened, even if another one has taken its name since.
+    pub fn rewind(&mut self) {
+        self.number = 0;
+        self.offset = HEADER as u64;
+        self.plain.clear();
+        self.taken = 0;
+        self.ended = false;
+    }
+
     fn chunk(&mut self) -> Result<(), Error> {
         let mut head = [0; 4];
         self.fill(&mut head)?;

@@ -35,6 +35,8 @@ mod recover;
 mod rekey;
 mod snapshot_receiver;
 mod snapshots;
+#[cfg(test)]
+mod snapshots_test;
 mod spare;
 mod spawner;
 mod state_machine;

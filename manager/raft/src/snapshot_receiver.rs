@@ -31,7 +31,11 @@ impl SnapshotReceiver {
         let source = (from, piece.sending);
         let mut open = match self.current.take() {
             Some(open) if open.source == source && open.next == piece.offset => open,
-            _ if piece.offset == 0 => Open { source, next: 0, writer: snapshots.receive().map_err(lost)? },
+            interrupted if piece.offset == 0 => {
+                // That removes its file, which has the same name as the new one.
+                drop(interrupted);
+                Open { source, next: 0, writer: snapshots.receive().map_err(lost)? }
+            }
             other => {
                 self.current = other;
                 let reason =
@@ -42,7 +46,12 @@ impl SnapshotReceiver {
         open.writer.write_all(&piece.bytes.0).map_err(lost)?;
         open.next += piece.bytes.0.len() as u64;
         if piece.last {
-            return snapshots.received(open.writer).map(Some).map_err(lost);
+            let (meta, data) = snapshots.received(open.writer).map_err(lost)?;
+            // A leader of version 0.5 can mix up two snapshots. Installing that would stop Raft; after a refusal, it sends another.
+            if meta != piece.meta {
+                return Err(Refusal::SnapshotLost("it covers other entries than its sender said".into()));
+            }
+            return Ok(Some(data));
         }
         self.current = Some(open);
         Ok(None)

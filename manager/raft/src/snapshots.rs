@@ -1,4 +1,7 @@
 //! The snapshot file: a description of what it covers, then the owner's state, sealed together.
+//!
+//! Snapshots are built, installed, resealed and sent on different threads at the same time. So each writer has a file of its own,
+//! which becomes the current one under a lock, and each reader opens the file only once.
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -14,6 +17,8 @@ use crate::types::SnapshotMeta;
 const CURRENT: &str = "snapshot";
 /// The file name of a snapshot that is being received.
 const RECEIVED: &str = "received";
+/// The file name of a received snapshot while it is installed.
+const INSTALLED: &str = "installed";
 /// The file name for the current snapshot while it is encrypted again with another key.
 const RESEALED: &str = "resealed";
 /// The maximum size of the description, in bytes. No list of members is as large.
@@ -58,9 +63,7 @@ impl Snapshots {
 
     /// The current snapshot, to be read from its start, and its description.
     pub(crate) fn current(&self) -> io::Result<Option<(SnapshotMeta, SnapshotData)>> {
-        let Some(mut reader) = SealedReader::open(&*self.disk, &self.keys, CURRENT)? else { return Ok(None) };
-        let meta = read_meta(&mut reader)?;
-        Ok(Some((meta, self.open(CURRENT)?)))
+        self.open(CURRENT)
     }
 
     /// Restores the state from the current snapshot and returns the snapshot's description.
@@ -90,17 +93,18 @@ impl Snapshots {
         writer.write_all(&(bytes.len() as u32).to_le_bytes())?;
         writer.write_all(&bytes)?;
         state(&mut writer)?;
-        match self.replace(meta, writer)? {
-            Some(data) => Ok((meta.clone(), data)),
-            None => self.current()?.ok_or_else(|| io::Error::other("the newer snapshot vanished")),
-        }
+        self.replace(meta, || Ok(writer.finish().map(drop)?))?;
+        // Raft purges what the result covers, so a newer one must be durable first.
+        let _unchanged = self.current.lock();
+        self.current()?.ok_or_else(vanished)
     }
 
     /// Makes a received snapshot the current one.
     pub(crate) fn adopt(&self, meta: &SnapshotMeta, mut data: SnapshotData) -> io::Result<()> {
-        let mut writer = SealedWriter::create(self.disk.clone(), &self.keys, CURRENT)?;
+        let mut writer = SealedWriter::create(self.disk.clone(), &self.keys, INSTALLED)?;
         io::copy(&mut data.reader, &mut writer)?;
-        if self.replace(meta, writer)?.is_none() {
+        writer.finish()?;
+        if !self.replace(meta, || self.rename_to_current(INSTALLED))? {
             return Err(io::Error::other("a newer snapshot was installed in the meantime"));
         }
         self.remove(RECEIVED)
@@ -108,24 +112,27 @@ impl Snapshots {
 
     /// Removes files that a killed process left unfinished.
     pub(crate) fn tidy(&self) -> io::Result<()> {
-        [RECEIVED, RESEALED].into_iter().try_for_each(|name| self.remove(name))
+        [RECEIVED, INSTALLED, RESEALED].into_iter().try_for_each(|name| self.remove(name))
     }
 
     /// Encrypts the current snapshot again with the current key. After a crash, either the old or the new
     /// file is there, complete.
     pub(crate) fn reseal(&self) -> io::Result<()> {
-        let Some(mut reader) = SealedReader::open(&*self.disk, &self.keys, CURRENT)? else { return Ok(()) };
-        let covered = self.current.lock().clone();
+        let Some((covered, mut data)) = self.current()? else { return Ok(()) };
         let mut writer = SealedWriter::create(self.disk.clone(), &self.keys, RESEALED)?;
-        io::copy(&mut reader, &mut writer)?;
+        io::copy(&mut data.reader, &mut writer)?;
         writer.finish()?;
         let current = self.current.lock();
-        if *current != covered {
+        if *current != Some(covered) {
             // Another snapshot replaced it in the meantime, sealed with either key. The caller checks which
             // keys are in use.
             return self.remove(RESEALED);
         }
-        self.disk.rename(RESEALED, CURRENT)?;
+        self.rename_to_current(RESEALED)
+    }
+
+    fn rename_to_current(&self, name: &str) -> io::Result<()> {
+        self.disk.rename(name, CURRENT)?;
         self.disk.sync_dir()
     }
 
@@ -136,15 +143,15 @@ impl Snapshots {
         }
     }
 
-    /// Makes the written snapshot the current one. Returns `None` if the current one is newer.
-    fn replace(&self, meta: &SnapshotMeta, writer: SealedWriter) -> io::Result<Option<SnapshotData>> {
+    /// Lets `rename` make a written snapshot the current one. Returns false if the current one is newer.
+    fn replace(&self, meta: &SnapshotMeta, rename: impl FnOnce() -> io::Result<()>) -> io::Result<bool> {
         let mut current = self.current.lock();
         if current.as_ref().is_some_and(|current| current.last_log_id > meta.last_log_id) {
-            return Ok(None);
+            return Ok(false);
         }
-        writer.finish()?;
+        rename()?;
         self.set_current(&mut current, meta);
-        self.open(CURRENT).map(Some)
+        Ok(true)
     }
 
     /// Starts a file for a snapshot that is being received.
@@ -153,16 +160,21 @@ impl Snapshots {
     }
 
     /// Finishes the file and returns the snapshot in it.
-    pub(crate) fn received(&self, writer: SealedWriter) -> io::Result<SnapshotData> {
+    pub(crate) fn received(&self, writer: SealedWriter) -> io::Result<(SnapshotMeta, SnapshotData)> {
         writer.finish()?;
-        self.open(RECEIVED)
+        self.open(RECEIVED)?.ok_or_else(vanished)
     }
 
-    fn open(&self, name: &str) -> io::Result<SnapshotData> {
-        let reader = SealedReader::open(&*self.disk, &self.keys, name)?;
-        let reader = reader.ok_or_else(|| io::Error::other("a snapshot vanished while it was opened"))?;
-        Ok(SnapshotData { reader })
+    fn open(&self, name: &str) -> io::Result<Option<(SnapshotMeta, SnapshotData)>> {
+        let Some(mut reader) = SealedReader::open(&*self.disk, &self.keys, name)? else { return Ok(None) };
+        let meta = read_meta(&mut reader)?;
+        reader.rewind();
+        Ok(Some((meta, SnapshotData { reader })))
     }
+}
+
+fn vanished() -> io::Error {
+    io::Error::other("a snapshot vanished while it was opened")
 }
 
 /// Whether the directory contains a snapshot.
@@ -185,19 +197,7 @@ pub(crate) fn read_meta(reader: &mut dyn Read) -> io::Result<SnapshotMeta> {
 
 #[cfg(test)]
 mod tests {
-    use openraft::vote::RaftLeaderId;
-    use skep_log::MemoryDisk;
-
     use super::*;
-    use crate::types::LogId;
-
-    fn covers(index: u64) -> SnapshotMeta {
-        let leader = openraft::impls::leader_id_std::LeaderId { term: 1, voted_for: 1 };
-        SnapshotMeta {
-            last_log_id: Some(LogId::new(leader.to_committed(), index)),
-            ..SnapshotMeta::default()
-        }
-    }
 
     #[test]
     fn what_is_covered_is_known_while_the_snapshot_is_replaced() {
@@ -210,17 +210,5 @@ mod tests {
             .unwrap();
         let _replacing = snapshots.current.lock();
         assert_eq!(snapshots.covers(), Some(7));
-    }
-
-    #[test]
-    fn one_that_took_longer_than_a_newer_one_gives_way() {
-        let snapshots =
-            Snapshots::new(Arc::new(MemoryDisk::default()), skep_log::Key::new(1, [1; 32]).into());
-        let state = |text: &'static [u8]| -> SnapshotWriter { Box::new(move |out| out.write_all(text)) };
-        assert_eq!(snapshots.build(&covers(10), state(b"new")).unwrap().0, covers(10));
-        assert_eq!(snapshots.build(&covers(5), state(b"old")).unwrap().0, covers(10));
-        let mut held = Vec::new();
-        let loaded = snapshots.load(|reader| reader.read_to_end(&mut held).map(drop)).unwrap();
-        assert_eq!((loaded, held.as_slice()), (Some(covers(10)), b"new".as_slice()));
     }
 }
