@@ -48,6 +48,10 @@ pub(crate) struct TaskIndexes {
     pub(crate) node_networks: OrdMap<(NodeId, NetworkId), u32>,
     /// Number of tasks by service and node that use the node.
     pub(crate) service_on_node: OrdMap<(ServiceId, NodeId), u32>,
+    /// How many of those are no longer wanted.
+    pub(crate) stopping_on_node: OrdMap<(ServiceId, NodeId), u32>,
+    /// Number of wanted tasks that a slot has beyond the first, as during a handover.
+    pub(crate) overlapping: OrdMap<Slot, u32>,
     /// Number of tasks that use each node.
     pub(crate) node_active: OrdMap<NodeId, u32>,
     /// Task counts of each service.
@@ -127,6 +131,9 @@ impl TaskIndexes {
         recount(&mut self.on_node, old, new);
         let [old, new] = using.map(|task| Some((task?.service, task?.node?)));
         recount(&mut self.service_on_node, old, new);
+        let stopping = using.map(|task| task.filter(|task| !task.is_wanted()));
+        let [old, new] = stopping.map(|task| Some((task?.service, task?.node?)));
+        recount(&mut self.stopping_on_node, old, new);
         let [old, new] = using.map(|task| task?.node);
         recount(&mut self.node_active, old, new);
     }
@@ -146,6 +153,8 @@ impl TaskIndexes {
         if old != new {
             old.map(|key| self.wanted.remove(&key));
             let [left, taken] = wanted.map(|task| task.map(slot_of).filter(|slot| !self.has_wanted(*slot)));
+            let [from, to] = wanted.map(|task| task.map(slot_of));
+            recount(&mut self.overlapping, from.filter(|_| left.is_none()), to.filter(|_| taken.is_none()));
             left.into_iter().for_each(|slot| counts.drop_slot(slot.2));
             taken.into_iter().for_each(|slot| counts.add_slot(slot.2));
             new.map(|key| self.wanted.insert(key));

@@ -235,6 +235,18 @@ impl View {
         all.take_while(move |(key, _)| key.0 == service).map(|(key, count)| (key.1, *count))
     }
 
+    /// The same for those of its tasks that are no longer wanted.
+    pub fn stopping_on_nodes(&self, service: ServiceId) -> impl Iterator<Item = (NodeId, u32)> + '_ {
+        let all = self.task_index().stopping_on_node.range((service, NodeId::new(0))..);
+        all.take_while(move |(key, _)| key.0 == service).map(|(key, count)| (key.1, *count))
+    }
+
+    /// The numbered slots of a service that have more than one wanted task.
+    pub fn overlapping_slots(&self, service: ServiceId) -> impl Iterator<Item = u32> + '_ {
+        let all = self.task_index().overlapping.range((service, 1, None)..);
+        all.take_while(move |(key, _)| key.0 == service).map(|(key, _)| key.1)
+    }
+
     /// Numbers of a service's tasks in different states.
     pub fn task_counts(&self, service: ServiceId) -> TaskCounts {
         self.task_index().counts.get(&service).copied().unwrap_or_default()

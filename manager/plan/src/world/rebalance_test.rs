@@ -223,3 +223,24 @@ fn with_stop_first_a_slot_never_runs_twice() {
     world.finish();
     assert_eq!((on(&world, 1), on(&world, 2), world.service().rebalance.len()), (2, 2, 0));
 }
+
+#[test]
+fn an_update_keeps_a_replica_on_each_node_although_one_node_is_busier() {
+    for order in [UpdateOrder::StartFirst, UpdateOrder::StopFirst] {
+        for (nodes, parallelism) in [(2, 1), (3, 1), (3, 2), (3, 3)] {
+            let mut world = World::new(1);
+            world.deploy_as(2, ServiceSpec { name: "other".into(), ..spec(5) });
+            world.finish();
+            world.write((2..=nodes).map(|id| Change::Create(node(u128::from(id)).into())).collect());
+            for release in 1..=4 {
+                let update = Some(UpdateConfig { order, parallelism, ..UpdateConfig::default() });
+                let mut web = ServiceSpec { update, ..spec(nodes) };
+                web.task.container.image = format!("web:{release}");
+                let id = world.deploy_as(1, web);
+                world.finish();
+                let used = world.view().service_on_nodes(id).count() as u64;
+                assert_eq!(used, nodes, "{order:?}, {parallelism} at a time, release {release}");
+            }
+        }
+    }
+}

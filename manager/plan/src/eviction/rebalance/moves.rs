@@ -48,7 +48,7 @@ pub(super) fn moves_to(
     }
     // Do not count tasks that are being shut down: they have already been replaced.
     for node_load in &mut group.node_loads {
-        node_load.active = 0;
+        node_load.forget_tasks();
     }
     let mut movable: BTreeMap<usize, Vec<&Arc<Task>>> = BTreeMap::new();
     for task in view.wanted_tasks(service.id).filter(|task| !task.status.state.is_ended()) {

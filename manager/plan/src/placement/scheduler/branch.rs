@@ -12,6 +12,7 @@ use super::node_set::NodeInfo;
 pub(super) struct Rank {
     /// Recent failures of the service's tasks there, if there are many.
     pub(super) failures: u32,
+    /// Number of the service's tasks that will stay there.
     pub(super) service_tasks: u32,
     pub(super) all_tasks: u32,
     /// The node's position in the list.

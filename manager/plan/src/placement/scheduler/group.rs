@@ -34,6 +34,9 @@ pub(crate) struct Group {
 pub(crate) struct NodeLoad {
     /// Number of the service's tasks that use the node.
     pub(crate) active: u32,
+    /// How many of them are stopping or being replaced. They take room, but do not count in spreading: otherwise an update would
+    /// keep the new tasks away from the nodes that it is about to empty.
+    outgoing: u32,
     /// Number of recent failures of tasks with this spec on the node.
     pub(crate) failures: u32,
 }
@@ -82,7 +85,7 @@ impl Group {
         let Some(position) = nodes.position(node) else { return Err(Refusals::default().into()) };
         // The previous task may still be there while it shuts down, so do not count it.
         if let Some(node_load) = self.node_loads.get_mut(position) {
-            node_load.active = 0;
+            node_load.forget_tasks();
         }
         match self.refusal(nodes, position) {
             None => Ok(position),
@@ -99,7 +102,8 @@ impl Group {
         let mut tree = self.tree.take().unwrap_or_else(|| self.tree(nodes));
         let view = nodes.view;
         let requirements = &self.requirements;
-        let mut has_room = |Rank { service_tasks: active, position, .. }| {
+        let mut has_room = |Rank { service_tasks, position, .. }| {
+            let active = service_tasks + self.node_loads.get(position).map_or(0, |load| load.outgoing);
             let info = nodes.all.get_mut(position);
             info.is_some_and(|info| Candidate { view, info, requirements, active }.has_room())
         };
@@ -126,7 +130,7 @@ impl Group {
             let active = node_load.active;
             let rank = Rank {
                 failures: node_load.back_off(),
-                service_tasks: active,
+                service_tasks: active.saturating_sub(node_load.outgoing),
                 all_tasks: info.tasks,
                 position,
             };
@@ -172,6 +176,11 @@ impl Group {
 }
 
 impl NodeLoad {
+    pub(crate) fn forget_tasks(&mut self) {
+        self.active = 0;
+        self.outgoing = 0;
+    }
+
     /// The failures that count against the node. A few failures are ignored; many put it behind all other
     /// nodes.
     pub(crate) fn back_off(self) -> u32 {
@@ -194,9 +203,15 @@ fn node_loads(nodes: &NodeSet<'_>, service: ServiceId, spec_version: u64, now: T
     let node_loads = nodes.all.iter().map(|info| {
         while used.next_if(|(node, _)| *node < info.id).is_some() {}
         let active = used.next_if(|(node, _)| *node == info.id).map_or(0, |(_, count)| count);
-        NodeLoad { active, failures: 0 }
+        NodeLoad { active, ..NodeLoad::default() }
     });
     let mut node_loads: Vec<NodeLoad> = node_loads.collect();
+    let replaced = replaced_tasks(view, service).filter_map(|task| Some((task.node?, 1)));
+    for (node, count) in view.stopping_on_nodes(service).chain(replaced) {
+        if let Some(node_load) = nodes.position(node).and_then(|position| node_loads.get_mut(position)) {
+            node_load.outgoing += count;
+        }
+    }
     let window = u64::try_from(limits::NODE_FAILURES_WINDOW.as_nanos()).unwrap_or(u64::MAX);
     let after = Timestamp::from_nanos(now.as_nanos().saturating_sub(window));
     let of_spec = |task: &&Arc<Task>| task.spec_version == spec_version && !task.was_killed_with_host();
@@ -207,4 +222,13 @@ fn node_loads(nodes: &NodeSet<'_>, service: ServiceId, spec_version: u64, now: T
         }
     }
     node_loads
+}
+
+/// The tasks that use their nodes only until a task of a newer release takes over.
+fn replaced_tasks(view: &View, service: ServiceId) -> impl Iterator<Item = &Arc<Task>> {
+    view.overlapping_slots(service).flat_map(move |slot| {
+        let live = || view.wanted_in_slot(service, slot).filter(|task| !task.status.state.is_ended());
+        let newest = live().map(|task| task.spec_version).max();
+        live().filter(move |task| task.is_assigned() && Some(task.spec_version) != newest)
+    })
 }
