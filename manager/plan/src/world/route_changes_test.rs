@@ -318,3 +318,39 @@ fn a_second_rollback_goes_further_back_although_a_restriction_has_changed_its_se
     let target = crate::default_target(&view, "shop", RollbackOptions::default());
     assert_eq!(target.map(|target| target.revision), Some(1));
 }
+
+#[test]
+fn a_port_is_reopened_if_other_hosts_cannot_reach_its_target_in_that_way_now() {
+    let endpoint = |(address, target): (&str, u16)| {
+        let mut endpoint = publishing(1, 8080).endpoint;
+        endpoint.ports[0].address = address.parse().ok();
+        endpoint.ports[0].target = target;
+        endpoint
+    };
+    for (former, present, is_refused) in [
+        (("192.0.2.1", 80), ("127.0.0.1", 80), true),
+        (("192.0.2.1", 80), ("192.0.2.1", 80), false),
+        (("192.0.2.1", 80), ("any", 80), false),
+        (("any", 80), ("any", 9090), true),
+        (("any", 80), ("192.0.2.1", 9090), true),
+        (("any", 80), ("192.0.2.1", 80), false),
+        (("any", 80), ("127.0.0.1", 9090), false),
+        (("127.0.0.1", 80), ("any", 9090), false),
+    ] {
+        let mut world = after_releases([
+            vec![ServiceSpec { endpoint: endpoint(former), ..service(1, 1) }],
+            vec![ServiceSpec { endpoint: endpoint(present), ..routed(1, 2, &["shop.test!"]) }],
+        ]);
+        assert_eq!(world.rollback_target().is_none(), is_refused, "{former:?} {present:?}");
+        assert_eq!(back_to_first(&mut world, RollbackOptions::default()).is_err(), is_refused);
+    }
+}
+
+#[test]
+fn a_port_stays_closed_after_its_revision_has_left_the_history() {
+    let later = (2..40).map(|tag| vec![service(1, 2), routed(2, tag, &["shop.test!"])]);
+    let world = after_releases([vec![publishing(1, 8080), service(2, 1)]].into_iter().chain(later));
+    assert!(world.view().stack_revision("shop", 1).is_none());
+    let outcome = rollback_target(&world.view(), &world.service(), RollbackOptions::default());
+    assert!(matches!(outcome, Err(crate::NoRollback::BypassesRestriction(_))), "{outcome:?}");
+}

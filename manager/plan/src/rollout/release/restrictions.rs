@@ -29,8 +29,7 @@ pub(crate) fn keep_restrictions(proven: &[&ServiceSpec], targets: &mut [ServiceS
             }
         }
         for port in target.endpoint.ports.iter_mut().filter(|port| port.address.is_none()) {
-            let now = proven.iter().flat_map(|spec| &spec.endpoint.ports).find(|now| now.clashes(port));
-            if let Some(address) = now.and_then(|now| now.address) {
+            if let Some(address) = present_port(proven, port).and_then(|now| now.address) {
                 port.address = Some(address);
                 kept.insert(format!("port {}", port.published));
             }
@@ -66,24 +65,22 @@ pub(crate) fn bypassed_restriction(
     })
 }
 
-/// A TCP port that the target opens to everybody, and that is closed now.
+/// A TCP port of the container that the target opens to other hosts, and that they cannot reach in that way now.
 pub(super) fn reopened_port<'t>(proven: &[&ServiceSpec], target: &'t ServiceSpec) -> Option<&'t PortConfig> {
-    let is_public = |port: &PortConfig| port.protocol == Protocol::Tcp && port.address.is_none();
-    let is_published = |port: &PortConfig, now: &ServiceSpec| {
-        now.endpoint.ports.iter().any(|other| {
-            if is_public(other) {
-                now.name == target.name && (other.target == port.target || other.clashes(port))
-            } else {
-                // The rollback keeps its address.
-                other.clashes(port)
-            }
-        })
-    };
-    target
-        .endpoint
-        .ports
-        .iter()
-        .find(|port| is_public(port) && !proven.iter().any(|now| is_published(port, now)))
+    let present = proven.iter().filter(|now| now.name == target.name).flat_map(|now| &now.endpoint.ports);
+    target.endpoint.ports.iter().filter(|port| port.protocol == Protocol::Tcp).find(|port| {
+        let address = port.address.or_else(|| present_port(proven, port)?.address);
+        let is_open = present.clone().any(|now| {
+            (now.protocol, now.target) == (port.protocol, port.target)
+                && (now.address.is_none() || now.address == address)
+        });
+        !is_open && !address.is_some_and(|address| address.is_loopback())
+    })
+}
+
+/// What is published in the place of this port now. A rollback keeps its address.
+fn present_port<'p>(proven: &[&'p ServiceSpec], port: &PortConfig) -> Option<&'p PortConfig> {
+    proven.iter().flat_map(|spec| &spec.endpoint.ports).find(|now| now.clashes(port))
 }
 
 /// For a warning about a `place` that keeps its restriction: the addresses that it still admits. The earlier release may not have

@@ -155,14 +155,14 @@ fn bypassed_in_stack(view: &View, service: &Service, target: &ServiceSpec) -> Op
         let recorded = revision.service(&service.spec.name)?;
         view.release(recorded.id, recorded.spec_version)
     };
-    if let Some(stack) = service.spec.stack()
-        && let Some(revision) = view.stack_revisions(stack).rfind(|revision| {
+    if let Some(stack) = service.spec.stack() {
+        // Without such a revision, every restriction may be newer than the port.
+        let with_port = view.stack_revisions(stack).rfind(|revision| {
             release_in(revision, service).is_some_and(|release| release.spec.endpoint.ports.contains(port))
-        })
-    {
+        });
         for other in view.stack_services(stack).into_iter().filter(|other| other.id != service.id) {
             proven.push(proven_restrictions(other));
-            if let Some(release) = release_in(revision, other) {
+            if let Some(release) = with_port.and_then(|revision| release_in(revision, other)) {
                 former_routes.extend_from_slice(&release.spec.routes);
             }
         }
