@@ -392,6 +392,7 @@ fn a_rollback_leaves_the_backup_of_a_service_with_that_service_under_any_name() 
         spec
     };
     let mut renamed = database(3, 2);
+    renamed.task.container.mounts[0].target = "/moved".into();
     renamed.volume_policies = vec![skep_model::VolumePolicy {
         volume: skep_model::VolumePolicy::ALL_DATA.into(),
         backup: Some(Box::new(skep_model::BackupPolicy { cron: "@daily".into(), ..Default::default() })),

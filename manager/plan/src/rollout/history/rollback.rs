@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use skep_model::{
-    Change, ContentObject, ContentReference, Network, NetworkId, NetworkTarget, ObjectKey, OneTimeRun,
-    OperatorSettings, RecordedNetwork, RecordedService, RevisionCause, RevisionOutcome, STACK_LABEL,
-    ScaleReset, Service, ServiceId, ServiceSpec, StackRevision, limits, validate_no_overlap,
+    Change, ContentObject, ContentReference, Mount, MountKind, Network, NetworkId, NetworkTarget, ObjectKey,
+    OneTimeRun, OperatorSettings, RecordedNetwork, RecordedService, RevisionCause, RevisionOutcome,
+    STACK_LABEL, ScaleReset, Service, ServiceId, ServiceSpec, StackRevision, limits, validate_no_overlap,
 };
 use skep_store::{Scratch, View};
 
@@ -120,14 +120,16 @@ fn check_reachable(before: &View, after: &View, stack: &str, kept: &BTreeSet<Str
     }
 }
 
+/// Whether both write to the same volume or directory, wherever they mount it.
 fn has_same_data(one: &ServiceSpec, other: &ServiceSpec) -> bool {
-    let mut shared =
-        one.task.container.mounts.iter().filter(|mount| other.task.container.mounts.contains(mount));
-    shared.any(|mount| {
-        !mount.read_only
-            && !mount.is_of_system()
-            && !matches!(mount.kind, skep_model::MountKind::Tmpfs { .. })
-    })
+    let is_data = |mount: &&Mount| !mount.read_only && !mount.is_of_system();
+    let has_same_source = |one: &Mount, other: &Mount| match (&one.kind, &other.kind) {
+        (MountKind::Volume(volume), _) if volume.name.is_empty() => one == other,
+        (MountKind::Volume(one), MountKind::Volume(other)) => one.name == other.name,
+        _ => one.bind_source().is_some() && one.bind_source() == other.bind_source(),
+    };
+    let [mut mounts, others] = [one, other].map(|spec| spec.task.container.mounts.iter().filter(is_data));
+    mounts.any(|mount| others.clone().any(|other| has_same_source(mount, other)))
 }
 
 /// The specs whose restrictions stay. A service that no successful revision has yet is left out.
