@@ -18,18 +18,15 @@ fn judge(path: &str, ruleset: &str) -> Option<Finding> {
         return None;
     }
     let is_of_older_version = ruleset.contains("comment \"skep-");
-    let (effect, cause) = if is_of_older_version {
-        (
-            "the host may boot without its firewall",
-            "nft cannot read back those of version 0.5 or earlier, and then loads nothing of the file",
-        )
+    let cause = if is_of_older_version {
+        "nft cannot read back those of version 0.5 or earlier, and then loads nothing of the file"
     } else {
-        (
-            "outdated ones are loaded at boot",
-            "until the daemon replaces them, they block the ports that were published when they were saved",
-        )
+        "an nft older than 1.0.6 may refuse the whole file. A newer one loads it, and the saved ports stay blocked until the daemon runs"
     };
-    let finding = Finding::warning(Check::Network, format!("{path} has Skep's own rules, so {effect}"));
+    let finding = Finding::warning(
+        Check::Network,
+        format!("{path} has Skep's own rules, so the host may boot without its firewall"),
+    );
     Some(
         finding
             .cause(cause)
@@ -45,5 +42,12 @@ mod tests {
     fn only_a_saved_table_of_ours_is_named() {
         assert!(judge("file", "flush ruleset\ntable ip skep {\n}").is_some());
         assert!(judge("file", "# table ip skep {\ntable inet filter {\n}").is_none());
+    }
+
+    #[test]
+    fn the_cause_tells_the_rules_of_an_older_version_apart() {
+        let cause = |rule: &str| judge("file", &format!("table ip skep {{\n{rule}\n}}")).unwrap().cause;
+        assert!(cause("accept comment \"skep-1\"").contains("version 0.5"));
+        assert!(cause("accept").contains("older than 1.0.6"));
     }
 }
