@@ -3,7 +3,7 @@
 use clap::Args;
 use skep_client::{Client, Failure, Nothing, Query};
 
-use super::change::{find, resolve};
+use super::change::find;
 use super::volumes;
 use crate::commands::confirm::warn_and_pause;
 use crate::commands::each;
@@ -25,15 +25,22 @@ impl Rm {
         if !self.force {
             self.warn_of_lost_data(client).await;
         }
-        each(&self.nodes, async |name| {
+        let all = volumes::of_services(client).await;
+        let mut removed = Vec::new();
+        let outcome = each(&self.nodes, async |name| {
             // If there is no such node, the removal says so.
-            let held = volumes::on(client, &resolve(client, name).await.unwrap_or_default()).await;
+            let node = find(client, name).await.ok();
             let path = format!("/nodes/{}", Query::segment(name));
             let _: Nothing = client.delete(Query::new(path).with_flag("force", self.force).as_str()).await?;
-            volumes::warn(&held, true);
+            removed.extend(node);
             output::line(name)
         })
-        .await
+        .await;
+        // What a task starts from depends on all removals.
+        for node in &removed {
+            volumes::warn(&volumes::without_copies_on(volumes::held_by(&all, node), &removed), true);
+        }
+        outcome
     }
 
     async fn warn_of_lost_data(&self, client: &Client) {
@@ -41,10 +48,13 @@ impl Rm {
         for name in &self.nodes {
             nodes.extend(find(client, name).await.ok());
         }
-        let hosts = Vec::from_iter(nodes.iter().map(|node| node.description.hostname.as_str()));
+        let all = volumes::of_services(client).await;
         let mut warnings = Vec::new();
         for node in &nodes {
-            warnings.extend(volumes::only_data(&volumes::on(client, &node.id).await, &hosts));
+            warnings.extend(volumes::only_data(&volumes::without_copies_on(
+                volumes::held_by(&all, node),
+                &nodes,
+            )));
         }
         warn_and_pause(&warnings).await;
     }

@@ -28,6 +28,9 @@ pub(super) async fn role_warning(
     node: &Node,
     role: &str,
 ) -> Result<Option<String>, Failure> {
+    if node.spec.role == role {
+        return Ok(None);
+    }
     let mut services = services_excluding(client, role).await?;
     let filters = Filters::default().with("node", &node.id).with("desired-state", "running").json();
     let tasks: Option<Vec<Task>> =

@@ -3,7 +3,7 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 
-use super::change::{change, resolve};
+use super::change::{change, find, resolve};
 use super::volumes;
 use crate::commands::confirm::warn_and_pause;
 use crate::commands::swarm_warnings;
@@ -41,13 +41,12 @@ impl Update {
             if drains { volumes::on(client, &resolve(client, &self.node).await?).await } else { Vec::new() };
         let mut warnings = Vec::new();
         if let Some(volume) = held.first().filter(|volume| volume.node_state == "down")
-            && client.get::<skep_rest::Node>(&format!("/nodes/{}", volume.node_id)).await?.spec.availability
-                != "drain"
+            && find(client, &volume.node_id).await?.spec.availability != "drain"
         {
-            warnings.extend(volumes::only_data(&held, &[]));
+            warnings.extend(volumes::only_data(&held));
         }
         if let Some(role) = self.role.as_deref().filter(|role| ["manager", "worker"].contains(role)) {
-            let node = client.get(&format!("/nodes/{}", resolve(client, &self.node).await?)).await?;
+            let node = find(client, &self.node).await?;
             warnings.extend(super::role_constraints::role_warning(client, &node, role).await?);
         }
         warn_and_pause(&warnings).await;

@@ -1,23 +1,50 @@
 //! Tells the operator what draining or removing a node means for the data on it.
 
 use skep_client::Client;
-use skep_rest::{SwarmVolume, VolumeProtection};
+use skep_rest::{Node, SwarmVolume, VolumeProtection};
 
 use crate::output;
 
-/// The volumes that services have, or had, on a node, given by id.
-pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
+/// The volumes that services have, or had.
+pub(super) async fn of_services(client: &Client) -> Vec<SwarmVolume> {
     // An older daemon has no such call.
     let all: Vec<SwarmVolume> = client.get("/swarm/volumes").await.unwrap_or_default();
-    all.into_iter().filter(|volume| !volume.service.is_empty() && volume.node_id == node).collect()
+    all.into_iter().filter(|volume| !volume.service.is_empty()).collect()
 }
 
-/// The warning for giving up a node with these volumes, if some exist nowhere else, or only on hosts that are removed with it.
-pub(super) fn only_data(volumes: &[SwarmVolume], removed_hosts: &[&str]) -> Option<String> {
+/// Those on a node, given by id.
+pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
+    of_services(client).await.into_iter().filter(|volume| volume.node_id == node).collect()
+}
+
+/// The volumes whose data a node has: its own, and its copies of those whose node was removed earlier.
+pub(super) fn held_by(all: &[SwarmVolume], node: &Node) -> Vec<SwarmVolume> {
+    let has_copy = |volume: &SwarmVolume| {
+        let mut copies = volume.protection.iter().flat_map(|protection| &protection.copies);
+        copies.any(|copy| copy.hostname == node.description.hostname && !copy.time.is_empty())
+    };
+    let is_held = |volume: &&SwarmVolume| {
+        volume.node_id == node.id || (volume.node_state == "removed" && has_copy(volume))
+    };
+    let hostname = &node.description.hostname;
+    all.iter()
+        .filter(is_held)
+        .map(|volume| SwarmVolume { hostname: hostname.clone(), ..volume.clone() })
+        .collect()
+}
+
+/// The volumes as they are once these nodes are gone.
+pub(super) fn without_copies_on(mut volumes: Vec<SwarmVolume>, nodes: &[Node]) -> Vec<SwarmVolume> {
+    for protection in volumes.iter_mut().filter_map(|volume| volume.protection.as_mut()) {
+        protection.copies.retain(|copy| nodes.iter().all(|node| node.description.hostname != copy.hostname));
+    }
+    volumes
+}
+
+/// The warning for giving up a node with these volumes, if some exist nowhere else.
+pub(super) fn only_data(volumes: &[SwarmVolume]) -> Option<String> {
     let is_recoverable = |own: &VolumeProtection| {
-        own.copies
-            .iter()
-            .any(|copy| !copy.time.is_empty() && !removed_hosts.contains(&copy.hostname.as_str()))
+        own.copies.iter().any(|copy| !copy.time.is_empty())
             || !(own.backup.last_success.is_empty() || own.backup.dump)
     };
     let needed =
@@ -95,6 +122,12 @@ pub(super) fn warn_of_host_path(service: &str, slot: u32, path: &str, host: &str
 mod tests {
     use super::*;
 
+    fn node(name: &str) -> Node {
+        let mut node = Node { id: name.into(), ..Node::default() };
+        node.description.hostname = name.into();
+        node
+    }
+
     #[test]
     fn a_volume_that_a_global_service_has_taken_over_is_not_called_unused() {
         let record = |name: &str, slot, in_use| SwarmVolume {
@@ -124,7 +157,25 @@ mod tests {
                 protection,
                 ..SwarmVolume::default()
             };
-            assert_eq!(only_data(&[volume], &["removed"]).is_some(), is_lost);
+            assert_eq!(only_data(&without_copies_on(vec![volume], &[node("removed")])).is_some(), is_lost);
         }
+    }
+
+    #[test]
+    fn the_last_copy_is_the_data_once_its_home_is_removed() {
+        let warning = |home_state: &str| {
+            let protection =
+                serde_json::from_str(r#"{"Copies": [{"Time": "2026-01-01", "Hostname": "spare"}]}"#).unwrap();
+            let volume = SwarmVolume {
+                in_use: true,
+                slot: 1,
+                node_state: home_state.into(),
+                protection,
+                ..SwarmVolume::default()
+            };
+            only_data(&without_copies_on(held_by(&[volume], &node("spare")), &[node("spare")]))
+        };
+        assert!(warning("removed").unwrap().starts_with("without spare, "));
+        assert_eq!(warning("ready"), None);
     }
 }
