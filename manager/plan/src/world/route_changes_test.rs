@@ -354,3 +354,17 @@ fn a_port_stays_closed_after_its_revision_has_left_the_history() {
     let outcome = rollback_target(&world.view(), &world.service(), RollbackOptions::default());
     assert!(matches!(outcome, Err(crate::NoRollback::BypassesRestriction(_))), "{outcome:?}");
 }
+
+#[test]
+fn each_reopened_port_is_compared_with_the_restrictions_of_its_own_time() {
+    let mut two_ports = publishing(1, 8080);
+    two_ports.endpoint.ports.push(PortConfig { target: 90, published: 9090, ..two_ports.endpoint.ports[0] });
+    let world = after_releases([
+        vec![two_ports.clone(), routed(2, 1, &["shop.test"])],
+        vec![publishing(1, 8080), routed(2, 1, &["shop.test!"])],
+        vec![service(1, 2), routed(2, 1, &["shop.test!"])],
+    ]);
+    let front = Service { previous_spec: Some(two_ports.into()), ..Service::clone(&world.service()) };
+    let refusal = rollback_target(&world.view(), &front, RollbackOptions::default()).unwrap_err().to_string();
+    assert!(refusal.contains("publish port 90 of"), "{refusal}");
+}

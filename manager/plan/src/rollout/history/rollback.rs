@@ -17,7 +17,8 @@ use crate::rollout::obstacles::taken_port;
 use crate::rollout::release::{
     NoRollback, RollbackOptions, Transition, bypassed_restriction, describe_kept_restriction, has_finished,
     inherited_pauses, is_migration_among, keep_restrictions, keep_rotations, keep_route_secrets,
-    lost_authentication, proven_restrictions, records_proof, with_rotated_configs, with_rotated_secrets,
+    lost_authentication, proven_restrictions, records_proof, reopened_ports, with_rotated_configs,
+    with_rotated_secrets,
 };
 use crate::rollout::web_ports::brings_back_web_server;
 use crate::tasks::new_task::derive_id_value;
@@ -193,7 +194,11 @@ impl Rollback<'_> {
             let proven = proven_specs(view, name);
             let untouched = proven.iter().copied().filter(|spec| !is_undone(&spec.name));
             let former_routes = Vec::from_iter(untouched.chain(&specs).flat_map(|spec| spec.routes.clone()));
-            if let Some(why) = bypassed_restriction(&proven, &specs, &former_routes) {
+            // All ports are from the same revision, so one of them decides.
+            let reopened = specs.iter().find_map(|spec| Some((spec, reopened_ports(&proven, spec).next()?)));
+            if let Some((spec, port)) = reopened
+                && let Some(why) = bypassed_restriction(&proven, spec, port, &former_routes)
+            {
                 return Err(why);
             }
             still_restricted = keep_restrictions(&proven, &mut specs);

@@ -53,7 +53,7 @@ pub use planner::ReleaseStates;
 pub use recovery::Recovery;
 pub use restrictions::describe_kept_restriction;
 pub(crate) use restrictions::{
-    bypassed_restriction, keep_restrictions, lost_authentication, proven_restrictions,
+    bypassed_restriction, keep_restrictions, lost_authentication, proven_restrictions, reopened_ports,
 };
 pub(crate) use rollback::before_update;
 pub use rollback::{

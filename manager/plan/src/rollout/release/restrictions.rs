@@ -38,14 +38,15 @@ pub(crate) fn keep_restrictions(proven: &[&ServiceSpec], targets: &mut [ServiceS
     kept
 }
 
-/// Says which restricted URL the `targets` could open by publishing a port again. `former_routes` are those that the stack had when
-/// it last published that port.
+/// Says which restricted URL could be opened by publishing this port of the `target` again. `former_routes` are those that the stack had
+/// when it last published that port.
 ///
 /// A port does not pass the proxy, so it cannot keep a restriction. Any service's port counts, because nothing shows whether that
 /// service forwards requests to the restricted one.
 pub(crate) fn bypassed_restriction(
     proven: &[&ServiceSpec],
-    targets: &[ServiceSpec],
+    target: &ServiceSpec,
+    port: &PortConfig,
     former_routes: &[Route],
 ) -> Option<String> {
     let is_newer = |route: &&Route| {
@@ -53,22 +54,22 @@ pub(crate) fn bypassed_restriction(
             && route.covering(former_routes).is_none_or(|former| former.is_more_open_than(route))
     };
     let route = proven.iter().flat_map(|spec| &spec.routes).find(is_newer)?;
-    targets.iter().find_map(|target| {
-        let port = reopened_port(proven, target)?;
-        Some(format!(
-            "that would publish port {} of {} again, which may let clients past the restriction of {}. Deploy the earlier \
-             version without that port, or add --lift-restrictions",
-            port.target,
-            target.name,
-            route.url()
-        ))
-    })
+    Some(format!(
+        "that would publish port {} of {} again, which may let clients past the restriction of {}. Deploy the earlier \
+         version without that port, or add --lift-restrictions",
+        port.target,
+        target.name,
+        route.url()
+    ))
 }
 
-/// A TCP port of the container that the target opens to other hosts, and that they cannot reach in that way now.
-pub(super) fn reopened_port<'t>(proven: &[&ServiceSpec], target: &'t ServiceSpec) -> Option<&'t PortConfig> {
+/// The TCP ports of the container that the target opens to other hosts, and that they cannot reach in that way now.
+pub(crate) fn reopened_ports<'t>(
+    proven: &[&ServiceSpec],
+    target: &'t ServiceSpec,
+) -> impl Iterator<Item = &'t PortConfig> {
     let present = proven.iter().filter(|now| now.name == target.name).flat_map(|now| &now.endpoint.ports);
-    target.endpoint.ports.iter().filter(|port| port.protocol == Protocol::Tcp).find(|port| {
+    target.endpoint.ports.iter().filter(|port| port.protocol == Protocol::Tcp).filter(move |port| {
         let address = port.address.or_else(|| present_port(proven, port)?.address);
         let is_open = present.clone().any(|now| {
             (now.protocol, now.target) == (port.protocol, port.target)

@@ -8,7 +8,7 @@ use skep_store::View;
 
 use super::fallback::is_halted;
 use super::legacy::{proven_version, releases_of};
-use super::restrictions::{bypassed_restriction, keep_restrictions, proven_restrictions, reopened_port};
+use super::restrictions::{bypassed_restriction, keep_restrictions, proven_restrictions, reopened_ports};
 use super::rotations::{is_same_release, keep_rotations, keep_route_secrets};
 use crate::rollout::obstacles::missing_reference;
 
@@ -148,26 +148,37 @@ pub fn way_back(view: &View, service: &Service) -> String {
 
 /// Whether a port of the `target` leads past a restriction that the service, or another of its stack, has got since.
 fn bypassed_in_stack(view: &View, service: &Service, target: &ServiceSpec) -> Option<String> {
-    let mut proven = vec![proven_restrictions(service)];
-    let port = reopened_port(&proven, target)?;
-    let mut former_routes = target.routes.clone();
+    let stack = service.spec.stack();
     let release_in = |revision: &StackRevision, service: &Service| {
         let recorded = revision.service(&service.spec.name)?;
         view.release(recorded.id, recorded.spec_version)
     };
-    if let Some(stack) = service.spec.stack() {
+    let mut checked_revisions = BTreeSet::new();
+    for port in reopened_ports(&[proven_restrictions(service)], target) {
         // Without such a revision, every restriction may be newer than the port.
-        let with_port = view.stack_revisions(stack).rfind(|revision| {
-            release_in(revision, service).is_some_and(|release| release.spec.endpoint.ports.contains(port))
+        let with_port = stack.and_then(|stack| {
+            view.stack_revisions(stack).rfind(|revision| {
+                release_in(revision, service)
+                    .is_some_and(|release| release.spec.endpoint.ports.contains(port))
+            })
         });
-        for other in view.stack_services(stack).into_iter().filter(|other| other.id != service.id) {
+        if !checked_revisions.insert(with_port.map(|revision| revision.revision)) {
+            continue;
+        }
+        let mut proven = vec![proven_restrictions(service)];
+        let mut former_routes = target.routes.clone();
+        let in_stack = stack.into_iter().flat_map(|stack| view.stack_services(stack));
+        for other in in_stack.filter(|other| other.id != service.id) {
             proven.push(proven_restrictions(other));
             if let Some(release) = with_port.and_then(|revision| release_in(revision, other)) {
                 former_routes.extend_from_slice(&release.spec.routes);
             }
         }
+        if let Some(why) = bypassed_restriction(&proven, target, port, &former_routes) {
+            return Some(why);
+        }
     }
-    bypassed_restriction(&proven, slice::from_ref(target), &former_routes)
+    None
 }
 
 /// A restricted route stays as it is if its URL would fall to a more open route of another service.
