@@ -134,7 +134,7 @@ impl RaftNode {
         witness.check_own()?;
         let (jobs, held) = (log.writer(), snapshots.clone());
         let runtime = spawner.runtime();
-        let rekeying = Rekeying { keys, disk: own_disk.clone(), jobs, snapshots: held, spawner };
+        let rekeying = Rekeying { keys, jobs, snapshots: held, spawner };
         let (held_log, held_snapshots, fence) = (log.clone(), snapshots.clone(), Fence::new(epoch));
         let (spare, addresses) = (Arc::default(), Addresses::default());
         let network = Arc::new(Network {

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use skep_log::{Disk, Key, Keys, keys_in_use};
+use skep_log::{Key, Keys};
 use tokio::sync::mpsc::WeakUnboundedSender;
 use tokio::sync::oneshot;
 
@@ -15,7 +15,6 @@ use crate::spawner::{Spawner, run_blocking};
 /// Everything that is needed to seal the files again. It does not keep the log's writer alive.
 pub(crate) struct Rekeying {
     pub(crate) keys: Keys,
-    pub(crate) disk: Arc<dyn Disk>,
     pub(crate) jobs: WeakUnboundedSender<Job>,
     pub(crate) snapshots: Snapshots,
     pub(crate) spawner: Arc<dyn Spawner>,
@@ -28,10 +27,10 @@ impl Rekeying {
         self.keys.rotate(key);
         // One file per job, so that new entries wait for one file at most.
         while self.log_step().await? {}
-        let (snapshots, disk) = (self.snapshots.clone(), self.disk.clone());
+        let snapshots = self.snapshots.clone();
         let in_use = run_blocking(&*self.spawner, "raft-rekey", move || {
             snapshots.reseal()?;
-            Ok(keys_in_use(&*disk)?)
+            snapshots.keys_in_use()
         });
         let older: Vec<u8> = in_use.await?.into_iter().filter(|used| *used != number).collect();
         if older.is_empty() { Ok(()) } else { Err(RekeyError::InUse { numbers: older }) }

@@ -3,6 +3,7 @@
 //! Snapshots are built, installed, resealed and sent on different threads at the same time. So each writer has a file of its own,
 //! which becomes the current one under a lock, and each reader opens the file only once.
 
+use std::collections::BTreeSet;
 use std::io::{self, Read, Write};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -103,8 +104,11 @@ impl Snapshots {
     pub(crate) fn adopt(&self, meta: &SnapshotMeta, mut data: SnapshotData) -> io::Result<()> {
         let mut writer = SealedWriter::create(self.disk.clone(), &self.keys, INSTALLED)?;
         io::copy(&mut data.reader, &mut writer)?;
-        writer.finish()?;
-        if !self.replace(meta, || self.rename_to_current(INSTALLED))? {
+        let rename = || {
+            writer.finish()?;
+            self.rename_to_current(INSTALLED)
+        };
+        if !self.replace(meta, rename)? {
             return Err(io::Error::other("a newer snapshot was installed in the meantime"));
         }
         self.remove(RECEIVED)
@@ -129,6 +133,13 @@ impl Snapshots {
             return self.remove(RESEALED);
         }
         self.rename_to_current(RESEALED)
+    }
+
+    /// The keys that the directory's files need. A snapshot may have been begun with an older key, and would be missed if it were
+    /// renamed meanwhile.
+    pub(crate) fn keys_in_use(&self) -> io::Result<BTreeSet<u8>> {
+        let _unchanged = self.current.lock();
+        Ok(skep_log::keys_in_use(&*self.disk)?)
     }
 
     fn rename_to_current(&self, name: &str) -> io::Result<()> {
@@ -210,5 +221,22 @@ mod tests {
             .unwrap();
         let _replacing = snapshots.current.lock();
         assert_eq!(snapshots.covers(), Some(7));
+    }
+
+    #[test]
+    fn the_key_of_a_snapshot_is_found_while_it_gets_its_name() {
+        for _ in 0..500 {
+            let keys = skep_log::Key::new(1, [5; 32]).into();
+            let snapshots = Snapshots::new(Arc::new(skep_log::MemoryDisk::default()), keys);
+            let (begun, has_begun) = std::sync::mpsc::sync_channel(0);
+            let state: SnapshotWriter = Box::new(move |_| begun.send(()).map_err(io::Error::other));
+            std::thread::scope(|scope| {
+                let building = scope.spawn(|| snapshots.build(&SnapshotMeta::default(), state).unwrap());
+                has_begun.recv().unwrap();
+                while !building.is_finished() {
+                    assert_eq!(snapshots.keys_in_use().unwrap(), BTreeSet::from([1]));
+                }
+            });
+        }
     }
 }
