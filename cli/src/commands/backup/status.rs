@@ -150,7 +150,7 @@ mod tests {
         own.copies.push(VolumeCopy {
             hostname: "b".into(),
             time: "2026-01-01T00:00:00.5Z".into(),
-            error: String::new(),
+            ..VolumeCopy::default()
         });
         assert_eq!(
             [field(&volume, &["b"], "Source"), field(&volume, &[], "Source")],

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use skep_client::{Client, Failure, Nothing, Query};
+use skep_rest::SwarmVolume;
 
 use super::change::find;
 use super::volumes;
@@ -22,10 +23,10 @@ pub(crate) struct Rm {
 
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        if !self.force {
-            self.warn_of_lost_data(client).await;
-        }
         let all = volumes::of_services(client).await;
+        if !self.force {
+            self.warn_of_lost_data(client, &all).await;
+        }
         let mut removed = Vec::new();
         let outcome = each(&self.nodes, async |name| {
             // If there is no such node, the removal says so.
@@ -43,18 +44,15 @@ impl Rm {
         outcome
     }
 
-    async fn warn_of_lost_data(&self, client: &Client) {
+    async fn warn_of_lost_data(&self, client: &Client, all: &[SwarmVolume]) {
         let mut nodes = Vec::new();
         for name in &self.nodes {
             nodes.extend(find(client, name).await.ok());
         }
-        let all = volumes::of_services(client).await;
         let mut warnings = Vec::new();
         for node in &nodes {
-            warnings.extend(volumes::only_data(&volumes::without_copies_on(
-                volumes::held_by(&all, node),
-                &nodes,
-            )));
+            warnings
+                .extend(volumes::only_data(&volumes::without_copies_on(volumes::held_by(all, node), &nodes)));
         }
         warn_and_pause(&warnings).await;
     }

@@ -1,7 +1,7 @@
 //! Tells the operator what draining or removing a node means for the data on it.
 
 use skep_client::Client;
-use skep_rest::{Node, SwarmVolume, VolumeProtection};
+use skep_rest::{Node, SwarmVolume, VolumeCopy, VolumeProtection};
 
 use crate::output;
 
@@ -21,7 +21,7 @@ pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
 pub(super) fn held_by(all: &[SwarmVolume], node: &Node) -> Vec<SwarmVolume> {
     let has_copy = |volume: &SwarmVolume| {
         let mut copies = volume.protection.iter().flat_map(|protection| &protection.copies);
-        copies.any(|copy| copy.hostname == node.description.hostname && !copy.time.is_empty())
+        copies.any(|copy| is_on(copy, node) && !copy.time.is_empty())
     };
     let is_held = |volume: &&SwarmVolume| {
         volume.node_id == node.id || (volume.node_state == "removed" && has_copy(volume))
@@ -33,10 +33,15 @@ pub(super) fn held_by(all: &[SwarmVolume], node: &Node) -> Vec<SwarmVolume> {
         .collect()
 }
 
+/// A reinstalled host has the name of its former node, so the name counts only if the daemon reports no id.
+fn is_on(copy: &VolumeCopy, node: &Node) -> bool {
+    if copy.node_id.is_empty() { copy.hostname == node.description.hostname } else { copy.node_id == node.id }
+}
+
 /// The volumes as they are once these nodes are gone.
 pub(super) fn without_copies_on(mut volumes: Vec<SwarmVolume>, nodes: &[Node]) -> Vec<SwarmVolume> {
     for protection in volumes.iter_mut().filter_map(|volume| volume.protection.as_mut()) {
-        protection.copies.retain(|copy| nodes.iter().all(|node| node.description.hostname != copy.hostname));
+        protection.copies.retain(|copy| !nodes.iter().any(|node| is_on(copy, node)));
     }
     volumes
 }
@@ -145,6 +150,7 @@ mod tests {
         for (protection, is_lost) in [
             ("null", true),
             (r#"{"Copies": [{"Time": "2026-01-01", "Hostname": "removed"}]}"#, true),
+            (r#"{"Copies": [{"Time": "2026-01-01", "Hostname": "removed", "NodeID": "new"}]}"#, false),
             (r#"{"Copies": [{"Time": "2026-01-01"}]}"#, false),
             (r#"{"Backup": {"LastSuccess": "2026-01-01"}}"#, false),
             (r#"{"Backup": {"LastSuccess": "2026-01-01", "Dump": true}}"#, true),

@@ -20,7 +20,12 @@ pub(crate) fn shown(view: &View, now: Timestamp, node: NodeId, name: &str) -> Op
     let copies = group.copies.iter().filter_map(|copy| {
         let hostname = view.node(copy.node)?.description.hostname.clone();
         let taken_at = if copy.has(name) { copy.taken_at } else { Timestamp::NEVER };
-        Some(VolumeCopy { hostname, time: known_time(taken_at), error: copy.error.clone() })
+        Some(VolumeCopy {
+            node_id: copy.node.to_string(),
+            hostname,
+            time: known_time(taken_at),
+            error: copy.error.clone(),
+        })
     });
     Some(VolumeProtection {
         group_id: group.id.to_string(),

@@ -31,6 +31,9 @@ pub struct VolumeProtection {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct VolumeCopy {
+    /// Empty if the daemon is older than 0.6.
+    #[serde(rename = "NodeID")]
+    pub node_id: String,
     pub hostname: String,
     /// It has everything that was written before; empty if it is not complete yet.
     pub time: String,

@@ -119,4 +119,22 @@ mod tests {
         journal.until_writing();
         journal.assert_nothing_lost();
     }
+
+    #[test]
+    fn removing_the_node_with_the_last_copy_warns_of_the_loss() {
+        let mut journal = Journal::start(Cluster::new(1, 2), 1, "");
+        journal.skep("node update --availability drain host0").ok();
+        journal.deploy("copies: 1, every: 1s");
+        until_copied(&journal, 1);
+        // Nodes that fall silent together are given much more time.
+        for host in [2, 1] {
+            journal.cluster.host_mut(host).kill_everything();
+            let state = format!("node inspect -f {{{{.Status.State}}}} host{host}");
+            until("it is down", || (journal.skep(&state).ok().trim() == "down").then_some(()));
+        }
+        let home = journal.skep("node rm host1").err;
+        assert!(home.contains("starts from its newest copy") && !home.contains("EMPTY"), "{home}");
+        let last = journal.skep("node rm host2").err;
+        assert!(last.contains("without host2, these tasks start with EMPTY volumes"), "{last}");
+    }
 }
