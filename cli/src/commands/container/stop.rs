@@ -32,10 +32,14 @@ impl Stop {
                 Ok(services) => sort_dependants_first(&mut names, services),
                 // Containers can also be stopped on a worker, or outside a swarm.
                 Err(Failure::Daemon { code: ErrorCode::NotManager | ErrorCode::Locked, .. }) => {}
-                Err(Failure::Daemon { message, .. }) => output::warning(&format!(
-                    "WARNING: stopping in the given order, because the services' dependencies cannot be read: {message}"
+                Err(
+                    failure @ (Failure::NotRunning { .. }
+                    | Failure::Denied { .. }
+                    | Failure::Unreachable { .. }),
+                ) => return Err(failure),
+                Err(failure) => output::warning(&format!(
+                    "WARNING: stopping in the given order, because the services' dependencies cannot be read: {failure}"
                 )),
-                Err(failure) => return Err(failure),
             }
         }
         each(&names, async |name| {
