@@ -176,6 +176,7 @@ impl Group {
 }
 
 impl NodeLoad {
+    /// Treats the node as if it had no task of the service. Its failures still count.
     pub(crate) fn forget_tasks(&mut self) {
         self.active = 0;
         self.outgoing = 0;
