@@ -366,5 +366,19 @@ fn each_reopened_port_is_compared_with_the_restrictions_of_its_own_time() {
     ]);
     let front = Service { previous_spec: Some(two_ports.into()), ..Service::clone(&world.service()) };
     let refusal = rollback_target(&world.view(), &front, RollbackOptions::default()).unwrap_err().to_string();
-    assert!(refusal.contains("publish port 90 of"), "{refusal}");
+    assert!(refusal.contains("port 90 of"), "{refusal}");
+}
+
+#[test]
+fn a_port_stays_closed_that_led_to_the_server_behind_an_older_restriction() {
+    for (target, is_refused) in [(80, true), (22, false)] {
+        let mut endpoint = publishing(1, 8080).endpoint;
+        endpoint.ports[0].target = target;
+        let mut world = after_releases([
+            vec![ServiceSpec { endpoint, ..routed(1, 1, &["shop.test!"]) }],
+            vec![routed(1, 2, &["shop.test!"])],
+        ]);
+        assert_eq!(world.rollback_target().is_none(), is_refused);
+        assert_eq!(back_to_first(&mut world, RollbackOptions::default()).is_err(), is_refused);
+    }
 }

@@ -194,12 +194,12 @@ impl Rollback<'_> {
             let proven = proven_specs(view, name);
             let untouched = proven.iter().copied().filter(|spec| !is_undone(&spec.name));
             let former_routes = Vec::from_iter(untouched.chain(&specs).flat_map(|spec| spec.routes.clone()));
-            // All ports are from the same revision, so one of them decides.
-            let reopened = specs.iter().find_map(|spec| Some((spec, reopened_ports(&proven, spec).next()?)));
-            if let Some((spec, port)) = reopened
-                && let Some(why) = bypassed_restriction(&proven, spec, port, &former_routes)
-            {
-                return Err(why);
+            for spec in &specs {
+                for port in reopened_ports(&proven, spec) {
+                    if let Some(why) = bypassed_restriction(&proven, spec, port, &former_routes) {
+                        return Err(why);
+                    }
+                }
             }
             still_restricted = keep_restrictions(&proven, &mut specs);
         }

@@ -53,9 +53,13 @@ pub(crate) fn bypassed_restriction(
         route.is_restricted()
             && route.covering(former_routes).is_none_or(|former| former.is_more_open_than(route))
     };
-    let route = proven.iter().flat_map(|spec| &spec.routes).find(is_newer)?;
+    // If the route leads to the same server, closing the port has completed its restriction, however old that is.
+    let has_same_server = |route: &&Route| route.is_restricted() && [0, port.target].contains(&route.port);
+    let mut own_routes = proven.iter().filter(|spec| spec.name == target.name).flat_map(|spec| &spec.routes);
+    let mut all_routes = proven.iter().flat_map(|spec| &spec.routes);
+    let route = own_routes.find(has_same_server).or_else(|| all_routes.find(is_newer))?;
     Some(format!(
-        "that would publish port {} of {} again, which may let clients past the restriction of {}. Deploy the earlier \
+        "that would publish container port {} of {} again, which may let clients past the restriction of {}. Deploy the earlier \
          version without that port, or add --lift-restrictions",
         port.target,
         target.name,

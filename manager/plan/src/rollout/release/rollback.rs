@@ -146,14 +146,13 @@ pub fn way_back(view: &View, service: &Service) -> String {
     }
 }
 
-/// Whether a port of the `target` leads past a restriction that the service, or another of its stack, has got since.
+/// Whether a port of the `target` leads past a restriction of the service, or of another in its stack.
 fn bypassed_in_stack(view: &View, service: &Service, target: &ServiceSpec) -> Option<String> {
     let stack = service.spec.stack();
     let release_in = |revision: &StackRevision, service: &Service| {
         let recorded = revision.service(&service.spec.name)?;
         view.release(recorded.id, recorded.spec_version)
     };
-    let mut checked_revisions = BTreeSet::new();
     for port in reopened_ports(&[proven_restrictions(service)], target) {
         // Without such a revision, every restriction may be newer than the port.
         let with_port = stack.and_then(|stack| {
@@ -162,9 +161,6 @@ fn bypassed_in_stack(view: &View, service: &Service, target: &ServiceSpec) -> Op
                     .is_some_and(|release| release.spec.endpoint.ports.contains(port))
             })
         });
-        if !checked_revisions.insert(with_port.map(|revision| revision.revision)) {
-            continue;
-        }
         let mut proven = vec![proven_restrictions(service)];
         let mut former_routes = target.routes.clone();
         let in_stack = stack.into_iter().flat_map(|stack| view.stack_services(stack));
