@@ -97,7 +97,7 @@ pub(super) fn path_of(volume: &SwarmVolume) -> Option<&String> {
     [&volume.directory, &volume.target].into_iter().find(|path| !path.is_empty())
 }
 
-/// `up` are the hosts whose copies could be used now.
+/// `up` are the hosts whose copies could be used now, for a daemon that does not report the state of their nodes.
 fn row(volume: &SwarmVolume, users: &[String], up: &[&str]) -> Row {
     let protection = volume.protection.clone().unwrap_or_default();
     let backup = &protection.backup;
@@ -107,7 +107,10 @@ fn row(volume: &SwarmVolume, users: &[String], up: &[&str]) -> Row {
         (false, false) => "backup",
     };
     let mut sources = vec![(backup.last_success.clone(), format!("{kind} in {}", backup.target))];
-    let copies = protection.copies.iter().filter(|copy| up.contains(&copy.hostname.as_str()));
+    let copies = protection
+        .copies
+        .iter()
+        .filter(|copy| copy.node_state != "down" && up.contains(&copy.hostname.as_str()));
     sources.extend(copies.map(|copy| (copy.time.clone(), format!("copy on {}", copy.hostname))));
     sources.retain(|(time, _)| !time.is_empty());
     let (time, source) = sources.into_iter().max_by_key(|(time, _)| from_rfc3339(time)).unwrap_or_default();
@@ -156,5 +159,7 @@ mod tests {
             [field(&volume, &["b"], "Source"), field(&volume, &[], "Source")],
             ["copy on b", "backup in s3"]
         );
+        volume.protection.as_mut().unwrap().copies[0].node_state = "down".into();
+        assert_eq!(field(&volume, &["b"], "Source"), "backup in s3", "b is the name of a new node");
     }
 }

@@ -1,7 +1,7 @@
 //! Tells the operator what draining or removing a node means for the data on it.
 
 use skep_client::Client;
-use skep_rest::{Node, SwarmVolume, VolumeCopy, VolumeProtection};
+use skep_rest::{Node, SwarmVolume, VolumeCopy, VolumeProtection, from_rfc3339};
 
 use crate::output;
 
@@ -88,9 +88,15 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
             (false, _) if !directory.is_empty() => format!(
                 "{service}.{slot} stops until {hostname} is active again: Skep does not move the directory {directory}"
             ),
-            (true, _) if has_copy => {
-                format!("{service}.{slot} starts from its newest copy or backup, WITHOUT the writes since")
-            }
+            (true, _) if has_copy => match awaited_copy(&protection) {
+                Some(copy) => format!(
+                    "{service}.{slot} waits for its copy on {}, whose node is down: see \"skep doctor\"",
+                    copy.hostname
+                ),
+                None => format!(
+                    "{service}.{slot} starts from its newest copy or backup, WITHOUT the writes since"
+                ),
+            },
             (true, _) if protection.backup.damaged && !protection.backup.dump => {
                 format!("{service}.{slot} waits, because its last backup is damaged: see \"skep doctor\"")
             }
@@ -110,6 +116,15 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
         };
         output::warning(&format!("WARNING: volume {name} is on {hostname}, so {outcome}"));
     }
+}
+
+/// The newest copy, if the nodes of all copies are down and no backup is newer.
+fn awaited_copy(protection: &VolumeProtection) -> Option<&VolumeCopy> {
+    let mut complete = protection.copies.iter().filter(|copy| !copy.time.is_empty());
+    let newest = complete.clone().max_by_key(|copy| from_rfc3339(&copy.time))?;
+    let backup = &protection.backup;
+    let has_newer_backup = !backup.dump && from_rfc3339(&backup.last_success) > from_rfc3339(&newest.time);
+    (!has_newer_backup && complete.all(|copy| copy.node_state == "down")).then_some(newest)
 }
 
 /// Whether this is the record of a former user of a volume that is in use. The present user decides what happens to the data.

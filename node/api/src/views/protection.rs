@@ -18,10 +18,12 @@ pub(crate) fn shown(view: &View, now: Timestamp, node: NodeId, name: &str) -> Op
             (true, order.report.done_bytes, order.report.total_bytes);
     }
     let copies = group.copies.iter().filter_map(|copy| {
-        let hostname = view.node(copy.node)?.description.hostname.clone();
+        let holder = view.node(copy.node)?;
+        let hostname = holder.description.hostname.clone();
         let taken_at = if copy.has(name) { copy.taken_at } else { Timestamp::NEVER };
         Some(VolumeCopy {
             node_id: copy.node.to_string(),
+            node_state: holder.status.state.to_string(),
             hostname,
             time: known_time(taken_at),
             error: copy.error.clone(),

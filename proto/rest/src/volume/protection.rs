@@ -34,6 +34,8 @@ pub struct VolumeCopy {
     /// Empty if the daemon is older than 0.6.
     #[serde(rename = "NodeID")]
     pub node_id: String,
+    /// Such as `ready` or `down`; empty if the daemon is older than 0.6.
+    pub node_state: String,
     pub hostname: String,
     /// It has everything that was written before; empty if it is not complete yet.
     pub time: String,

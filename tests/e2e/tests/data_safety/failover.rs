@@ -133,7 +133,7 @@ mod tests {
             until("it is down", || (journal.skep(&state).ok().trim() == "down").then_some(()));
         }
         let home = journal.skep("node rm host1").err;
-        assert!(home.contains("starts from its newest copy") && !home.contains("EMPTY"), "{home}");
+        assert!(home.contains("waits for its copy on host2") && !home.contains("EMPTY"), "{home}");
         let last = journal.skep("node rm host2").err;
         assert!(last.contains("without host2, these tasks start with EMPTY volumes"), "{last}");
     }
