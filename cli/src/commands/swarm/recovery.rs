@@ -166,7 +166,11 @@ async fn volumes_restored(client: &Client, before: &[SwarmVolume]) -> Result<(),
         let left: Vec<_> = protections().filter(|(volume, _)| volume.node_state == "removed").collect();
         idle = if left.iter().any(|(_, own)| active(own).is_some()) { 0 } else { idle + 1 };
         if left.is_empty() || idle > LOOKS_PATIENT {
+            // A volume is also listed for each service that has used it before.
+            let used =
+                BTreeSet::from_iter(all.iter().filter(|it| it.in_use).map(|it| (&it.node_id, &it.name)));
             all.iter()
+                .filter(|volume| volume.in_use || !used.contains(&(&volume.node_id, &volume.name)))
                 .filter(|volume| !is_saved(volume) && volume.slot > 0)
                 .for_each(|it| warn_of_missing(it, &dumped));
             let reasons: Vec<String> =

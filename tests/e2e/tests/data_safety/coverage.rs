@@ -130,4 +130,48 @@ mod tests {
         assert!(journal.skep(&advice).ok().lines().eq((1..=700_000).map(|row| row.to_string())));
         assert!(!host.path("data/volumes/.mirrors").exists());
     }
+
+    #[test]
+    fn the_backups_of_an_anonymous_volume_follow_it_to_its_name_and_its_new_service() {
+        let (mut cluster, directory) = (Cluster::new(1, 0), tempfile::tempdir().unwrap());
+        let (host, top) = (cluster.host(0), directory.path().display());
+        fs::create_dir(format!("{top}/shop")).unwrap();
+        host.import_busybox("bb:1");
+        let up = |service: &str, mount: &str| {
+            let file = format!(
+                "x-skep: {{backup: yearly}}\nservices:\n  {service}: {{image: 'bb:1', command: [sleep, '1000'], stop_signal: KILL, \
+                 volumes: ['{mount}'], deploy: {{update_config: {{monitor: 1s}}}}}}\nvolumes: {{named: {{}}}}\n"
+            );
+            fs::write(format!("{top}/shop/compose.yml"), file).unwrap();
+            on(host, &format!("up --prune {top}/shop")).ok();
+        };
+        let write = |service, text: &str| {
+            host.skep(&["service", "exec", service, "sh", "-c", &format!("echo {text} > /data/file")]).ok()
+        };
+        up("db", "/data");
+        write("shop_db", "one");
+        until("it has a schedule", || on(host, "backup status").ok().contains("yearly").then_some(()));
+        let anonymous = on(host, "backup status -q").ok().trim().to_owned();
+        let target = format!("{top}/backups");
+        let key = on(host, &format!("backup target add {target}")).ok();
+        on(host, "backup now").ok();
+        let ids = on(host, &format!("backup ls -q {anonymous}")).ok();
+        up("pg", "/data");
+        on(host, &format!("volume rename {anonymous} shop_named")).ok();
+        up("pg", "named:/data");
+        write("shop_pg", "two");
+        on(host, "backup now").ok();
+        assert!(!on(host, "backup status").err.contains("not backed up"));
+        on(host, &format!("volume restore --at {} shop_named", ids.lines().last().unwrap())).ok();
+        on(host, "backup now").ok();
+
+        cluster.host_mut(0).kill_everything();
+        let spare = cluster.add_host();
+        let restored =
+            Bucket::skep(cluster.host(spare), key.trim(), &["swarm", "restore", "--from", &target]);
+        assert!(!restored.err.contains("shop_named is not restored"), "{}", restored.err);
+        restored.ok();
+        let read = || on(cluster.host(spare), "service exec shop_pg cat /data/file");
+        assert_eq!(until("the task runs", || Some(read()).filter(|ran| ran.code == 0)).out, "one\n");
+    }
 }

@@ -86,6 +86,7 @@ impl GroupPlan<'_> {
 /// What was restored is the last good backup from now on, so that a recovery does not undo the restore.
 fn note_restore(volume: &mut GroupVolume, place: &BackupPlace, operation: &VolumeOperation, now: Timestamp) {
     let is_own = place.repository == volume.repository()
+        || (place.history != 0 && place.history == volume.backup.history)
         || BackupTarget::volume_of(&place.repository).is_some_and(|(name, _)| name == volume.name);
     let state = &mut volume.backup;
     if operation.automatic {

@@ -10,7 +10,7 @@ use skep_model::{BackupPlace, BackupTarget, NodeId, Timestamp, validate_volume_n
 use skep_rest::{VolumeOperation, VolumeRequest};
 use skep_store::View;
 
-use super::backups::read_backups;
+use super::backups::{backups_of_history, read_backups};
 use crate::backup_catalog::{Histories, was_left_behind};
 use crate::context::api::{Api, Managing};
 use crate::http::body::JsonBody;
@@ -142,12 +142,14 @@ async fn source(
     ];
     let target =
         find_backup_target(view, target.iter().find(|name| !name.is_empty()).map_or("", |name| name))?;
-    let in_former = match &former {
-        Some(path) => read_backups(api, target, path).await?,
-        None => Vec::new(),
-    };
+    // The backups under other names, with their repositories.
+    let mut renamed = Vec::new();
+    if let Some(path) = former {
+        let found = read_backups(api, target, &path).await?;
+        renamed.extend(found.into_iter().map(|backup| (path.clone(), backup)));
+    }
     let mut backups = read_backups(api, target, &usual).await?;
-    backups.extend_from_slice(&in_former);
+    backups.extend(renamed.iter().map(|(_, backup)| backup.clone()));
     backups.sort_by_key(|backup| backup.origin().1);
     let is_lost = !home.and_then(|home| view.node(home)).is_some_and(|node| node.may_be_up());
     let mut left_behind = None;
@@ -164,7 +166,18 @@ async fn source(
     histories
         .own
         .extend(known.filter(|it| it.backup.succeeded_at != Timestamp::NEVER).map(|it| it.backup.history));
-    let chosen = histories.choose(&backups, &body.at, api.env.now()).map_err(|reason| {
+    let mut chosen = histories.choose(&backups, &body.at, api.env.now());
+    // The swarm forgets a former name at the next backup. To find it again, all repositories must be read.
+    if chosen.is_err()
+        && !body.at.is_empty()
+        && let Some(volume) = known.filter(|it| it.data.is_known() && it.data.history == it.backup.history)
+    {
+        renamed = backups_of_history(api, target, volume.data.history).await?;
+        backups.extend(renamed.iter().map(|(_, backup)| backup.clone()));
+        backups.sort_by_key(|backup| backup.origin().1);
+        chosen = histories.choose(&backups, &body.at, api.env.now());
+    }
+    let chosen = chosen.map_err(|reason| {
         Refusal::not_found(format!("volume {name} has {reason} in the target {}", target.name))
     })?;
     if chosen.dump {
@@ -174,7 +187,8 @@ async fn source(
             chosen.id
         )));
     }
-    let repository = former.filter(|_| in_former.contains(&chosen)).unwrap_or(usual);
+    let repository =
+        renamed.into_iter().find(|(_, backup)| *backup == chosen).map_or(usual, |(path, _)| path);
     let (history, until) = chosen.origin();
     let place =
         BackupPlace { target: target.name.clone(), repository, history, until, ..BackupPlace::default() };

@@ -47,7 +47,9 @@ fn places(service: &Service, slot: u32, node: &Node) -> Vec<SwarmVolume> {
         else {
             continue;
         };
-        places.push(SwarmVolume { target: owner.target.clone(), ..place(volume.name.clone()) });
+        if !spec.hides_anonymous_volume(&owner.target) {
+            places.push(SwarmVolume { target: owner.target.clone(), ..place(volume.name.clone()) });
+        }
     }
     places
 }
