@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::iptables::{Backend, Filter, OwnRules, limited_ports};
+use super::permanent_zone::PermanentZone;
 use super::{DetectedFirewalls, FirewallMode, Firewalld};
 use crate::{NetworkError, Result};
 
@@ -69,9 +70,29 @@ impl Exceptions {
                 fs::write(&self.zone_mark, "").map_err(failure("write"))?;
                 firewalld.trust_links()?;
                 tracing::info!("added the containers' interfaces to firewalld's zone trusted");
+                if let Err(error) = PermanentZone::read().and_then(|zone| zone.add_links()) {
+                    tracing::warn!(%error, "cannot make that permanent, so a reload of firewalld interrupts the containers' traffic");
+                }
             }
-        } else if self.zone_mark.exists() {
+            return Ok(());
+        }
+        let has_runtime_entry = self.zone_mark.exists();
+        let permanent = match PermanentZone::read() {
+            Ok(zone) => Some(zone).filter(PermanentZone::has_our_entry),
+            Err(error) if has_runtime_entry => return Err(error),
+            // An operator who has switched this off may have a firewalld that we cannot call.
+            Err(error) => {
+                tracing::warn!(%error, "cannot check whether Skep has left sk+ in firewalld's zone trusted");
+                None
+            }
+        };
+        if has_runtime_entry || permanent.is_some() {
             firewalld.release_links()?;
+        }
+        if let Some(zone) = permanent {
+            zone.remove_links()?;
+        }
+        if has_runtime_entry {
             fs::remove_file(&self.zone_mark).map_err(failure("remove"))?;
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! Talks to firewalld over D-Bus (its manual page firewalld.dbus).
 //!
-//! `busctl` makes the calls, because `firewall-cmd` needs half a second to start. Only the runtime configuration is
-//! changed: a zone of our own would need a reload, which discards the operator's runtime rules.
+//! `busctl` makes the calls, because `firewall-cmd` needs half a second to start. Our links join a built-in zone:
+//! one of our own would need a reload, which discards the operator's runtime rules.
 
 use skep_model::Protocol;
 
@@ -15,7 +15,7 @@ const SERVICE: &str = "org.fedoraproject.FirewallD1";
 const OBJECT: &str = "/org/fedoraproject/FirewallD1";
 const ZONES: &str = "org.fedoraproject.FirewallD1.zone";
 /// The zone that accepts everything.
-const TRUSTED: &str = "trusted";
+pub(super) const TRUSTED: &str = "trusted";
 
 /// A running firewalld.
 #[derive(Clone, Copy, Debug)]
@@ -113,13 +113,50 @@ fn has_port(texts: &[String], (protocol, port): (Protocol, u16)) -> bool {
 
 /// Calls a method that takes strings, and returns all strings of its answer. During a reload the call waits.
 fn call(interface: &str, method: &str, arguments: &[&str]) -> Result<Vec<String>> {
+    call_object(OBJECT, interface, method, arguments)
+}
+
+pub(super) fn call_object(
+    object: &str,
+    interface: &str,
+    method: &str,
+    arguments: &[&str],
+) -> Result<Vec<String>> {
+    Ok(strings(&answer(object, interface, method, arguments)?))
+}
+
+/// The answer to a call, as `busctl` prints it.
+pub(super) fn answer(object: &str, interface: &str, method: &str, arguments: &[&str]) -> Result<String> {
     let signature = "s".repeat(arguments.len());
-    let mut line = vec!["--system", "--auto-start=no", "--", "call", SERVICE, OBJECT, interface, method];
+    let mut line = vec!["--system", "--auto-start=no", "--", "call", SERVICE, object, interface, method];
     if !arguments.is_empty() {
         line.push(&signature);
         line.extend(arguments);
     }
-    Ok(strings(&Program::find("busctl")?.run(&line, "")?))
+    Program::find("busctl")?.run(&line, "")
+}
+
+/// The only string of an answer, for writing it back. `busctl` escapes as C does, with three octal digits for a byte outside ASCII.
+pub(super) fn exact_string(answer: &str) -> String {
+    let mut rest = answer.bytes().skip_while(|byte| *byte != b'"').skip(1);
+    let mut text = Vec::new();
+    while let Some(byte) = rest.next().filter(|byte| *byte != b'"') {
+        if byte != b'\\' {
+            text.push(byte);
+            continue;
+        }
+        text.push(match rest.next() {
+            Some(b'n') => b'\n',
+            Some(b'r') => b'\r',
+            Some(b't') => b'\t',
+            Some(first @ b'0'..=b'3') => {
+                rest.by_ref().take(2).fold(first & 7, |value, digit| value * 8 + (digit & 7))
+            }
+            Some(other) => other,
+            None => break,
+        });
+    }
+    String::from_utf8_lossy(&text).into_owned()
 }
 
 /// The quoted strings in an answer such as `aas 1 2 "8080" "tcp"`.
@@ -146,5 +183,10 @@ mod tests {
         let rule =
             strings(r#"as 1 "rule source address=\"192.0.2.1\" port port=\"80\" protocol=\"tcp\" accept""#);
         assert!(has_port(&ports_of_rich_rule(&rule[0]).unwrap(), (Protocol::Tcp, 80)));
+    }
+
+    #[test]
+    fn a_string_is_read_with_its_quotes_and_accents() {
+        assert_eq!(exact_string(r#"s "a \"caf\303\251\"\n\\ it\'s""#), "a \"café\"\n\\ it's");
     }
 }

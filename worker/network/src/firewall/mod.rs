@@ -6,7 +6,7 @@
 //! | firewall                                    | what it gets |
 //! |---------------------------------------------|---|
 //! | iptables, with it ufw and Docker (`iptables/`) | chains named `SKEP-*`, after the operator's rules and before the default |
-//! | firewalld (`firewalld.rs`)                  | our links in the zone `trusted`, in its runtime configuration |
+//! | firewalld (`firewalld.rs`)                  | our links in the zone `trusted`, at runtime and permanently (`permanent_zone.rs`) |
 //!
 //! This is safe because our own table keeps containers closed to everything but published ports. A host without such a
 //! firewall runs no program.
@@ -16,6 +16,7 @@ mod firewalld;
 mod iptables;
 mod listing;
 mod mode;
+mod permanent_zone;
 mod program;
 mod survey;
 
