@@ -207,35 +207,10 @@ mod tests {
         until_doctor_is_content(&cluster);
         let trusted = || run(cluster.host(0), "firewall-cmd --zone=trusted --list-interfaces");
         assert_eq!(trusted().trim(), "sk+");
-        let permanent = run(cluster.host(0), "firewall-cmd --permanent --zone=trusted --list-interfaces");
-        assert_eq!(permanent.trim(), "sk+");
         cluster.host(0).skep(&["swarm", "leave", "--force"]).ok();
         assert_eq!(trusted().trim(), "");
-        assert_eq!(
-            std::fs::read_dir(cluster.host(0).path("firewalld/zones")).unwrap().count(),
-            1,
-            "only public.xml"
-        );
         let started = cluster.host(0).skep(&["swarm", "init"]);
         assert!(started.code == 0 && started.err.contains("firewalld blocks 7946/tcp\n"), "{started:?}");
-    }
-
-    #[test]
-    fn what_the_operator_has_put_into_the_trusted_zone_of_firewalld_stays() {
-        let cluster =
-            Cluster::with(1, 0, |host| host.variable("DBUS_SYSTEM_BUS_ADDRESS", &Firewalld::bus(host)));
-        let host = cluster.host(0);
-        host.skep(&["swarm", "leave", "--force"]).ok();
-        let _firewall = Firewalld::start(host);
-        for edit in ["--set-description=\"café\"", "--add-interface=sk+"] {
-            run(host, &format!("firewall-cmd --permanent --zone=trusted {edit}"));
-            let zone = || std::fs::read_to_string(host.path("firewalld/zones/trusted.xml")).unwrap();
-            let before = zone();
-            host.skep(&["swarm", "init"]).ok();
-            until("the links are in the zone", || zone().contains("name=\"sk+\"").then_some(()));
-            host.skep(&["swarm", "leave", "--force"]).ok();
-            assert_eq!(zone(), before);
-        }
     }
 
     #[test]

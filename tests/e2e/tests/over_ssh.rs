@@ -6,6 +6,8 @@
 #[cfg(test)]
 mod adding;
 #[cfg(test)]
+mod firewalld;
+#[cfg(test)]
 mod second_day;
 #[cfg(test)]
 mod site;

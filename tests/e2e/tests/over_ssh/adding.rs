@@ -4,19 +4,13 @@ use std::time::{Duration, Instant};
 
 use skep_harness::Server;
 
+use super::firewalld::start_firewalld;
 use super::site::{Site, is_long};
 
 const ADD: &str = "skep node add ann@host1 root@host2 root@host3 < password";
 const MANAGERS: &str =
     "host1 Ready Active Reachable\nhost2 Ready Active Reachable\nhost3 Ready Active Reachable\n";
 const ENCRYPTED: &str = "skep info --format '{{.Swarm.Cluster.Spec.EncryptionConfig.EncryptNetworks}}'";
-
-const FIREWALLD: &str = r#"mkdir /run/dbus
-echo '<busconfig><listen>unix:path=/run/dbus/system_bus_socket</listen><policy context="default"><allow user="*"/><allow own="*"/>
-  <allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>' > /run/bus.conf
-dbus-daemon --fork --config-file=/run/bus.conf
-setsid -f firewalld --nofork --nopid </dev/null >/dev/null 2>&1
-until firewall-cmd --state; do sleep 0.2; done"#;
 
 fn site() -> Site {
     let site = Site::new(3, true);
@@ -120,7 +114,7 @@ fn interruptions_lead_to_the_same_swarm() {
 fn a_later_host_gets_through_the_firewalls() {
     let site = site();
     site.servers[0].run("ufw allow 22/tcp; ufw deny 80/tcp; ufw --force enable").ok();
-    site.servers[1].run(FIREWALLD).ok();
+    start_firewalld(&site.servers[1]);
     site.laptop.run("skep node add --allow-clients 192.0.2.0/24 root@host1 root@host2").ok();
     site.laptop.run("skep node add root@host3").ok();
     assert_eq!(site.nodes(), MANAGERS);

@@ -104,9 +104,9 @@ fn unknown_input(survey: &DetectedFirewalls, ports: &[(Protocol, u16)]) -> Vec<F
         .collect()
 }
 
-/// The finding for rules that could not be added.
+/// The finding for rules that could not be added or removed.
 pub(crate) fn judge_firewall_failure(error: String) -> Finding {
-    Finding::fault(Check::Firewall, "the rules for containers cannot be added to the host's firewall")
+    Finding::fault(Check::Firewall, "the rules for containers cannot be updated in the host's firewall")
         .cause(error)
         .fix("check that the firewall's own commands work; the daemon keeps trying")
 }

@@ -1,13 +1,12 @@
 //! Keeps our rules in the other firewalls as they should be.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::iptables::{Backend, Filter, OwnRules, limited_ports};
-use super::permanent_zone::PermanentZone;
-use super::{DetectedFirewalls, FirewallMode, Firewalld};
-use crate::{NetworkError, Result};
+use super::trusted_links::TrustedLinks;
+use super::{DetectedFirewalls, FirewallMode};
+use crate::Result;
 
 /// What we have added to other firewalls.
 #[derive(Debug)]
@@ -15,14 +14,13 @@ pub(crate) struct Exceptions {
     /// For each table: the rules that we last wrote, and how iptables listed them afterwards. It lists rules in
     /// other words than it was given.
     written: BTreeMap<Backend, (OwnRules, OwnRules)>,
-    /// Exists while our links are in a zone of firewalld because we put them there, and not the operator.
-    zone_mark: PathBuf,
+    in_firewalld: TrustedLinks,
 }
 
 impl Exceptions {
     /// `directory` holds what the next daemon must know.
     pub(crate) fn new(directory: &Path) -> Self {
-        Self { written: BTreeMap::new(), zone_mark: directory.join("firewalld") }
+        Self { written: BTreeMap::new(), in_firewalld: TrustedLinks::new(directory) }
     }
 
     /// Adds, moves and removes our rules as the mode and the firewalls' present rules demand. With
@@ -38,9 +36,10 @@ impl Exceptions {
                 outcome = outcome.and(self.update_filter(backend, &filter, wanted));
             }
         }
-        match survey.firewalld {
-            Some(firewalld) => outcome.and(self.update_zone(firewalld, mode)),
-            None => outcome,
+        if mode == FirewallMode::Off {
+            outcome.and(self.in_firewalld.remove(survey.firewalld))
+        } else {
+            outcome.and(self.in_firewalld.keep(survey.firewalld))
         }
     }
 
@@ -57,43 +56,6 @@ impl Exceptions {
         // Another program may have changed them in between.
         if listed.has_shape_of(&wanted) {
             self.written.insert(backend, (wanted, listed));
-        }
-        Ok(())
-    }
-
-    fn update_zone(&self, firewalld: Firewalld, mode: FirewallMode) -> Result<()> {
-        let failure = |action| {
-            move |source| NetworkError::File { action, path: self.zone_mark.display().to_string(), source }
-        };
-        if mode != FirewallMode::Off {
-            if firewalld.zone_of_links()?.is_none() {
-                fs::write(&self.zone_mark, "").map_err(failure("write"))?;
-                firewalld.trust_links()?;
-                tracing::info!("added the containers' interfaces to firewalld's zone trusted");
-                if let Err(error) = PermanentZone::read().and_then(|zone| zone.add_links()) {
-                    tracing::warn!(%error, "cannot make that permanent, so a reload of firewalld interrupts the containers' traffic");
-                }
-            }
-            return Ok(());
-        }
-        let has_runtime_entry = self.zone_mark.exists();
-        let permanent = match PermanentZone::read() {
-            Ok(zone) => Some(zone).filter(PermanentZone::has_our_entry),
-            Err(error) if has_runtime_entry => return Err(error),
-            // An operator who has switched this off may have a firewalld that we cannot call.
-            Err(error) => {
-                tracing::warn!(%error, "cannot check whether Skep has left sk+ in firewalld's zone trusted");
-                None
-            }
-        };
-        if has_runtime_entry || permanent.is_some() {
-            firewalld.release_links()?;
-        }
-        if let Some(zone) = permanent {
-            zone.remove_links()?;
-        }
-        if has_runtime_entry {
-            fs::remove_file(&self.zone_mark).map_err(failure("remove"))?;
         }
         Ok(())
     }

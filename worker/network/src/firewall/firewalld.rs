@@ -14,8 +14,9 @@ pub(super) const TABLE: &str = "firewalld";
 const SERVICE: &str = "org.fedoraproject.FirewallD1";
 const OBJECT: &str = "/org/fedoraproject/FirewallD1";
 const ZONES: &str = "org.fedoraproject.FirewallD1.zone";
+const PROPERTIES: &str = "org.freedesktop.DBus.Properties";
 /// The zone that accepts everything.
-pub(super) const TRUSTED: &str = "trusted";
+const TRUSTED: &str = "trusted";
 
 /// A running firewalld.
 #[derive(Clone, Copy, Debug)]
@@ -37,6 +38,16 @@ impl Firewalld {
             call(ZONES, "removeInterface", &[TRUSTED, LINKS])?;
         }
         Ok(())
+    }
+
+    /// Whether it could not load its configuration. It then runs with the built-in zones alone.
+    pub(super) fn has_failed(self) -> Result<bool> {
+        Ok(call(PROPERTIES, "Get", &[SERVICE, "state"])? == ["FAILED"])
+    }
+
+    /// This discards the operator's runtime rules.
+    pub(super) fn reload(self) -> Result<()> {
+        call(SERVICE, "reload", &[]).map(drop)
     }
 
     /// What the zone of the default route says about each of these ports. Rich rules and other zones admit only some clients.
@@ -113,50 +124,13 @@ fn has_port(texts: &[String], (protocol, port): (Protocol, u16)) -> bool {
 
 /// Calls a method that takes strings, and returns all strings of its answer. During a reload the call waits.
 fn call(interface: &str, method: &str, arguments: &[&str]) -> Result<Vec<String>> {
-    call_object(OBJECT, interface, method, arguments)
-}
-
-pub(super) fn call_object(
-    object: &str,
-    interface: &str,
-    method: &str,
-    arguments: &[&str],
-) -> Result<Vec<String>> {
-    Ok(strings(&answer(object, interface, method, arguments)?))
-}
-
-/// The answer to a call, as `busctl` prints it.
-pub(super) fn answer(object: &str, interface: &str, method: &str, arguments: &[&str]) -> Result<String> {
     let signature = "s".repeat(arguments.len());
-    let mut line = vec!["--system", "--auto-start=no", "--", "call", SERVICE, object, interface, method];
+    let mut line = vec!["--system", "--auto-start=no", "--", "call", SERVICE, OBJECT, interface, method];
     if !arguments.is_empty() {
         line.push(&signature);
         line.extend(arguments);
     }
-    Program::find("busctl")?.run(&line, "")
-}
-
-/// The only string of an answer, for writing it back. `busctl` escapes as C does, with three octal digits for a byte outside ASCII.
-pub(super) fn exact_string(answer: &str) -> String {
-    let mut rest = answer.bytes().skip_while(|byte| *byte != b'"').skip(1);
-    let mut text = Vec::new();
-    while let Some(byte) = rest.next().filter(|byte| *byte != b'"') {
-        if byte != b'\\' {
-            text.push(byte);
-            continue;
-        }
-        text.push(match rest.next() {
-            Some(b'n') => b'\n',
-            Some(b'r') => b'\r',
-            Some(b't') => b'\t',
-            Some(first @ b'0'..=b'3') => {
-                rest.by_ref().take(2).fold(first & 7, |value, digit| value * 8 + (digit & 7))
-            }
-            Some(other) => other,
-            None => break,
-        });
-    }
-    String::from_utf8_lossy(&text).into_owned()
+    Ok(strings(&Program::find("busctl")?.run(&line, "")?))
 }
 
 /// The quoted strings in an answer such as `aas 1 2 "8080" "tcp"`.
@@ -183,10 +157,5 @@ mod tests {
         let rule =
             strings(r#"as 1 "rule source address=\"192.0.2.1\" port port=\"80\" protocol=\"tcp\" accept""#);
         assert!(has_port(&ports_of_rich_rule(&rule[0]).unwrap(), (Protocol::Tcp, 80)));
-    }
-
-    #[test]
-    fn a_string_is_read_with_its_quotes_and_accents() {
-        assert_eq!(exact_string(r#"s "a \"caf\303\251\"\n\\ it\'s""#), "a \"café\"\n\\ it's");
     }
 }

@@ -1,79 +1,184 @@
-//! Keeps our links in firewalld's permanent configuration.
+//! Keeps our links in firewalld's permanent configuration, unless the operator has put them there.
 //!
 //! A reload or restart discards the runtime configuration, and firewalld applies its new rules long before it answers calls again.
 //! Without a permanent entry, it would reject the traffic between containers for that time.
+//!
+//! If two zones name the same interface, firewalld refuses to reload, and it starts without any of the operator's settings. So our
+//! entry must go as soon as another zone has one. We edit the files ourselves, because firewalld does not when it is stopped or has
+//! started in that way.
 
 use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
 
-use super::LINKS;
-use super::firewalld::{TRUSTED, answer, call_object, exact_string};
+use super::zone_file::ZoneFile;
 use crate::{NetworkError, Result};
 
-const CONFIG_OBJECT: &str = "/org/fedoraproject/FirewallD1/config";
-const CONFIG: &str = "org.fedoraproject.FirewallD1.config";
-const ZONE: &str = "org.fedoraproject.FirewallD1.config.zone";
-const PROPERTIES: &str = "org.freedesktop.DBus.Properties";
-/// The zones that come with firewalld.
-const BUILTIN_ZONES: &str = "/usr/lib/firewalld/zones";
-/// In the zone's description, this tells our entry from one of the operator's. Unlike our files in `/run`, it outlasts a reboot.
-const MARK: &str = " (Skep has added the interface sk+.)";
+/// The operator's zones. Each takes the place of the built-in one with its name.
+pub(crate) const ZONE_DIRECTORY: &str = "/etc/firewalld/zones";
+const BUILTIN_DIRECTORY: &str = "/usr/lib/firewalld/zones";
+const TRUSTED_FILE: &str = "trusted.xml";
 
 /// The permanent settings of the zone `trusted`.
 #[derive(Debug)]
 pub(super) struct PermanentZone {
-    object: String,
-    description: String,
+    directory: PathBuf,
+    builtin_directory: PathBuf,
 }
 
 impl PermanentZone {
-    pub(super) fn read() -> Result<Self> {
-        let object = call_object(CONFIG_OBJECT, CONFIG, "getZoneByName", &[TRUSTED])?.concat();
-        let description = exact_string(&answer(&object, ZONE, "getDescription", &[])?);
-        Ok(Self { object, description })
+    pub(super) fn of_host() -> Self {
+        Self { directory: ZONE_DIRECTORY.into(), builtin_directory: BUILTIN_DIRECTORY.into() }
     }
 
     pub(super) fn has_our_entry(&self) -> bool {
-        self.description.contains(MARK.trim())
+        let text = fs::read_to_string(self.path()).unwrap_or_default();
+        ZoneFile::parse(&text).is_some_and(|zone| zone.is_marked())
     }
 
-    /// Does nothing if the operator has put the links into a zone.
-    pub(super) fn add_links(&self) -> Result<()> {
-        if !zone_of_links()?.is_empty() {
+    /// Whether the operator has put our links into another zone.
+    pub(super) fn is_overruled(&self) -> bool {
+        let mut files = entries(&self.directory);
+        // A zone may also be a directory with its parts.
+        files.extend(files.clone().iter().flat_map(|path| entries(path)));
+        files.extend(entries(&self.builtin_directory));
+        let own = [self.path(), self.builtin_path()];
+        files.retain(|path| path.extension().is_some_and(|ending| ending == "xml") && !own.contains(path));
+        files.iter().any(|path| {
+            let bytes = fs::read(path).unwrap_or_default();
+            ZoneFile::parse(&String::from_utf8_lossy(&bytes)).is_some_and(|zone| zone.has_links())
+        })
+    }
+
+    /// Does nothing if a zone has the links already.
+    pub(super) fn add_entry(&self) -> Result<()> {
+        let text = self.read()?;
+        let zone = self.parse(&text)?;
+        if zone.has_links() || self.is_overruled() {
             return Ok(());
         }
-        if !self.has_our_entry() {
-            self.call("setDescription", &[&format!("{}{MARK}", self.description)])?;
-        }
-        self.call("addInterface", &[LINKS])
+        self.write(&zone.with_entry())
     }
 
-    pub(super) fn remove_links(&self) -> Result<()> {
-        if zone_of_links()? == TRUSTED {
-            self.call("removeInterface", &[LINKS])?;
+    /// Also removes the file if it then says the same as the built-in one.
+    pub(super) fn remove_entry(&self) -> Result<()> {
+        let rest = self.parse(&self.read()?)?.without_entry();
+        let builtin = fs::read_to_string(self.builtin_path()).unwrap_or_default();
+        if rest.split_whitespace().eq(builtin.split_whitespace()) && !self.path().is_symlink() {
+            let removed =
+                fs::remove_file(self.path()).and_then(|()| skep_files::sync_directory(&self.directory));
+            removed.map_err(|source| self.failure("remove", source))
+        } else {
+            self.write(&rest)
         }
-        self.call("setDescription", &[self.description.replace(MARK.trim(), "").trim_end()])?;
-        self.remove_needless_files()
     }
 
-    /// firewalld copies a built-in zone to `/etc` when it is first changed, and keeps each previous version as `.old`.
-    fn remove_needless_files(&self) -> Result<()> {
-        let directory = call_object(&self.object, PROPERTIES, "Get", &[ZONE, "path"])?.concat();
-        let read = |directory: &str| fs::read_to_string(format!("{directory}/{TRUSTED}.xml"));
-        let (Ok(copy), Ok(builtin)) = (read(&directory), read(BUILTIN_ZONES)) else { return Ok(()) };
-        if !copy.split_whitespace().eq(builtin.split_whitespace()) {
-            return Ok(());
-        }
-        self.call("loadDefaults", &[])?;
-        let path = format!("{directory}/{TRUSTED}.xml.old");
-        fs::remove_file(&path).map_err(|source| NetworkError::File { action: "remove", path, source })
+    fn read(&self) -> Result<String> {
+        let text = match fs::read_to_string(self.path()) {
+            Err(error) if error.kind() == ErrorKind::NotFound => fs::read_to_string(self.builtin_path()),
+            text => text,
+        };
+        text.map_err(|source| self.failure("read", source))
     }
 
-    fn call(&self, method: &str, arguments: &[&str]) -> Result<()> {
-        call_object(&self.object, ZONE, method, arguments).map(drop)
+    fn parse<'t>(&self, text: &'t str) -> Result<ZoneFile<'t>> {
+        ZoneFile::parse(text).ok_or_else(|| self.failure("read", io::Error::other("it is not a valid zone")))
+    }
+
+    /// A symbolic link stays one, and the file keeps its mode.
+    fn write(&self, text: &str) -> Result<()> {
+        let path = fs::canonicalize(self.path()).unwrap_or_else(|_| self.path());
+        let permissions = fs::metadata(&path).map(|metadata| metadata.permissions());
+        skep_files::replace(&path, text.as_bytes()).map_err(|source| self.failure("write", source))?;
+        match permissions {
+            Ok(permissions) => {
+                fs::set_permissions(&path, permissions).map_err(|source| self.failure("write", source))
+            }
+            Err(_) => Ok(()),
+        }
+    }
+
+    fn path(&self) -> PathBuf {
+        self.directory.join(TRUSTED_FILE)
+    }
+
+    fn builtin_path(&self) -> PathBuf {
+        self.builtin_directory.join(TRUSTED_FILE)
+    }
+
+    fn failure(&self, action: &'static str, source: io::Error) -> NetworkError {
+        NetworkError::File { action, path: self.path().display().to_string(), source }
     }
 }
 
-/// Empty if they are in none.
-fn zone_of_links() -> Result<String> {
-    Ok(call_object(CONFIG_OBJECT, CONFIG, "getZoneOfInterface", &[LINKS])?.concat())
+/// None if it is not a directory.
+fn entries(directory: &Path) -> Vec<PathBuf> {
+    fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::{PermissionsExt, symlink};
+
+    use super::*;
+
+    const EMPTY: &str = "<zone target=\"ACCEPT\">\n  <description>All.</description>\n</zone>\n";
+
+    fn zone_in(top: &Path) -> PermanentZone {
+        let zone = PermanentZone { directory: top.join("etc"), builtin_directory: top.join("lib") };
+        fs::create_dir_all(zone.directory.join("parts")).unwrap();
+        fs::create_dir(&zone.builtin_directory).unwrap();
+        fs::write(zone.builtin_path(), EMPTY).unwrap();
+        zone
+    }
+
+    #[test]
+    fn no_file_is_left_of_a_builtin_zone() {
+        let top = tempfile::tempdir().unwrap();
+        let zone = zone_in(top.path());
+        zone.add_entry().unwrap();
+        assert!(zone.has_our_entry() && !zone.is_overruled());
+        zone.remove_entry().unwrap();
+        assert_eq!(entries(&zone.directory), [zone.directory.join("parts")]);
+    }
+
+    #[test]
+    fn no_entry_is_added_beside_one_of_the_operator() {
+        for (file, counts) in [
+            ("etc/trusted.xml", true),
+            ("etc/own.xml", true),
+            ("etc/parts/one.xml", true),
+            ("lib/own.xml", true),
+            ("etc/own.xml.old", false),
+        ] {
+            let top = tempfile::tempdir().unwrap();
+            let zone = zone_in(top.path());
+            fs::write(top.path().join(file), "<zone><interface name='sk+'/></zone>").unwrap();
+            zone.add_entry().unwrap();
+            assert_eq!(zone.has_our_entry(), !counts, "{file}");
+        }
+    }
+
+    #[test]
+    fn the_operators_file_keeps_its_place_and_its_mode() {
+        let top = tempfile::tempdir().unwrap();
+        let (zone, file) = (zone_in(top.path()), top.path().join("managed.xml"));
+        fs::write(&file, EMPTY).unwrap();
+        fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).unwrap();
+        symlink(&file, zone.path()).unwrap();
+        zone.add_entry().unwrap();
+        assert!(fs::read_to_string(&file).unwrap().contains("sk+"));
+        zone.remove_entry().unwrap();
+        assert_eq!(fs::read_to_string(zone.path()).unwrap(), EMPTY);
+        assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
+    }
+
+    #[test]
+    fn a_damaged_file_is_not_overwritten() {
+        let top = tempfile::tempdir().unwrap();
+        let zone = zone_in(top.path());
+        fs::write(zone.path(), "<zone>").unwrap();
+        assert!(zone.add_entry().unwrap_err().to_string().contains("trusted.xml"));
+        assert_eq!(fs::read_to_string(zone.path()).unwrap(), "<zone>");
+    }
 }

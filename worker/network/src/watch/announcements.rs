@@ -8,7 +8,7 @@ use rustix::fs::inotify::{self, CreateFlags, WatchFlags};
 
 use super::change::Change;
 use crate::Result;
-use crate::firewall::{LOCK_DIRECTORY, LOCK_NAME};
+use crate::firewall::{LOCK_DIRECTORY, LOCK_NAME, ZONE_DIRECTORY};
 use crate::kernel::netlink::NetlinkSocket;
 
 /// `RTNLGRP_*` of linux/rtnetlink.h: links, neighbours; IPv4 addresses, routes and rules; the same of IPv6; the
@@ -22,8 +22,10 @@ const NFTABLES_GROUP: u32 = 7;
 pub(super) struct Announcements {
     routing: NetlinkSocket,
     nftables: NetlinkSocket,
-    /// Reports the use of iptables-legacy's lock; none if the host has no inotify instance left.
-    legacy: Option<OwnedFd>,
+    /// Reports the use of iptables-legacy's lock, and edits of firewalld's zones. None if the host has no inotify instance left.
+    files: Option<OwnedFd>,
+    /// The watch of the zones' directory.
+    zones: Option<i32>,
 }
 
 impl Announcements {
@@ -32,15 +34,22 @@ impl Announcements {
         let (routing, nftables) = (NetlinkSocket::route()?, NetlinkSocket::netfilter()?);
         routing.subscribe(&ROUTING_GROUPS, own_routing)?;
         nftables.subscribe(&[NFTABLES_GROUP], own_nftables)?;
-        let legacy = inotify::init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK)
+        let files = inotify::init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK)
             .and_then(|watch| inotify::add_watch(&watch, LOCK_DIRECTORY, WatchFlags::CLOSE).map(|_| watch))
             .inspect_err(|error| tracing::debug!(%error, "changes of iptables-legacy are noticed late"));
-        Ok(Self { routing, nftables, legacy: legacy.ok() })
+        Ok(Self { routing, nftables, files: files.ok(), zones: None })
+    }
+
+    /// Also announces edits of firewalld's zones, if it is installed by now.
+    pub(super) fn watch_zones(&mut self) {
+        let edits = WatchFlags::CLOSE_WRITE | WatchFlags::CREATE | WatchFlags::DELETE | WatchFlags::MOVE;
+        self.zones =
+            self.files.as_ref().and_then(|files| inotify::add_watch(files, ZONE_DIRECTORY, edits).ok());
     }
 
     /// One of them is readable when [`Self::take`] has something.
     pub(super) fn descriptors(&self) -> impl Iterator<Item = BorrowedFd<'_>> {
-        [self.routing.as_fd(), self.nftables.as_fd()].into_iter().chain(self.legacy.iter().map(AsFd::as_fd))
+        [self.routing.as_fd(), self.nftables.as_fd()].into_iter().chain(self.files.iter().map(AsFd::as_fd))
     }
 
     /// The changes that were announced since the last call. Does not wait.
@@ -52,12 +61,14 @@ impl Announcements {
         if !self.nftables.announcements(|message| changes.extend(Change::of_nftables(message))) {
             changes.extend([Change::Network, Change::Firewall]);
         }
-        if let Some(watch) = &self.legacy {
+        if let Some(watch) = &self.files {
             let mut buffer = [MaybeUninit::uninit(); 1024];
             let mut events = inotify::Reader::new(watch, &mut buffer);
             while let Ok(event) = events.next() {
                 // An event without a name says that some were lost.
-                if event.file_name().is_none_or(|name| name.to_bytes() == LOCK_NAME.as_bytes()) {
+                let may_be_lock =
+                    event.file_name().is_none_or(|name| name.to_bytes() == LOCK_NAME.as_bytes());
+                if may_be_lock || Some(event.wd()) == self.zones {
                     changes.insert(Change::Firewall);
                 }
             }

@@ -113,8 +113,9 @@ impl Watch {
                 Change::Firewall => self.pace.soon(),
             }
         }
-        // With the mode off, the first update has removed all that there is to remove.
-        if self.pace.is_due() && self.mode == FirewallMode::Off {
+        // With the mode off, one update that succeeds removes all that there is to remove.
+        let has_failed = self.retry != RETRY_FIRST;
+        if self.pace.is_due() && self.mode == FirewallMode::Off && !has_failed {
             self.pace.done(Instant::now());
         } else if self.pace.is_due() {
             self.update_firewalls();
@@ -123,6 +124,7 @@ impl Watch {
 
     fn update_firewalls(&mut self) {
         let began = Instant::now();
+        self.announcements.watch_zones();
         let error = self.exceptions.update(self.mode).err().map(|error| error.to_string());
         self.pace.done(began);
         let mut known = self.failure.lock();
@@ -134,7 +136,7 @@ impl Watch {
         self.retry = (2 * self.retry).min(RETRY_LAST);
         // A firewall that is starting or stopping fails for a moment.
         if self.retry > Duration::from_secs(3) && known.as_ref() != Some(&error) {
-            tracing::error!(%error, "cannot add the containers' rules to the host's firewall; trying again");
+            tracing::error!(%error, "cannot update the containers' rules in the host's firewall; trying again");
             *known = Some(error);
         }
     }
