@@ -382,3 +382,15 @@ fn a_port_stays_closed_that_led_to_the_server_behind_an_older_restriction() {
         assert_eq!(back_to_first(&mut world, RollbackOptions::default()).is_err(), is_refused);
     }
 }
+
+#[test]
+fn a_port_stays_closed_although_its_service_was_renamed() {
+    for (present, is_refused) in [(&["shop.test!"][..], true), (&[], false)] {
+        let open = ServiceSpec { endpoint: publishing(1, 8080).endpoint, ..routed(1, 1, &["shop.test!"]) };
+        let mut world = after_releases([vec![open], vec![service(1, 2), routed(2, 1, present)]]);
+        let id = ServiceId::new(1);
+        let version = world.view().service(id).unwrap().meta.version;
+        world.write(vec![Change::Remove { key: skep_model::ObjectKey::Service(id), version }]);
+        assert_eq!(back_to_first(&mut world, RollbackOptions::default()).is_err(), is_refused, "{present:?}");
+    }
+}

@@ -53,11 +53,19 @@ pub(crate) fn bypassed_restriction(
         route.is_restricted()
             && route.covering(former_routes).is_none_or(|former| former.is_more_open_than(route))
     };
-    // If the route leads to the same server, closing the port has completed its restriction, however old that is.
+    // If a route leads to the same server, closing the port has completed its restriction, however old that is.
     let has_same_server = |route: &&Route| route.is_restricted() && [0, port.target].contains(&route.port);
-    let mut own_routes = proven.iter().filter(|spec| spec.name == target.name).flat_map(|spec| &spec.routes);
-    let mut all_routes = proven.iter().flat_map(|spec| &spec.routes);
-    let route = own_routes.find(has_same_server).or_else(|| all_routes.find(is_newer))?;
+    let all_routes = proven.iter().flat_map(|spec| &spec.routes);
+    let own_routes = proven.iter().filter(|spec| spec.name == target.name).flat_map(|spec| &spec.routes);
+    // The service may have another name by now, or another service its route.
+    let returning_routes = target
+        .routes
+        .iter()
+        .filter(|route| route.covering(all_routes.clone()).is_some_and(Route::is_restricted));
+    let route = own_routes
+        .chain(returning_routes)
+        .find(has_same_server)
+        .or_else(|| all_routes.clone().find(is_newer))?;
     Some(format!(
         "that would publish container port {} of {} again, which may let clients past the restriction of {}. Deploy the earlier \
          version without that port, or add --lift-restrictions",
