@@ -435,10 +435,13 @@ fn the_volumes_of_a_task_are_saved_from_one_snapshot_and_can_be_restored_togethe
         to: None,
         at: Timestamp::NEVER,
         others: vec![other.into()],
+        repositories: [("log".into(), "volumes/journal/1".into())].into(),
     };
     assert!(world.request(restore("other")).unwrap_err().contains("one by one"));
     world.request(restore("log")).unwrap();
-    assert_eq!(world.group().order.as_ref().unwrap().backups.len(), 2);
+    let read =
+        Vec::from_iter(world.group().order.clone().unwrap().backups.into_iter().map(|it| it.repository));
+    assert_eq!(read, [places[0].repository.as_str(), "volumes/journal/1"]);
 }
 
 #[test]

@@ -171,7 +171,15 @@ fn the_first_backup_follows_the_deployment_and_a_recovery_does_not_undo_a_restor
     let (ruined, old) = (world.now, world.group().volumes[0].data);
     world.go_to(None);
     let place = BackupPlace { history: 1, until: good, ..first };
-    world.request(Request::Restore { place: place.into(), to: None, at: good, others: Vec::new() }).unwrap();
+    world
+        .request(Request::Restore {
+            place: place.into(),
+            to: None,
+            at: good,
+            others: Vec::new(),
+            repositories: Default::default(),
+        })
+        .unwrap();
     world.go_to(None);
     world.remove_node(1);
     let place = world.group().order.clone().unwrap().backups.remove(0);

@@ -174,4 +174,42 @@ mod tests {
         let read = || on(cluster.host(spare), "service exec shop_pg cat /data/file");
         assert_eq!(until("the task runs", || Some(read()).filter(|ran| ran.code == 0)).out, "one\n");
     }
+
+    #[test]
+    fn renamed_volumes_go_back_together_to_a_time_before_their_names() {
+        let (cluster, directory) = (Cluster::new(1, 0), tempfile::tempdir().unwrap());
+        let (host, top) = (cluster.host(0), directory.path().display());
+        host.import_busybox("bb:1");
+        on(host, &format!("backup target add {top}/backups")).ok();
+        let up = |stack: &str| {
+            let file = "services:\n  db: {image: 'bb:1', command: [sleep, '1000'], stop_signal: KILL, volumes: ['rows:/rows', 'log:/log'], \
+                        deploy: {update_config: {monitor: 1s}}}\nvolumes: {rows: {}, log: {}}\n";
+            fs::write(format!("{top}/compose.yml"), file).unwrap();
+            on(host, &format!("up --name {stack} {top}/compose.yml")).ok();
+        };
+        let save = |stack: &str| {
+            let script = format!("echo {stack} | tee /rows/file /log/file");
+            host.skep(&["service", "exec", &format!("{stack}_db"), "sh", "-c", &script]).ok();
+            on(host, &format!("backup now {stack}_rows {stack}_log")).ok();
+        };
+        up("old");
+        save("old");
+        let id = on(host, "backup ls -q old_rows").ok().lines().last().unwrap().to_owned();
+        on(host, "down old").ok();
+        on(host, "volume rename old_rows new_rows").ok();
+        on(host, "volume rename old_log new_log").ok();
+        up("new");
+        save("new");
+
+        let restore = format!("volume restore --at {id} new_rows new_log");
+        let [config, away] =
+            ["config", "away"].map(|name| format!("{top}/backups/volumes/old_rows/1/{name}"));
+        fs::rename(&config, &away).unwrap();
+        fs::write(&config, "damaged").unwrap();
+        let refused = on(host, &restore);
+        assert!(refused.code != 0 && refused.err.contains("If it was called old_rows before"), "{refused:?}");
+        fs::rename(&away, &config).unwrap();
+        on(host, &restore).ok();
+        assert_eq!(on(host, "service exec new_db cat /rows/file /log/file").ok(), "old\nold\n");
+    }
 }

@@ -165,7 +165,13 @@ impl Command {
             until: at,
             ..BackupPlace::default()
         };
-        Some(Request::Restore { place: place.into(), to, at, others: Vec::new() })
+        Some(Request::Restore {
+            place: place.into(),
+            to,
+            at,
+            others: Vec::new(),
+            repositories: Default::default(),
+        })
     }
 
     pub(super) async fn on_volume(&self) {

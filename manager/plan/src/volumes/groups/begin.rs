@@ -1,6 +1,6 @@
 //! Starts operations, and checks what users ask for.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use skep_model::{
     BackupPlace, Change, GroupVolume, Node, NodeId, ObjectKey, OperationKind, Timestamp, VolumeOperation,
@@ -32,6 +32,8 @@ pub enum Request {
         at: Timestamp,
         /// Other volumes of the group that go back to the same time.
         others: Vec<String>,
+        /// The repositories of those other volumes that had another name at that time.
+        repositories: BTreeMap<String, String>,
         /// The node that gets the data. If none, it is the volume's own, unless that is down.
         to: Option<NodeId>,
     },
@@ -84,7 +86,9 @@ pub fn requested(
     match request {
         Request::Move(to) => plan.asked_to_move(volume, *to)?,
         Request::Failover { to, force } => plan.asked_to_fail_over(volume, *to, *force)?,
-        Request::Restore { place, at, others, to } => plan.asked_to_restore(place, *at, others, *to)?,
+        Request::Restore { place, at, others, repositories, to } => {
+            plan.asked_to_restore(place, *at, others, repositories, *to)?
+        }
         Request::Keep => plan.asked_to_keep(volume)?,
         Request::Backup(target) => plan.asked_to_back_up(volume, target)?,
         Request::GiveUp => plan.asked_to_give_up(volume)?,
@@ -281,6 +285,7 @@ impl GroupPlan<'_> {
         place: &BackupPlace,
         data_at: Timestamp,
         others: &[String],
+        repositories: &BTreeMap<String, String>,
         chosen: Option<NodeId>,
     ) -> Result<(), String> {
         let mut to = self.group.node;
@@ -315,7 +320,9 @@ impl GroupPlan<'_> {
                 let target =
                     if member.backup.target.is_empty() { &place.target } else { &member.backup.target }
                         .clone();
-                backups.push(BackupPlace { target, until: place.until, ..backups_of(member) });
+                let repository =
+                    repositories.get(&member.name).cloned().unwrap_or_else(|| member.repository());
+                backups.push(BackupPlace { target, repository, until: place.until, ..backups_of(member) });
             }
         }
         if let Some(other) = others.first() {

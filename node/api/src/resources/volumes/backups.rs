@@ -194,22 +194,6 @@ pub(crate) async fn read_backups(
     }
 }
 
-/// The backups of one volume's data under all names that it has had, each with the path of its repository.
-pub(super) async fn backups_of_history(
-    api: &Api,
-    target: &BackupTarget,
-    history: u64,
-) -> Result<Vec<(String, Backup)>, Refusal> {
-    let key = key_of(target)?;
-    let all = in_target(api, target, move |place, _| backup_catalog::repositories(place, &key, "", None));
-    let mut found = Vec::new();
-    for BackupRepository { path, backups, .. } in all.await?.map_err(refused)? {
-        let own = backups.into_iter().filter(|backup| backup.origin().0 == history);
-        found.extend(own.map(|backup| (path.clone(), backup)));
-    }
-    Ok(found)
-}
-
 /// Works with a target on a thread of its own. The work is cancelled when the client goes away.
 pub(crate) async fn in_target<T: Send + 'static>(
     api: &Api,

@@ -7,4 +7,5 @@ pub(crate) mod dumps;
 pub(crate) mod local;
 pub(crate) mod names;
 pub(crate) mod operations;
+mod restore_source;
 pub(crate) mod unwritten;

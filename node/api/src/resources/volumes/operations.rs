@@ -4,14 +4,13 @@ use std::collections::BTreeSet;
 
 use axum::Json;
 use axum::extract::Path;
+use skep_manager::find_volume;
 use skep_manager::groups::Request;
-use skep_manager::{find_backup_target, find_volume};
-use skep_model::{BackupPlace, BackupTarget, NodeId, Timestamp, validate_volume_name};
+use skep_model::{BackupPlace, NodeId, Timestamp, validate_volume_name};
 use skep_rest::{VolumeOperation, VolumeRequest};
 use skep_store::View;
 
-use super::backups::{backups_of_history, read_backups};
-use crate::backup_catalog::{Histories, was_left_behind};
+use super::restore_source::{former_repositories, source};
 use crate::context::api::{Api, Managing};
 use crate::http::body::JsonBody;
 use crate::http::refusal::Refusal;
@@ -112,106 +111,10 @@ pub(crate) async fn restore(
     if !view.cluster().is_some_and(|cluster| cluster.has_identities()) {
         (place.history, place.until) = (0, Timestamp::NEVER);
     }
-    let begun = begin(
-        &managing,
-        node,
-        into,
-        Request::Restore { place: place.into(), at, others: body.others, to: chosen },
-    )
-    .await?;
+    let repositories = former_repositories(&api, &view, home, &place, &body).await?;
+    let request = Request::Restore { place: place.into(), at, others: body.others, repositories, to: chosen };
+    let begun = begin(&managing, node, into, request).await?;
     Ok(Json(VolumeOperation { message, ..begun.0 }))
-}
-
-/// The backup that a restore reads, and what the user must know about the choice.
-async fn source(
-    api: &Api,
-    view: &View,
-    name: &str,
-    home: Option<NodeId>,
-    body: &VolumeRequest,
-) -> Result<(BackupPlace, String), Refusal> {
-    let known = home.and_then(|home| view.group_of(home, name)?.volume(name));
-    let recorded = home.and_then(|home| view.volumes_named(name, Some(home)).map(|record| record.slot).min());
-    let usual =
-        BackupTarget::repository(name, known.map(|it| it.slot).or(recorded).or(body.slot).unwrap_or(1));
-    let former = known.map(|it| it.repository()).filter(|path| *path != usual);
-    let target = [
-        body.target.clone(),
-        known.map(|it| it.backup.target.clone()).unwrap_or_default(),
-        policy_target(view, name),
-    ];
-    let target =
-        find_backup_target(view, target.iter().find(|name| !name.is_empty()).map_or("", |name| name))?;
-    // The backups under other names, with their repositories.
-    let mut renamed = Vec::new();
-    if let Some(path) = former {
-        let found = read_backups(api, target, &path).await?;
-        renamed.extend(found.into_iter().map(|backup| (path.clone(), backup)));
-    }
-    let mut backups = read_backups(api, target, &usual).await?;
-    backups.extend(renamed.iter().map(|(_, backup)| backup.clone()));
-    backups.sort_by_key(|backup| backup.origin().1);
-    let is_lost = !home.and_then(|home| view.node(home)).is_some_and(|node| node.may_be_up());
-    let mut left_behind = None;
-    if is_lost
-        && body.at.is_empty()
-        && let Some(volume) = known
-    {
-        left_behind = backups.last().filter(|newest| was_left_behind(volume, newest)).map(|newest| {
-            format!("backup {0:.8} is newer, but the volume has gone on without its writes. To restore it, use --at {0:.8}", newest.id)
-        });
-        backups.retain(|backup| !was_left_behind(volume, backup));
-    }
-    let mut histories = histories(view, name, home);
-    histories
-        .own
-        .extend(known.filter(|it| it.backup.succeeded_at != Timestamp::NEVER).map(|it| it.backup.history));
-    let mut chosen = histories.choose(&backups, &body.at, api.env.now());
-    // The swarm forgets a former name at the next backup. To find it again, all repositories must be read.
-    if chosen.is_err()
-        && !body.at.is_empty()
-        && let Some(volume) = known.filter(|it| it.data.is_known() && it.data.history == it.backup.history)
-    {
-        renamed = backups_of_history(api, target, volume.data.history).await?;
-        backups.extend(renamed.iter().map(|(_, backup)| backup.clone()));
-        backups.sort_by_key(|backup| backup.origin().1);
-        chosen = histories.choose(&backups, &body.at, api.env.now());
-    }
-    let chosen = chosen.map_err(|reason| {
-        Refusal::not_found(format!("volume {name} has {reason} in the target {}", target.name))
-    })?;
-    if chosen.dump {
-        return Err(Refusal::malformed(format!(
-            "this backup of {name} is a dump, which only its database can load: pipe \"skep backup cat {:.8}\" into that. See \
-             \"Large databases\" in docs/database.md",
-            chosen.id
-        )));
-    }
-    let repository =
-        renamed.into_iter().find(|(_, backup)| *backup == chosen).map_or(usual, |(path, _)| path);
-    let (history, until) = chosen.origin();
-    let place =
-        BackupPlace { target: target.name.clone(), repository, history, until, ..BackupPlace::default() };
-    Ok((place, histories.warning(&backups, &chosen).or(left_behind).unwrap_or_default()))
-}
-
-fn histories(view: &View, name: &str, home: Option<NodeId>) -> Histories {
-    let recorded = view.volumes().map(|it| (it.node, &it.name, it.data));
-    let grouped = view
-        .volume_groups()
-        .flat_map(|group| group.volumes.iter().map(move |it| (group.node, &it.name, it.data)));
-    let mut all = Histories::default();
-    for (node, volume, data) in recorded.chain(grouped).filter(|it| it.2.is_known()) {
-        let list = if Some(node) == home && volume == name { &mut all.own } else { &mut all.others };
-        list.push(data.history);
-    }
-    // A slot still mounts the name if its volume was set aside for one that is lost since.
-    if home.is_none() {
-        let set_aside =
-            view.volumes_mounted(name, None).filter(|record| record.name != name && record.data.is_known());
-        all.own.extend(set_aside.map(|record| record.data.history));
-    }
-    all
 }
 
 async fn begin(managing: &Managing, node: NodeId, name: &str, request: Request) -> StartedOperation {
@@ -256,13 +159,4 @@ fn node(view: &View, body: &VolumeRequest) -> Result<Option<NodeId>, Refusal> {
         .map(|name| view.find_node(name))
         .transpose()?
         .map(|node| node.id))
-}
-
-/// The target that a service names for the volume; empty if none does.
-fn policy_target(view: &View, name: &str) -> String {
-    let users = view.services().filter(|service| {
-        service.spec.data_mounts(service.id, 1, &service.spec).iter().any(|it| it.name == name)
-    });
-    let mut policies = users.filter_map(|service| service.spec.backup_policy(service.id, 1, name));
-    policies.next().map(|policy| policy.target.clone()).unwrap_or_default()
 }
