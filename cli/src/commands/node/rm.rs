@@ -49,7 +49,7 @@ impl Rm {
         for name in &self.nodes {
             nodes.extend(find(client, name).await.ok());
         }
-        let mut warnings = Vec::new();
+        let mut warnings = Vec::from_iter(volumes::last_copies(all, &nodes));
         for node in &nodes {
             warnings
                 .extend(volumes::only_data(&volumes::without_copies_on(volumes::held_by(all, node), &nodes)));

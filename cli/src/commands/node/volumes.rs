@@ -1,5 +1,7 @@
 //! Tells the operator what draining or removing a node means for the data on it.
 
+use std::collections::BTreeSet;
+
 use skep_client::Client;
 use skep_rest::{Node, SwarmVolume, VolumeCopy, VolumeProtection, from_rfc3339};
 
@@ -48,19 +50,44 @@ pub(super) fn without_copies_on(mut volumes: Vec<SwarmVolume>, nodes: &[Node]) -
 
 /// The warning for giving up a node with these volumes, if some exist nowhere else.
 pub(super) fn only_data(volumes: &[SwarmVolume]) -> Option<String> {
-    let is_recoverable = |own: &VolumeProtection| {
-        own.copies.iter().any(|copy| !copy.time.is_empty())
-            || !(own.backup.last_success.is_empty() || own.backup.dump)
-    };
     let needed =
         volumes.iter().filter(|volume| volume.in_use && volume.slot > 0 && volume.node_state != "ready");
-    let lost = needed.filter(|volume| !volume.protection.as_ref().is_some_and(is_recoverable));
+    let lost = needed.filter(|volume| !is_recoverable(volume));
     let lines: String =
         lost.map(|volume| format!("\n  {}.{}: {}", volume.service, volume.slot, volume.name)).collect();
     let host = &volumes.first()?.hostname;
     (!lines.is_empty()).then(|| {
         format!("without {host}, these tasks start with EMPTY volumes:{lines}\nThey keep their data if that host returns or joins again first.")
     })
+}
+
+/// The warning for removing nodes with the last copies of volumes whose own node is down, and stays in the swarm.
+pub(super) fn last_copies(all: &[SwarmVolume], nodes: &[Node]) -> Option<String> {
+    let mut stranded = all.to_vec();
+    stranded.retain(|volume| {
+        let stays = nodes.iter().all(|node| node.id != volume.node_id);
+        volume.in_use && volume.node_state == "down" && stays && is_recoverable(volume)
+    });
+    let mut lines = BTreeSet::new();
+    for volume in without_copies_on(stranded, nodes) {
+        if !is_recoverable(&volume) {
+            lines.insert(format!("\n  {} of {}", volume.name, volume.hostname));
+        }
+    }
+    if lines.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "this gives up the last copy of these volumes, whose own nodes are down:{}\nTheir data is LOST unless one of those hosts returns.",
+        String::from_iter(lines)
+    ))
+}
+
+/// Whether a task could start from a copy or a backup of it.
+fn is_recoverable(volume: &SwarmVolume) -> bool {
+    let Some(VolumeProtection { copies, backup, .. }) = &volume.protection else { return false };
+    let has_backup = !backup.last_success.is_empty() && !backup.dump;
+    has_backup || copies.iter().any(|copy| !copy.time.is_empty())
 }
 
 /// Warns of each volume of a node that was drained or, with `removed`, removed.
@@ -198,5 +225,36 @@ mod tests {
         };
         assert!(warning("removed").unwrap().starts_with("without spare, "));
         assert_eq!(warning("ready"), None);
+    }
+
+    #[test]
+    fn the_last_copy_is_missed_while_its_home_is_down() {
+        let spare = r#"{"Time": "2026-01-01", "NodeID": "spare"}"#;
+        let third = r#"{"Time": "2026-01-01", "NodeID": "third"}"#;
+        for (home_state, copies, removed, is_warned) in [
+            ("down", &[spare][..], &["spare"][..], true),
+            ("down", &[spare, third], &["spare", "third"], true),
+            ("down", &[spare, third], &["spare"], false),
+            ("down", &[], &["spare"], false),
+            ("ready", &[spare], &["spare"], false),
+            // That has the warning of an empty start.
+            ("down", &[spare], &["spare", "home"], false),
+        ] {
+            let protection =
+                serde_json::from_str(&format!(r#"{{"Copies": [{}]}}"#, copies.join(","))).unwrap();
+            let volume = SwarmVolume {
+                in_use: true,
+                node_id: "home".into(),
+                node_state: home_state.into(),
+                protection,
+                ..SwarmVolume::default()
+            };
+            let nodes = Vec::from_iter(removed.iter().copied().map(node));
+            assert_eq!(
+                last_copies(&[volume], &nodes).is_some(),
+                is_warned,
+                "{home_state} {copies:?} {removed:?}"
+            );
+        }
     }
 }

@@ -120,8 +120,8 @@ mod tests {
         journal.assert_nothing_lost();
     }
 
-    #[test]
-    fn removing_the_node_with_the_last_copy_warns_of_the_loss() {
+    /// The volume is on host1, and its copy on host2.
+    fn with_home_and_copy_down() -> Journal {
         let mut journal = Journal::start(Cluster::new(1, 2), 1, "");
         journal.skep("node update --availability drain host0").ok();
         journal.deploy("copies: 1, every: 1s");
@@ -132,6 +132,18 @@ mod tests {
             let state = format!("node inspect -f {{{{.Status.State}}}} host{host}");
             until("it is down", || (journal.skep(&state).ok().trim() == "down").then_some(()));
         }
+        journal
+    }
+
+    #[test]
+    fn removing_the_last_copy_warns_while_its_home_is_down() {
+        let warning = with_home_and_copy_down().skep("node rm host2").err;
+        assert!(warning.contains("gives up the last copy") && warning.contains(" of host1\n"), "{warning}");
+    }
+
+    #[test]
+    fn removing_the_node_with_the_last_copy_warns_of_the_loss() {
+        let journal = with_home_and_copy_down();
         let home = journal.skep("node rm host1").err;
         assert!(home.contains("waits for its copy on host2") && !home.contains("EMPTY"), "{home}");
         let last = journal.skep("node rm host2").err;
