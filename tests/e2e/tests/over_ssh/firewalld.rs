@@ -61,7 +61,8 @@ fn the_entry_gives_way_to_a_zone_of_the_operator() {
     server.run("systemctl stop skep").ok();
     assert_eq!(zone_after_reload(), "trusted\n", "it needs no daemon");
 
-    // As at boot, firewalld starts first.
+    // As at boot, firewalld starts first. This time the entry has lost its mark.
+    server.run(&format!("sed -i /description/d {TRUSTED}")).ok();
     server.run(ADD_OWN_ZONE).ok();
     stop_firewalld(server);
     server.run(START).ok();
@@ -70,6 +71,32 @@ fn the_entry_gives_way_to_a_zone_of_the_operator() {
     until_state(server, "running");
     assert_eq!(server.run("firewall-cmd --get-zone-of-interface=sk+").ok(), "own\n");
     server.run("firewall-cmd --query-port=443/tcp").ok();
+}
+
+#[test]
+fn the_advice_of_doctor_works() {
+    let site = node_with_firewalld();
+    let server = &site.servers[0];
+    let findings = || server.run("skep doctor").out;
+    server.run("firewall-cmd --reload; firewall-cmd --permanent --zone=internal --change-interface=sk+; firewall-cmd --reload").ok();
+    let said = findings();
+    assert!(said.contains("zone internal may keep containers from reaching other hosts"), "{said}");
+    server.run(said.lines().find_map(|line| line.split_once("for that zone, or run: ")).unwrap().1).ok();
+    assert!(!findings().contains("may keep containers"));
+
+    stop_firewalld(server);
+    server.run(&format!("echo '<zone>' > /etc/firewalld/zones/own.xml; {START}")).ok();
+    until_state(server, "failed");
+    assert!(findings().contains("firewalld runs without your settings"));
+}
+
+#[test]
+fn firewalld_knows_that_the_entry_is_gone() {
+    let site = node_with_firewalld();
+    let server = &site.servers[0];
+    server.run("firewall-cmd --reload; skep swarm leave --force").ok();
+    assert_eq!(server.run("firewall-cmd --permanent --zone=trusted --list-interfaces").ok(), "\n");
+    assert_eq!(server.run("find /etc/firewalld/zones -name 'trusted*'").ok(), "");
 }
 
 #[test]

@@ -5,7 +5,7 @@ use skep_model::{Check, Finding, Protocol, Severity};
 
 use super::firewall_ports;
 use super::firewall_ports::{BY_WHOM, INPUT, TURN_ON};
-use crate::firewall::{Builtin, DetectedFirewalls, FirewallMode};
+use crate::firewall::{Builtin, DetectedFirewalls, FirewallMode, Firewalld};
 use crate::host::links::namesakes;
 use crate::host::tunnel::Kind;
 use crate::kernel::netlink::NetlinkSocket;
@@ -44,24 +44,39 @@ pub(super) fn forwarding(survey: &DetectedFirewalls, mode: FirewallMode) -> Vec<
             _ => {}
         }
     }
-    match survey.firewalld.map(|firewalld| firewalld.zone_of_links()) {
-        Some(Ok(None)) if mode == FirewallMode::Off => found.push(turned_off("firewalld", TRUST)),
-        Some(Err(error)) => {
-            let finding =
-                Finding::warning(Check::Firewall, "firewalld does not answer; it may block containers");
-            found.push(
-                finding
-                    .cause(error.to_string())
-                    .fix(format!("check \"systemctl status firewalld\", or run: {TRUST}")),
-            );
-        }
-        _ => {}
-    }
+    found.extend(survey.firewalld.and_then(|firewalld| of_firewalld(firewalld, mode)));
     if mode != FirewallMode::Off && (survey.firewalld.is_some() || !survey.filters.is_empty()) {
         let others = NetlinkSocket::route().and_then(|mut socket| namesakes(&mut socket));
         found.extend(others.iter().flatten().map(|name| of_namesake(name)));
     }
     found
+}
+
+fn of_firewalld(firewalld: Firewalld, mode: FirewallMode) -> Option<Finding> {
+    let zone = match firewalld.zone_of_links() {
+        Ok(zone) => zone,
+        Err(error) => {
+            return Some(
+                Finding::warning(Check::Firewall, "firewalld does not answer; it may block containers")
+                    .cause(error.to_string())
+                    .fix(format!("check \"systemctl status firewalld\", or run: {TRUST}")),
+            );
+        }
+    };
+    match zone {
+        None if mode == FirewallMode::Off => Some(turned_off("firewalld", TRUST)),
+        _ if firewalld.has_failed().unwrap_or(false) => Some(
+            Finding::warning(Check::Firewall, "firewalld runs without your settings")
+                .cause("it could not load its configuration, and uses its built-in zones")
+                .fix("correct what \"firewall-offline-cmd --check-config\" reports, and run \"firewall-cmd --reload\""),
+        ),
+        Some(zone) if !firewalld.may_forward_from(&zone).unwrap_or(true) => Some(
+            Finding::warning(Check::Firewall, format!("firewalld's zone {zone} may keep containers from reaching other hosts"))
+                .cause("it has their interfaces (sk+), but its target is not ACCEPT, and no policy names it")
+                .fix("add a policy for that zone, or run: firewall-cmd --permanent --zone=trusted --change-interface=sk+ && firewall-cmd --reload"),
+        ),
+        _ => None,
+    }
 }
 
 fn of_namesake(name: &str) -> Finding {

@@ -14,6 +14,10 @@ pub(super) const TABLE: &str = "firewalld";
 const SERVICE: &str = "org.fedoraproject.FirewallD1";
 const OBJECT: &str = "/org/fedoraproject/FirewallD1";
 const ZONES: &str = "org.fedoraproject.FirewallD1.zone";
+const POLICIES: &str = "org.fedoraproject.FirewallD1.policy";
+const CONFIG_OBJECT: &str = "/org/fedoraproject/FirewallD1/config";
+const CONFIG: &str = "org.fedoraproject.FirewallD1.config";
+const CONFIG_ZONE: &str = "org.fedoraproject.FirewallD1.config.zone";
 const PROPERTIES: &str = "org.freedesktop.DBus.Properties";
 /// The zone that accepts everything.
 const TRUSTED: &str = "trusted";
@@ -41,13 +45,27 @@ impl Firewalld {
     }
 
     /// Whether it could not load its configuration. It then runs with the built-in zones alone.
-    pub(super) fn has_failed(self) -> Result<bool> {
+    pub(crate) fn has_failed(self) -> Result<bool> {
         Ok(call(PROPERTIES, "Get", &[SERVICE, "state"])? == ["FAILED"])
     }
 
     /// This discards the operator's runtime rules.
     pub(super) fn reload(self) -> Result<()> {
         call(SERVICE, "reload", &[]).map(drop)
+    }
+
+    /// Returns to the built-in settings in the permanent configuration. Fails unless firewalld has loaded others.
+    pub(super) fn reset_trusted_zone(self) -> Result<()> {
+        let zone = call_object(CONFIG_OBJECT, CONFIG, "getZoneByName", &[TRUSTED])?.concat();
+        call_object(&zone, CONFIG_ZONE, "loadDefaults", &[]).map(drop)
+    }
+
+    /// Whether anything lets packets from this zone out to other hosts: its target, a policy, or their being in the same zone.
+    pub(crate) fn may_forward_from(self, zone: &str) -> Result<bool> {
+        let settings = call(ZONES, "getZoneSettings2", &[zone])?;
+        Ok(settings.windows(2).any(|pair| pair == ["target", "ACCEPT"])
+            || call(POLICIES, "getActivePolicies", &[])?.iter().any(|text| text == zone)
+            || outer_zone()? == zone)
     }
 
     /// What the zone of the default route says about each of these ports. Rich rules and other zones admit only some clients.
@@ -124,8 +142,12 @@ fn has_port(texts: &[String], (protocol, port): (Protocol, u16)) -> bool {
 
 /// Calls a method that takes strings, and returns all strings of its answer. During a reload the call waits.
 fn call(interface: &str, method: &str, arguments: &[&str]) -> Result<Vec<String>> {
+    call_object(OBJECT, interface, method, arguments)
+}
+
+fn call_object(object: &str, interface: &str, method: &str, arguments: &[&str]) -> Result<Vec<String>> {
     let signature = "s".repeat(arguments.len());
-    let mut line = vec!["--system", "--auto-start=no", "--", "call", SERVICE, OBJECT, interface, method];
+    let mut line = vec!["--system", "--auto-start=no", "--", "call", SERVICE, object, interface, method];
     if !arguments.is_empty() {
         line.push(&signature);
         line.extend(arguments);

@@ -23,7 +23,7 @@ mod trusted_links;
 mod zone_file;
 
 pub(crate) use exceptions::Exceptions;
-use firewalld::Firewalld;
+pub(crate) use firewalld::Firewalld;
 pub(crate) use iptables::{Builtin, Filter, LOCK_DIRECTORY, LOCK_NAME};
 pub(crate) use listing::Listing;
 pub use mode::FirewallMode;

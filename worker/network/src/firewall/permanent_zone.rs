@@ -10,7 +10,9 @@
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
+use super::Firewalld;
 use super::zone_file::ZoneFile;
 use crate::{NetworkError, Result};
 
@@ -18,6 +20,8 @@ use crate::{NetworkError, Result};
 pub(crate) const ZONE_DIRECTORY: &str = "/etc/firewalld/zones";
 const BUILTIN_DIRECTORY: &str = "/usr/lib/firewalld/zones";
 const TRUSTED_FILE: &str = "trusted.xml";
+/// `firewall-cmd --change-interface` removes our entry, and adds that of the other zone within this time.
+const MOVE_TIME: Duration = Duration::from_secs(10);
 
 /// The permanent settings of the zone `trusted`.
 #[derive(Debug)]
@@ -36,8 +40,15 @@ impl PermanentZone {
         ZoneFile::parse(&text).is_some_and(|zone| zone.is_marked())
     }
 
+    /// Whether another zone has the links too. It does not matter who has put them into this one: firewalld accepts neither, and
+    /// `firewall-cmd --runtime-to-permanent` saves our entry without its mark.
+    pub(super) fn is_in_the_way(&self) -> bool {
+        let text = fs::read_to_string(self.path()).unwrap_or_default();
+        ZoneFile::parse(&text).is_some_and(|zone| zone.has_links() || zone.is_marked()) && self.is_overruled()
+    }
+
     /// Whether the operator has put our links into another zone.
-    pub(super) fn is_overruled(&self) -> bool {
+    fn is_overruled(&self) -> bool {
         let mut files = entries(&self.directory);
         // A zone may also be a directory with its parts.
         files.extend(files.clone().iter().flat_map(|path| entries(path)));
@@ -54,23 +65,32 @@ impl PermanentZone {
     pub(super) fn add_entry(&self) -> Result<()> {
         let text = self.read()?;
         let zone = self.parse(&text)?;
-        if zone.has_links() || self.is_overruled() {
+        let may_be_moving = zone.is_marked() && self.age().is_some_and(|age| age < MOVE_TIME);
+        if zone.has_links() || may_be_moving || self.is_overruled() {
             return Ok(());
         }
         self.write(&zone.with_entry())
     }
 
     /// Also removes the file if it then says the same as the built-in one.
-    pub(super) fn remove_entry(&self) -> Result<()> {
+    pub(super) fn remove_entry(&self, running: Option<Firewalld>) -> Result<()> {
         let rest = self.parse(&self.read()?)?.without_entry();
+        self.write(&rest)?;
         let builtin = fs::read_to_string(self.builtin_path()).unwrap_or_default();
-        if rest.split_whitespace().eq(builtin.split_whitespace()) && !self.path().is_symlink() {
-            let removed =
-                fs::remove_file(self.path()).and_then(|()| skep_files::sync_directory(&self.directory));
-            removed.map_err(|source| self.failure("remove", source))
-        } else {
-            self.write(&rest)
+        if self.path().is_symlink() || !rest.split_whitespace().eq(builtin.split_whitespace()) {
+            return Ok(());
         }
+        // firewalld follows edits of a file that it has loaded, but not its removal. So it gets to remove that, which leaves a backup.
+        let needless = match running.map(Firewalld::reset_trusted_zone) {
+            Some(Ok(())) => self.path().with_extension("xml.old"),
+            _ => self.path(),
+        };
+        fs::remove_file(needless).map_err(|source| self.failure("remove", source))
+    }
+
+    /// The time since the last edit.
+    fn age(&self) -> Option<Duration> {
+        fs::metadata(self.path()).ok()?.modified().ok()?.elapsed().ok()
     }
 
     fn read(&self) -> Result<String> {
@@ -138,7 +158,7 @@ mod tests {
         let zone = zone_in(top.path());
         zone.add_entry().unwrap();
         assert!(zone.has_our_entry() && !zone.is_overruled());
-        zone.remove_entry().unwrap();
+        zone.remove_entry(None).unwrap();
         assert_eq!(entries(&zone.directory), [zone.directory.join("parts")]);
     }
 
@@ -160,6 +180,32 @@ mod tests {
     }
 
     #[test]
+    fn a_removed_entry_returns_unless_it_is_on_its_way_to_another_zone() {
+        let top = tempfile::tempdir().unwrap();
+        let zone = zone_in(top.path());
+        zone.add_entry().unwrap();
+        let whole = zone.read().unwrap();
+        fs::write(zone.path(), whole.replace("  <interface name=\"sk+\"/>\n", "")).unwrap();
+        zone.add_entry().unwrap();
+        assert_ne!(zone.read().unwrap(), whole);
+        fs::File::open(zone.path()).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+        zone.add_entry().unwrap();
+        assert_eq!(zone.read().unwrap(), whole);
+    }
+
+    #[test]
+    fn an_entry_without_the_mark_is_in_the_way_too() {
+        let top = tempfile::tempdir().unwrap();
+        let zone = zone_in(top.path());
+        fs::write(zone.path(), "<zone><interface name='sk+'/></zone>").unwrap();
+        assert!(!zone.is_in_the_way());
+        fs::copy(zone.path(), zone.directory.join("own.xml")).unwrap();
+        assert!(zone.is_in_the_way() && !zone.has_our_entry());
+        zone.remove_entry(None).unwrap();
+        assert!(!zone.is_in_the_way());
+    }
+
+    #[test]
     fn the_operators_file_keeps_its_place_and_its_mode() {
         let top = tempfile::tempdir().unwrap();
         let (zone, file) = (zone_in(top.path()), top.path().join("managed.xml"));
@@ -168,7 +214,7 @@ mod tests {
         symlink(&file, zone.path()).unwrap();
         zone.add_entry().unwrap();
         assert!(fs::read_to_string(&file).unwrap().contains("sk+"));
-        zone.remove_entry().unwrap();
+        zone.remove_entry(None).unwrap();
         assert_eq!(fs::read_to_string(zone.path()).unwrap(), EMPTY);
         assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
     }

@@ -32,9 +32,9 @@ impl TrustedLinks {
 
     /// `running` is none while firewalld is stopped.
     pub(super) fn keep(&mut self, running: Option<Firewalld>) -> Result<()> {
-        if self.permanent.has_our_entry() && self.permanent.is_overruled() {
-            self.permanent.remove_entry()?;
+        if self.permanent.is_in_the_way() {
             self.has_given_way = true;
+            self.permanent.remove_entry(running)?;
             tracing::info!("another zone of firewalld has sk+ now, so it was removed from the zone trusted");
         }
         let Some(firewalld) = running else { return Ok(()) };
@@ -53,8 +53,8 @@ impl TrustedLinks {
         if has_permanent_entry {
             // After a reboot, only the permanent entry shows that the runtime one is ours.
             fs::write(&self.runtime_mark, "").map_err(|source| self.failure("write", source))?;
-            self.permanent.remove_entry()?;
-            self.has_given_way = self.permanent.is_overruled();
+            self.has_given_way |= self.permanent.is_in_the_way();
+            self.permanent.remove_entry(running)?;
         }
         if !self.runtime_mark.exists() {
             return Ok(());
