@@ -211,5 +211,18 @@ mod tests {
         fs::rename(&away, &config).unwrap();
         on(host, &restore).ok();
         assert_eq!(on(host, "service exec new_db cat /rows/file /log/file").ok(), "old\nold\n");
+
+        // Under its first name, an older backup would fit that time too.
+        let time = host.skep(&["backup", "ls", "--format", "{{.Time}}", "new_rows"]).ok();
+        let time = time.lines().max().unwrap();
+        // It has whole seconds, and the next backup must be later.
+        std::thread::sleep(std::time::Duration::from_secs(1));
+        on(host, "down new").ok();
+        on(host, "volume rename new_rows old_rows").ok();
+        on(host, "volume rename new_log old_log").ok();
+        up("old");
+        save("old");
+        host.skep(&["volume", "restore", "--at", time, "old_rows", "old_log"]).ok();
+        assert_eq!(on(host, "service exec old_db cat /rows/file /log/file").ok(), "new\nnew\n");
     }
 }

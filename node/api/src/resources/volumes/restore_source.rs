@@ -1,7 +1,7 @@
 //! Finds the backups that a restore reads.
 //!
 //! A volume's repository is named after it, and the swarm forgets a former name at the next backup. Earlier backups are then found by
-//! the history of their data. That means reading all repositories, so it is done only if the known ones have none that fits.
+//! the history of their data. That means reading all repositories, so it is done only to go back in time.
 
 use std::collections::BTreeMap;
 
@@ -54,18 +54,14 @@ pub(super) async fn source(
     histories
         .own
         .extend(known.filter(|it| it.backup.succeeded_at != Timestamp::NEVER).map(|it| it.backup.history));
-    let fits = |backup: &Backup| {
-        has_id(backup, &body.at) || (histories.own.contains(&backup.origin().0) && !backup.first)
-    };
-    let mut chosen = histories.choose(&found.backups, &body.at, api.env.now());
+    let is_named = found.backups.iter().any(|backup| has_id(backup, &body.at));
     if !body.at.is_empty()
-        && !chosen.as_ref().is_ok_and(fits)
-        && let Some(history) = known.and_then(saved_history)
+        && !is_named
+        && let Some(volume) = known
     {
-        found.add_history(api, target, history).await?;
-        chosen = histories.choose(&found.backups, &body.at, api.env.now());
+        found.add_former_names(api, view, target, volume).await?;
     }
-    let chosen = chosen.map_err(|reason| {
+    let chosen = histories.choose(&found.backups, &body.at, api.env.now()).map_err(|reason| {
         let missing = format!("volume {name} has {reason} in the target {}", target.name);
         Refusal::not_found(Vec::from_iter([missing].into_iter().chain(found.doubt())).join(". "))
     })?;
@@ -76,10 +72,8 @@ pub(super) async fn source(
             chosen.id
         )));
     }
-    let mut warnings = Vec::from_iter(histories.warning(&found.backups, &chosen).or(left_behind));
-    if !fits(&chosen) {
-        warnings.extend(found.doubt());
-    }
+    let warning = histories.warning(&found.backups, &chosen).or(left_behind);
+    let warnings = Vec::from_iter(warning.into_iter().chain(found.doubt()));
     let repository = found.repositories.remove(&chosen.id).unwrap_or(usual);
     let (history, until) = chosen.origin();
     let place =
@@ -87,7 +81,7 @@ pub(super) async fn source(
     Ok((place, warnings.join(". ")))
 }
 
-/// The other volumes that go back with the one of this `place`, and had another name at that time. Each has its repository of then.
+/// For the other volumes that go back with the one of this `place`: the repositories that they had at that time.
 pub(super) async fn former_repositories(
     api: &Api,
     view: &View,
@@ -105,16 +99,16 @@ pub(super) async fn former_repositories(
         let is_earlier = place.until != Timestamp::NEVER && place.until < volume.backup.succeeded_at;
         if goes_back
             && is_earlier
-            && let Some(history) = saved_history(volume)
             && let Some(target) = view.backup_target(&volume.backup.target)
         {
-            let fits = |backup: &Backup| backup.origin().0 == history && backup.origin().1 <= place.until;
-            if read_backups(api, target, &volume.repository()).await?.iter().any(fits) {
-                continue;
-            }
             let mut found = FoundBackups::default();
-            found.add_history(api, target, history).await?;
-            if let Some(backup) = found.backups.iter().rfind(|backup| fits(backup))
+            found.add(&volume.repository(), read_backups(api, target, &volume.repository()).await?);
+            found.add_former_names(api, view, target, volume).await?;
+            let fits = |backup: &&Backup| {
+                let (history, time) = backup.origin();
+                history == volume.backup.history && time <= place.until
+            };
+            if let Some(backup) = found.backups.iter().rfind(fits)
                 && let Some(path) = found.repositories.remove(&backup.id)
             {
                 repositories.insert(volume.name.clone(), path);
@@ -145,11 +139,27 @@ impl FoundBackups {
         self.backups.sort_by_key(|backup| backup.origin().1);
     }
 
-    /// Adds the backups of one volume's data, under whatever name they are.
-    async fn add_history(&mut self, api: &Api, target: &BackupTarget, history: u64) -> Result<(), Refusal> {
+    /// Adds the backups of the volume's data under other names.
+    async fn add_former_names(
+        &mut self,
+        api: &Api,
+        view: &View,
+        target: &BackupTarget,
+        volume: &GroupVolume,
+    ) -> Result<(), Refusal> {
+        let history = volume.data.history;
+        if !volume.data.is_known() || history != volume.backup.history {
+            return Ok(());
+        }
+        // The data that a restore has set aside has the same history, and may have been backed up since.
+        let is_relative =
+            |name: &str| view.volumes_named(name, None).any(|other| other.data.history == history);
         let key = key_of(target)?;
         let all = in_target(api, target, move |place, _| backup_catalog::repositories(place, &key, "", None));
         for mut repository in all.await?.map_err(refused)? {
+            if repository.volume != volume.name && is_relative(&repository.volume) {
+                continue;
+            }
             repository.backups.retain(|backup| backup.origin().0 == history);
             self.add(&repository.path, repository.backups);
             if !repository.error.is_empty() && !repository.volume.is_empty() {
@@ -164,11 +174,6 @@ impl FoundBackups {
         let (volume, error) = self.unreadable.as_ref()?;
         Some(format!("If it was called {volume} before, its earlier backups cannot be read: {error}"))
     }
-}
-
-/// The history of the volume's data, if its last backup is of that data.
-fn saved_history(volume: &GroupVolume) -> Option<u64> {
-    (volume.data.is_known() && volume.data.history == volume.backup.history).then_some(volume.data.history)
 }
 
 fn histories(view: &View, name: &str, home: Option<NodeId>) -> Histories {
