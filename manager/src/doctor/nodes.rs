@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use skep_model::protocol::IMAGE_PORT;
 use skep_model::{Check, Finding, Node, NodeId, NodeState, TaskState, limits};
+use skep_plan::groups::usable_copies;
 
 use super::{Answer, Evidence};
 
@@ -77,7 +78,9 @@ pub(super) fn silent(evidence: &Evidence<'_>, node: &Node) -> Finding {
 /// Advice on how to start the services that wait for the node because of their volumes.
 fn failover(evidence: &Evidence<'_>, node: &Node) -> String {
     let mut groups = evidence.view.volume_groups().filter(|group| group.node == node.id);
-    let volume = groups.find_map(|group| group.whole_copies().next().and(group.volumes.first()));
+    let volume = groups.find_map(|group| {
+        group.volumes.iter().find(|volume| usable_copies(evidence.view, group, &volume.name).next().is_some())
+    });
     let advice =
         |name| format!("; if it stays off, its volumes need a failover: skep volume failover {name}");
     volume.map(|volume| advice(&volume.name)).unwrap_or_default()

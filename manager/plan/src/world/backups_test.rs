@@ -234,3 +234,18 @@ fn damage_that_a_restore_into_a_new_volume_finds_counts_against_the_original() {
     assert_eq!(view.volume_group(original).unwrap().volumes[0].backup.restorable_at(), Timestamp::NEVER);
     assert!(view.backup_target("s3").unwrap().verified.error.ends_with("a pack is damaged"));
 }
+
+#[test]
+fn a_copy_on_a_removed_node_does_not_count() {
+    let mut world = World::protected(Some(copies(1, false)));
+    world.go_to(None);
+    world.set_state(3, skep_model::NodeState::Down);
+    world.remove_node(world.holders()[0]);
+    let problems = world.volume_problems();
+    assert!(
+        problems.contains("a node with a copy was removed") && !problems.contains("newest"),
+        "{problems}"
+    );
+    let refusal = world.request(Request::Failover { to: None, force: false }).unwrap_err();
+    assert!(refusal.contains("has no copy on another node"), "{refusal}");
+}

@@ -10,7 +10,7 @@ use skep_store::View;
 
 use super::group_plan::GroupPlan;
 use super::health::rounded;
-use super::holders::{behind_copy, copies_ahead, unfit_for_backup};
+use super::holders::{behind_copy, copies_ahead, unfit_for_backup, usable_copies};
 use super::members::{has_running_task, tasks_using};
 use super::planner::{is_restorable, new_group};
 use crate::volumes::home::is_missing;
@@ -32,7 +32,7 @@ pub enum Request {
         at: Timestamp,
         /// Other volumes of the group that go back to the same time.
         others: Vec<String>,
-        /// The repositories of those other volumes that had another name at that time.
+        /// Their repositories of that time, as far as known. They may have had other names then.
         repositories: BTreeMap<String, String>,
         /// The node that gets the data. If none, it is the volume's own, unless that is down.
         to: Option<NodeId>,
@@ -255,9 +255,7 @@ impl GroupPlan<'_> {
                  If {host} has only just failed, wait a few seconds. If only its data is lost, add --force"
             ));
         }
-        let Some(any) =
-            self.group.copies.iter().filter(|copy| copy.has(volume)).max_by_key(|copy| copy.taken_at)
-        else {
+        let Some(any) = usable_copies(self.view, &self.group, volume).max_by_key(|copy| copy.taken_at) else {
             return Err(format!(
                 "volume {volume} has no copy on another node; if it has a backup, run \"skep volume restore {volume}\""
             ));

@@ -10,8 +10,8 @@ use skep_model::{
 use skep_store::View;
 
 use super::group_plan::GroupPlan;
-use super::holders::{behind_copy, copies_ahead};
-use super::planner::is_saved;
+use super::holders::{behind_copy, copies_ahead, usable_copies};
+use super::planner::{is_restorable, is_saved};
 
 /// A late backup is reported when the next one is due, within these bounds.
 const BACKUP_GRACE_MIN: Duration = Duration::from_secs(300);
@@ -233,9 +233,10 @@ impl GroupPlan<'_> {
                 way_past_damage(name, host, intact_at),
             )
         } else if self.needs_recovery() {
-            let copies: Vec<_> =
-                self.group.whole_copies().filter(|copy| self.view.node(copy.node).is_some()).collect();
-            let cause = match copies.first() {
+            let cause = match usable_copies(self.view, &self.group, name).next() {
+                Some(copy) if self.newest_copy().is_none() && !self.is_there(copy.node) => {
+                    format!("its copy is on {}, which is down", self.hostname(copy.node))
+                }
                 Some(copy) if self.newest_copy().is_none() => {
                     format!("its copy is on {}, which cannot run the task", self.hostname(copy.node))
                 }
@@ -243,8 +244,11 @@ impl GroupPlan<'_> {
                     error.or_else(|| self.destinations().is_empty().then(|| self.why_no_destination(name)))?
                 }
             };
+            let has_backup = self.group.volume(name).is_some_and(|volume| is_restorable(self.view, volume));
+            let restore =
+                if has_backup { format!(" run \"skep volume restore {name}\",") } else { String::new() };
             let fix = format!(
-                "fix the cause, run \"skep volume restore {name}\", or start empty with \"skep volume rm --force --node {host} {name}\""
+                "fix the cause,{restore} or start empty with \"skep volume rm --force --node {host} {name}\""
             );
             (format!("volume {name} was lost with {host}, and is not recovered yet"), cause, fix)
         } else {
@@ -355,6 +359,7 @@ impl GroupPlan<'_> {
         let cause = match failed {
             _ if fresh >= wanted || self.group.active().is_some() => return None,
             _ if behind_copy(self.view, &self.group).is_some() => return None,
+            Some(copy) if self.view.node(copy.node).is_none() => "a node with a copy was removed".into(),
             Some(copy) if !self.is_there(copy.node) => format!("node {} is down", self.hostname(copy.node)),
             Some(copy) => copy.error.clone(),
             None if is_first && self.is_there(self.group.node) => return None,
@@ -363,7 +368,8 @@ impl GroupPlan<'_> {
             }
             None => self.delay(),
         };
-        let newest = self.group.whole_copies().map(|copy| self.now.since(copy.taken_at)).min();
+        let newest =
+            usable_copies(self.view, &self.group, name).map(|copy| self.now.since(copy.taken_at)).min();
         let age = newest.map(|age| format!("; the newest is {} old", rounded(age))).unwrap_or_default();
         let title = format!("volume {name} has {fresh} of {wanted} up-to-date copies{age}");
         Some(

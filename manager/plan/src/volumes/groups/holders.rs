@@ -114,6 +114,15 @@ fn correct(record: &mut VolumeCopy, held: Option<&HeldCopy>, volumes: &[GroupVol
     record.generations.clone_from(&held.generations);
 }
 
+/// The copies of a volume that the swarm can count on. The record of one on a removed node stays, because its host may join again.
+pub fn usable_copies<'g>(
+    view: &'g View,
+    group: &'g VolumeGroup,
+    name: &'g str,
+) -> impl Iterator<Item = &'g VolumeCopy> {
+    group.copies_of(name).filter(|copy| view.node(copy.node).is_some())
+}
+
 /// The copies that have writes which the volume lacks, because its disk was rolled back.
 pub(super) fn copies_ahead<'g>(view: &View, group: &'g VolumeGroup, name: &'g str) -> Vec<&'g VolumeCopy> {
     let home = view.node(group.node).filter(|home| home.status.state == NodeState::Ready);

@@ -52,7 +52,7 @@ pub(crate) use destination::why_no_node_takes;
 pub use duties::duties;
 pub use health::{Protection, describe_operation, protection};
 pub(crate) use holders::newer_copy;
-pub use holders::reported_copies;
+pub use holders::{reported_copies, usable_copies};
 pub(crate) use holds::{Holds, stays_for_move};
 pub(crate) use last_copy::awaits_last_copy;
 pub use members::is_single_file;

@@ -9,6 +9,7 @@ use skep_store::{Scratch, View};
 
 use super::automatic::is_being_drained;
 use super::group_plan::GroupPlan;
+use super::holders::usable_copies;
 use super::members::{Members, policies_of};
 use crate::rounds::reconciler::{Plan, Reconciler};
 use crate::tasks::new_task::derive_id_value;
@@ -176,9 +177,7 @@ impl GroupPlan<'_> {
         let is_saved = group.volumes.iter().any(|volume| volume.backup != Default::default());
         let is_drained = self.is_drained();
         // A node that was given up may come back with its copy.
-        let has_copy = |volume: &GroupVolume| {
-            group.copies_of(&volume.name).any(|copy| self.view.node(copy.node).is_some())
-        };
+        let has_copy = |volume: &GroupVolume| usable_copies(self.view, group, &volume.name).next().is_some();
         let is_recoverable =
             group.volumes.iter().any(|volume| has_copy(volume) || self::is_saved(self.view, volume));
         let is_busy = group.orders().next().is_some();

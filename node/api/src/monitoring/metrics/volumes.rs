@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_manager::groups::{Protection, protection};
+use skep_manager::groups::{Protection, protection, usable_copies};
 use skep_model::{GroupVolume, Timestamp, VolumeGroup};
 use skep_store::View;
 
@@ -40,9 +40,9 @@ pub(super) fn all(sheet: &mut Sheet, view: &View, now: Timestamp) {
     add(
         "skep_volume_copy_timestamp_seconds",
         "The time of the newest copy; 0 if none.",
-        &|group, _, judged| {
-            (judged.copies_wanted > 0)
-                .then(|| group.copies.iter().map(|copy| seconds(copy.taken_at)).max().unwrap_or(0))
+        &|group, volume, judged| {
+            let times = usable_copies(view, group, &volume.name).map(|copy| seconds(copy.taken_at));
+            (judged.copies_wanted > 0).then(|| times.max().unwrap_or(0))
         },
     );
     add("skep_volume_problems", "What skep doctor reports about the volume.", &|_, _, judged| {

@@ -1,5 +1,6 @@
 //! Says what a service's volumes have to do with its state.
 
+use skep_manager::groups::usable_copies;
 use skep_manager::health::volume_records;
 use skep_manager::{fits_elsewhere, is_host_path};
 use skep_model::{Availability, NodeState, Service, Volume, limits};
@@ -10,7 +11,7 @@ pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
     volume_records(view, service).filter(|(task, _)| !task.is_assigned()).find_map(|(_, record)| {
         let (node, Volume { name, hostname: host, .. }) = (view.node(record.node)?, &**record);
         let group = view.group_of(record.node, name);
-        let has_copy = group.is_some_and(|group| group.copies_of(name).next().is_some());
+        let has_copy = group.is_some_and(|group| usable_copies(view, group, name).next().is_some());
         let failed = group.filter(|it| it.draining).and_then(|it| it.operation.as_ref()).filter(|it| !it.error.is_empty());
         let backup = group.and_then(|group| group.volume(name)).map(|volume| &volume.backup);
         let is_saved = backup.is_some_and(|backup| !backup.target.is_empty());
