@@ -12,8 +12,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn handshakes_use_the_fast_curves() {
+    fn keys_use_the_fast_curve() {
         assert_eq!(new_key().unwrap().algorithm(), &PKCS_ECDSA_P256_SHA256);
-        assert_eq!(skep_tls::crypto_provider().kx_groups[0].name(), rustls::NamedGroup::X25519);
     }
 }

@@ -43,7 +43,7 @@ const RAFT_PROTOCOL: &[u8] = b"skep-raft";
 /// When the identity cannot be used.
 pub(crate) fn server_config(identity: &NodeIdentity) -> Result<Arc<ServerConfig>, IdentityError> {
     let unusable = IdentityError::unusable("node certificate");
-    let provider = Arc::new(skep_tls::crypto_provider());
+    let provider = Arc::new(skep_tls::server_provider());
     let verifier =
         WebPkiClientVerifier::builder_with_provider(Arc::new(roots(identity)?), Arc::clone(&provider))
             .allow_unauthenticated()
@@ -240,8 +240,10 @@ impl AsyncWrite for TlsConnection {
 mod tests {
     use super::*;
     use crate::{Authority, join_tokens, new_root};
+    use rustls::{HandshakeKind, NamedGroup};
     use skep_model::{ClusterId, NodeId, limits};
     use skep_runtime::Env;
+    use tokio_rustls::TlsAcceptor;
 
     #[test]
     fn a_signed_certificate_says_who_the_node_is() {
@@ -261,5 +263,29 @@ mod tests {
         let tokens = join_tokens(&root.certificate_pem, 1, 2).unwrap();
         assert_eq!(tokens.worker.len(), "SWMTKN-1-".len() + 50 + 1 + 25);
         assert!(authority.sign(b"nonsense", who, env.now(), Duration::from_secs(60)).is_err());
+    }
+
+    #[tokio::test]
+    async fn nodes_agree_on_the_fast_curve_in_one_round_trip() {
+        let env = Env::real();
+        let root = new_root(env.now()).unwrap();
+        let (key_pem, request) = NodeIdentity::request().unwrap();
+        let who =
+            crate::Subject { cluster: ClusterId::new(5), node: NodeId::new(6), role: NodeRole::Manager };
+        let authority = Authority::open(&root).unwrap();
+        let certificate_pem =
+            authority.sign(&request, who, env.now(), limits::NODE_CERTIFICATE_VALIDITY).unwrap();
+        let identity = NodeIdentity { certificate_pem, key_pem, root_pem: root.certificate_pem };
+
+        let (one, other) = tokio::io::duplex(1 << 16);
+        let (accepted, connected) = tokio::join!(
+            TlsAcceptor::from(server_config(&identity).unwrap()).accept(one),
+            TlsConnector::from(client_config(&identity).unwrap())
+                .connect(SERVER_NAME.try_into().unwrap(), other)
+        );
+        let (_server, client) = (accepted.unwrap(), connected.unwrap());
+        let connection = client.get_ref().1;
+        assert_eq!(connection.negotiated_key_exchange_group().unwrap().name(), NamedGroup::X25519);
+        assert_eq!(connection.handshake_kind(), Some(HandshakeKind::Full));
     }
 }

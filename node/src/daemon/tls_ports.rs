@@ -8,7 +8,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rustls::server::WebPkiClientVerifier;
+use rustls::crypto::CryptoProvider;
+use rustls::server::{Acceptor, WebPkiClientVerifier};
 use rustls::{RootCertStore, ServerConfig};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
@@ -16,7 +17,8 @@ use skep_api::RemoteClient;
 use skep_runtime::{Env, Task};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::Sender;
-use tokio_rustls::TlsAcceptor;
+use tokio_rustls::LazyConfigAcceptor;
+use tokio_rustls::server::TlsStream;
 
 use crate::config::options::{DaemonOptions, TlsFiles};
 use crate::error::DaemonError;
@@ -49,7 +51,7 @@ pub(crate) fn serve(
     if options.hosts.iter().all(|host| is_port(host)) {
         return Err(refused("the daemon also needs a socket: add --host unix://PATH".into()));
     }
-    let acceptor = TlsAcceptor::from(Arc::new(config(files)?));
+    let acceptor = TlsAcceptor::new(files)?;
     ports
         .into_iter()
         .map(|host| {
@@ -76,7 +78,34 @@ fn listen(host: &str) -> Result<TcpListener, DaemonError> {
     listener.map_err(|error| failed(error.to_string()))
 }
 
-fn config(files: &TlsFiles) -> Result<ServerConfig, DaemonError> {
+/// Does the server's part of a handshake.
+#[derive(Clone)]
+struct TlsAcceptor {
+    usual: Arc<ServerConfig>,
+    /// For clients that have none of the usual curves.
+    with_slow_curves: Arc<ServerConfig>,
+}
+
+impl TlsAcceptor {
+    fn new(files: &TlsFiles) -> Result<Self, DaemonError> {
+        Ok(Self {
+            usual: Arc::new(config(files, skep_tls::server_provider())?),
+            with_slow_curves: Arc::new(config(files, skep_tls::crypto_provider())?),
+        })
+    }
+
+    async fn accept(&self, stream: TcpStream) -> std::io::Result<TlsStream<TcpStream>> {
+        let handshake = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
+        let hello = handshake.client_hello();
+        let offered = hello.named_groups().unwrap_or_default();
+        let has_usual_curve =
+            self.usual.crypto_provider().kx_groups.iter().any(|group| offered.contains(&group.name()));
+        let config = if has_usual_curve { &self.usual } else { &self.with_slow_curves };
+        handshake.into_stream(Arc::clone(config)).await
+    }
+}
+
+fn config(files: &TlsFiles, provider: CryptoProvider) -> Result<ServerConfig, DaemonError> {
     let unusable = |path: &Path, reason: &dyn std::fmt::Display| {
         DaemonError::Option(format!("the TLS file {} cannot be used: {reason}", path.display()))
     };
@@ -84,7 +113,7 @@ fn config(files: &TlsFiles) -> Result<ServerConfig, DaemonError> {
     for root in certificates(&files.ca)? {
         roots.add(root).map_err(|error| unusable(&files.ca, &error))?;
     }
-    let provider = Arc::new(skep_tls::crypto_provider());
+    let provider = Arc::new(provider);
     let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider))
         .build()
         .map_err(|error| unusable(&files.ca, &error))?;

@@ -4,4 +4,4 @@ mod causes;
 mod provider;
 
 pub use causes::{causes, tls_error};
-pub use provider::crypto_provider;
+pub use provider::{crypto_provider, server_provider};

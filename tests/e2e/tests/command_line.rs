@@ -40,6 +40,7 @@ mod tests {
         bash_completes(&host);
         ssh_leads_to_the_socket(&host);
         certificates_open_the_port(&host, &certificates);
+        only_a_client_without_a_fast_curve_gets_a_slow_one(&host, &certificates);
         host.skep(&["service", "rm", "web"]).ok();
     }
 
@@ -167,6 +168,18 @@ mod tests {
         assert!(code == 1 && out.is_empty() && err.contains("certificate"), "{err}");
         let (code, _, err) = on_laptop(host, &["-H", PORT, "ps"], "");
         assert!(code == 1 && err.contains("--tlscacert"), "{err}");
+    }
+
+    fn only_a_client_without_a_fast_curve_gets_a_slow_one(host: &Host, certificates: &Certificates) {
+        for (offered, chosen) in [("X25519:P-256:P-384", "X25519"), ("P-384", "secp384r1")] {
+            let mut openssl = Command::new("openssl");
+            let connect = "s_client -connect 127.0.0.1:2376 -cert client.pem -key client-key.pem -groups";
+            openssl.args(connect.split(' ')).arg(offered).current_dir(&certificates.dir);
+            host.enter(&mut openssl);
+            let (out, err) = text(&openssl.stdin(Stdio::null()).output().unwrap());
+            let key = out.lines().find(|line| line.contains("Temp Key:")).unwrap_or_default();
+            assert!(key.contains(chosen), "{offered}: {out}{err}");
+        }
     }
 
     /// Certificates of a CA for the daemon and a client, and one of another CA.

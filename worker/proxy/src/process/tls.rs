@@ -28,7 +28,7 @@ pub(super) fn serve_certificates_of(routing: &Arc<Routing>) {
 }
 
 fn config() -> Result<Arc<ServerConfig>, rustls::Error> {
-    let mut provider = skep_tls::crypto_provider();
+    let mut provider = skep_tls::server_provider();
     // Browsers ask for these first; they take the least time.
     let fastest = [
         cipher_suite::TLS13_AES_128_GCM_SHA256,
@@ -36,8 +36,6 @@ fn config() -> Result<Arc<ServerConfig>, rustls::Error> {
         cipher_suite::TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
     ];
     provider.cipher_suites.sort_by_key(|suite| !fastest.contains(suite));
-    // A client could ask for P-384, which takes ten times as long. All clients have X25519 or P-256.
-    provider.kx_groups.retain(|group| group.name() != rustls::NamedGroup::secp384r1);
     let mut config = ServerConfig::builder_with_provider(Arc::new(provider))
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
