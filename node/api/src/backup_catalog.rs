@@ -1,9 +1,9 @@
 //! Lists the backups in a target, and chooses among them. It needs no swarm, so the command line uses it too.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use skep_backup::{Error, Progress, Snapshot, Target, TargetKey};
-use skep_model::{BackupTarget, GroupVolume, Timestamp};
+use skep_model::{BackupTarget, DataId, GroupVolume, Timestamp};
 use skep_rest::{Backup, BackupRepository, from_rfc3339};
 
 use crate::http::time_parameter::parse_time;
@@ -86,6 +86,30 @@ pub(crate) fn was_left_behind(volume: &GroupVolume, backup: &Backup) -> bool {
     let last_good = volume.backup.succeeded_at;
     let is_of_earlier_branch = backup.data_id.parse().is_ok_and(|data| volume.data.supersedes(data));
     is_of_earlier_branch && last_good != Timestamp::NEVER && backup.origin().1 > last_good
+}
+
+/// The branches that a volume's data has had, as far as backups show them.
+#[derive(Debug)]
+pub(crate) struct Ancestry {
+    present: DataId,
+    branches: BTreeSet<u64>,
+}
+
+impl Ancestry {
+    pub(crate) fn of<'b>(present: DataId, backups: impl Iterator<Item = &'b Backup>) -> Self {
+        let saved = backups.filter_map(|backup| backup.data_id.parse::<DataId>().ok());
+        let earlier = saved.filter(|data| present.supersedes(*data)).map(|data| data.branch);
+        Self { present, branches: earlier.chain([present.branch]).collect() }
+    }
+
+    /// Whether the backup shows what the volume held at its time. The data that a restore sets aside keeps its id, and may be
+    /// backed up as another volume. Such a backup is later than the beginning of the next branch.
+    pub(crate) fn includes(&self, backup: &Backup) -> bool {
+        let Ok(data) = backup.data_id.parse::<DataId>() else { return false };
+        let next = self.branches.iter().find(|branch| **branch > data.branch);
+        let was_set_aside = next.is_some_and(|began| Timestamp::from_nanos(*began) < backup.origin().1);
+        self.present.is_or_supersedes(data) && !was_set_aside
+    }
 }
 
 /// Whose data the backups under a volume's name may hold.
@@ -203,6 +227,30 @@ mod tests {
         assert!(histories.warning(&all, &all[2]).unwrap().ends_with("--at 1.11.11."));
         assert_eq!(histories.warning(&all[..2], &all[0]), None);
         assert!(histories.warning(&all[..3], &all[0]).unwrap().ends_with("--at 2.02.02."));
+    }
+
+    #[test]
+    fn backups_of_data_that_was_set_aside_are_not_the_volumes() {
+        let day = |number| format!("2026-01-0{number}T00:00:00Z");
+        let since = |history, number| DataId { history, branch: from_rfc3339(&day(number)).as_nanos() };
+        let (first, second, present) = (DataId { history: 7, branch: 0 }, since(7, 2), since(7, 5));
+        let cases = [
+            (first, 1, true),
+            (first, 3, false),
+            (second, 4, true),
+            (second, 6, false),
+            (present, 6, true),
+            // It was set aside, and then moved.
+            (since(7, 7), 8, false),
+            (since(8, 2), 4, false),
+        ];
+        let backups = cases.map(|(data, number, _)| Backup {
+            data_id: data.to_string(),
+            time: day(number),
+            ..Backup::default()
+        });
+        let ancestry = Ancestry::of(present, backups.iter());
+        assert_eq!(backups.each_ref().map(|backup| ancestry.includes(backup)), cases.map(|case| case.2));
     }
 
     #[test]

@@ -202,13 +202,19 @@ mod tests {
         save("new");
 
         let restore = format!("volume restore --at {id} new_rows new_log");
-        let [config, away] =
-            ["config", "away"].map(|name| format!("{top}/backups/volumes/old_rows/1/{name}"));
-        fs::rename(&config, &away).unwrap();
-        fs::write(&config, "damaged").unwrap();
-        let refused = on(host, &restore);
-        assert!(refused.code != 0 && refused.err.contains("If it was called old_rows before"), "{refused:?}");
-        fs::rename(&away, &config).unwrap();
+        let with_damaged = |volume: &str| {
+            let [config, away] =
+                ["config", "away"].map(|name| format!("{top}/backups/volumes/{volume}/1/{name}"));
+            fs::rename(&config, &away).unwrap();
+            fs::write(&config, "damaged").unwrap();
+            let ran = on(host, &restore);
+            fs::rename(&away, &config).unwrap();
+            ran
+        };
+        let refused = with_damaged("old_rows");
+        assert!(refused.code != 0 && refused.err.contains("If new_rows was called old_rows"), "{refused:?}");
+        let warned = with_damaged("old_log");
+        assert!(warned.err.contains("If new_log was called old_log"), "{warned:?}");
         on(host, &restore).ok();
         assert_eq!(on(host, "service exec new_db cat /rows/file /log/file").ok(), "old\nold\n");
 

@@ -11,7 +11,7 @@ use skep_rest::{Backup, VolumeRequest};
 use skep_store::View;
 
 use super::backups::{in_target, key_of, read_backups, refused};
-use crate::backup_catalog::{self, Histories, has_id, was_left_behind};
+use crate::backup_catalog::{self, Ancestry, Histories, has_id, was_left_behind};
 use crate::context::api::Api;
 use crate::http::refusal::Refusal;
 
@@ -63,7 +63,7 @@ pub(super) async fn source(
     }
     let chosen = histories.choose(&found.backups, &body.at, api.env.now()).map_err(|reason| {
         let missing = format!("volume {name} has {reason} in the target {}", target.name);
-        Refusal::not_found(Vec::from_iter([missing].into_iter().chain(found.doubt())).join(". "))
+        Refusal::not_found(Vec::from_iter([missing].into_iter().chain(found.doubt(name))).join(". "))
     })?;
     if chosen.dump {
         return Err(Refusal::malformed(format!(
@@ -73,7 +73,7 @@ pub(super) async fn source(
         )));
     }
     let warning = histories.warning(&found.backups, &chosen).or(left_behind);
-    let warnings = Vec::from_iter(warning.into_iter().chain(found.doubt()));
+    let warnings = Vec::from_iter(warning.into_iter().chain(found.doubt(name)));
     let repository = found.repositories.remove(&chosen.id).unwrap_or(usual);
     let (history, until) = chosen.origin();
     let place =
@@ -81,15 +81,24 @@ pub(super) async fn source(
     Ok((place, warnings.join(". ")))
 }
 
-/// For the other volumes that go back with the one of this `place`: the repositories that they had at that time.
+/// Where the other volumes of a restore had their backups at the time that it goes back to.
+#[derive(Debug, Default)]
+pub(super) struct FormerRepositories {
+    /// By the names of the volumes.
+    pub(super) paths: BTreeMap<String, String>,
+    /// About those that may have had a repository that cannot be read.
+    pub(super) warnings: Vec<String>,
+}
+
+/// For the volumes that go back with the one of this `place`.
 pub(super) async fn former_repositories(
     api: &Api,
     view: &View,
     home: Option<NodeId>,
     place: &BackupPlace,
     body: &VolumeRequest,
-) -> Result<BTreeMap<String, String>, Refusal> {
-    let mut repositories = BTreeMap::new();
+) -> Result<FormerRepositories, Refusal> {
+    let mut repositories = FormerRepositories::default();
     let Some(group) = home.and_then(|home| view.group_of(home, &place.volume)) else {
         return Ok(repositories);
     };
@@ -111,8 +120,9 @@ pub(super) async fn former_repositories(
             if let Some(backup) = found.backups.iter().rfind(fits)
                 && let Some(path) = found.repositories.remove(&backup.id)
             {
-                repositories.insert(volume.name.clone(), path);
+                repositories.paths.insert(volume.name.clone(), path);
             }
+            repositories.warnings.extend(found.doubt(&volume.name));
         }
     }
     Ok(repositories)
@@ -156,11 +166,13 @@ impl FoundBackups {
             |name: &str| view.volumes_named(name, None).any(|other| other.data.history == history);
         let key = key_of(target)?;
         let all = in_target(api, target, move |place, _| backup_catalog::repositories(place, &key, "", None));
-        for mut repository in all.await?.map_err(refused)? {
+        let all = all.await?.map_err(refused)?;
+        let ancestry = Ancestry::of(volume.data, all.iter().flat_map(|repository| &repository.backups));
+        for mut repository in all {
             if repository.volume != volume.name && is_relative(&repository.volume) {
                 continue;
             }
-            repository.backups.retain(|backup| backup.origin().0 == history);
+            repository.backups.retain(|backup| ancestry.includes(backup));
             self.add(&repository.path, repository.backups);
             if !repository.error.is_empty() && !repository.volume.is_empty() {
                 self.unreadable.get_or_insert((repository.volume, repository.error));
@@ -169,10 +181,10 @@ impl FoundBackups {
         Ok(())
     }
 
-    /// Why a backup may exist although it was not found.
-    fn doubt(&self) -> Option<String> {
-        let (volume, error) = self.unreadable.as_ref()?;
-        Some(format!("If it was called {volume} before, its earlier backups cannot be read: {error}"))
+    /// Why a backup of the volume with this name may exist although it was not found.
+    fn doubt(&self, name: &str) -> Option<String> {
+        let (former, error) = self.unreadable.as_ref()?;
+        Some(format!("If {name} was called {former} before, its earlier backups cannot be read: {error}"))
     }
 }
 
