@@ -22,12 +22,16 @@ pub(super) fn agrees(question: &str) -> Result<bool, Failure> {
     Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }
 
-/// Warns, and gives a user at a terminal time to cancel. This is for commands that Docker has too: a question would block their
-/// scripts, which also run in terminals. Call it before the first change.
-pub(super) async fn warn_and_pause(warnings: &[String]) {
+pub(super) fn warn(warnings: &[String]) {
     for warning in warnings {
         output::warning(&format!("WARNING: {warning}"));
     }
+}
+
+/// Warns, and gives a user at a terminal time to cancel. This is for commands that Docker has too: a question would block their
+/// scripts, which also run in terminals. Call it before the first change.
+pub(super) async fn warn_and_pause(warnings: &[String]) {
+    warn(warnings);
     if !warnings.is_empty() && stderr().is_terminal() {
         output::warning(&format!("Continuing in {} s. Press Ctrl-C to cancel.", TIME_TO_CANCEL.as_secs()));
         tokio::time::sleep(TIME_TO_CANCEL).await;

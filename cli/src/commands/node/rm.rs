@@ -6,7 +6,7 @@ use skep_rest::SwarmVolume;
 
 use super::change::find;
 use super::volumes;
-use crate::commands::confirm::warn_and_pause;
+use crate::commands::confirm::{warn, warn_and_pause};
 use crate::commands::each;
 use crate::output;
 
@@ -24,9 +24,7 @@ pub(crate) struct Rm {
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let all = volumes::of_services(client).await;
-        if !self.force {
-            self.warn_of_lost_data(client, &all).await;
-        }
+        self.warn_of_lost_data(client, &all).await;
         let mut removed = Vec::new();
         let outcome = each(&self.nodes, async |name| {
             // If there is no such node, the removal says so.
@@ -50,6 +48,11 @@ impl Rm {
             nodes.extend(find(client, name).await.ok());
         }
         let mut warnings = Vec::from_iter(volumes::last_copies(all, &nodes));
+        if self.force {
+            // The warnings after the removal cover the nodes' own volumes.
+            warn(&warnings);
+            return;
+        }
         for node in &nodes {
             warnings
                 .extend(volumes::only_data(&volumes::without_copies_on(volumes::held_by(all, node), &nodes)));
