@@ -64,7 +64,7 @@ impl Firewalld {
     pub(crate) fn may_forward_from(self, zone: &str) -> Result<bool> {
         let settings = call(ZONES, "getZoneSettings2", &[zone])?;
         Ok(settings.windows(2).any(|pair| pair == ["target", "ACCEPT"])
-            || call(POLICIES, "getActivePolicies", &[])?.iter().any(|text| text == zone)
+            || has_policy_for(&call(POLICIES, "getActivePolicies", &[])?, zone)
             || outer_zone()? == zone)
     }
 
@@ -98,6 +98,13 @@ impl Firewalld {
         };
         Ok(ports.iter().map(listing).collect())
     }
+}
+
+/// Whether a policy names the zone, or is for forwarded packets from any zone. A built-in one is for those from `ANY` to `HOST`.
+fn has_policy_for(policies: &[String], zone: &str) -> bool {
+    let forwards_from_any =
+        |texts: &[String]| texts[..3] == ["ingress_zones", "ANY", "egress_zones"] && texts[3] != "HOST";
+    policies.iter().any(|text| text == zone) || policies.windows(4).any(forwards_from_any)
 }
 
 /// The zone of the interface that has the default route.
@@ -172,6 +179,17 @@ mod tests {
         assert!(has_port(&texts, (Protocol::Tcp, 80)) && has_port(&texts, (Protocol::Udp, 5010)));
         assert!(!has_port(&texts, (Protocol::Udp, 80)) && !has_port(&texts, (Protocol::Udp, 5011)));
         assert_eq!(strings("s \"\"\n"), [""]);
+    }
+
+    #[test]
+    fn a_policy_counts_if_it_names_the_zone_or_forwards_from_any() {
+        for (from, to, counts) in
+            [("own", "ANY", true), ("ANY", "public", true), ("ANY", "HOST", false), ("dmz", "ANY", false)]
+        {
+            let answer =
+                format!(r#"a{{sa{{sas}}}} 1 "one" 2 "ingress_zones" 1 "{from}" "egress_zones" 1 "{to}""#);
+            assert_eq!(has_policy_for(&strings(&answer), "own"), counts, "{from} to {to}");
+        }
     }
 
     #[test]

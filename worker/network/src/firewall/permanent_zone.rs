@@ -9,11 +9,12 @@
 
 use std::fs;
 use std::io::{self, ErrorKind};
+use std::os::unix::fs::{MetadataExt, chown};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::Firewalld;
-use super::zone_file::ZoneFile;
+use super::zone_file::{self, ZoneFile};
 use crate::{NetworkError, Result};
 
 /// The operator's zones. Each takes the place of the built-in one with its name.
@@ -35,15 +36,15 @@ impl PermanentZone {
         Self { directory: ZONE_DIRECTORY.into(), builtin_directory: BUILTIN_DIRECTORY.into() }
     }
 
+    /// Also if the file is damaged, so that the entry's removal fails and is not passed over.
     pub(super) fn has_our_entry(&self) -> bool {
-        let text = fs::read_to_string(self.path()).unwrap_or_default();
-        ZoneFile::parse(&text).is_some_and(|zone| zone.is_marked())
+        zone_file::is_marked(&text_of(&self.path()))
     }
 
     /// Whether another zone has the links too. It does not matter who has put them into this one: firewalld accepts neither, and
     /// `firewall-cmd --runtime-to-permanent` saves our entry without its mark.
     pub(super) fn is_in_the_way(&self) -> bool {
-        let text = fs::read_to_string(self.path()).unwrap_or_default();
+        let text = text_of(&self.path());
         ZoneFile::parse(&text).is_some_and(|zone| zone.has_links() || zone.is_marked()) && self.is_overruled()
     }
 
@@ -55,10 +56,7 @@ impl PermanentZone {
         files.extend(entries(&self.builtin_directory));
         let own = [self.path(), self.builtin_path()];
         files.retain(|path| path.extension().is_some_and(|ending| ending == "xml") && !own.contains(path));
-        files.iter().any(|path| {
-            let bytes = fs::read(path).unwrap_or_default();
-            ZoneFile::parse(&String::from_utf8_lossy(&bytes)).is_some_and(|zone| zone.has_links())
-        })
+        files.iter().any(|path| ZoneFile::parse(&text_of(path)).is_some_and(|zone| zone.has_links()))
     }
 
     /// Does nothing if a zone has the links already.
@@ -105,17 +103,20 @@ impl PermanentZone {
         ZoneFile::parse(text).ok_or_else(|| self.failure("read", io::Error::other("it is not a valid zone")))
     }
 
-    /// A symbolic link stays one, and the file keeps its mode.
+    /// A symbolic link stays one, and the file keeps its mode and its owner. A new file gets those of the built-in one.
     fn write(&self, text: &str) -> Result<()> {
         let path = fs::canonicalize(self.path()).unwrap_or_else(|_| self.path());
-        let permissions = fs::metadata(&path).map(|metadata| metadata.permissions());
-        skep_files::replace(&path, text.as_bytes()).map_err(|source| self.failure("write", source))?;
-        match permissions {
-            Ok(permissions) => {
-                fs::set_permissions(&path, permissions).map_err(|source| self.failure("write", source))
-            }
-            Err(_) => Ok(()),
-        }
+        let write = || {
+            let before = fs::metadata(&path).or_else(|_| fs::metadata(self.builtin_path()))?;
+            skep_files::replace(&path, text.as_bytes())?;
+            chown(&path, Some(before.uid()), Some(before.gid()))?;
+            fs::set_permissions(&path, before.permissions())
+        };
+        write().map_err(|source| {
+            // On a full disk, an empty one is left.
+            let _ = fs::remove_file(skep_files::temporary_path(&path));
+            self.failure("write", source)
+        })
     }
 
     fn path(&self) -> PathBuf {
@@ -129,6 +130,11 @@ impl PermanentZone {
     fn failure(&self, action: &'static str, source: io::Error) -> NetworkError {
         NetworkError::File { action, path: self.path().display().to_string(), source }
     }
+}
+
+/// Empty if it cannot be read.
+fn text_of(path: &Path) -> String {
+    String::from_utf8_lossy(&fs::read(path).unwrap_or_default()).into_owned()
 }
 
 /// None if it is not a directory.
@@ -226,5 +232,15 @@ mod tests {
         fs::write(zone.path(), "<zone>").unwrap();
         assert!(zone.add_entry().unwrap_err().to_string().contains("trusted.xml"));
         assert_eq!(fs::read_to_string(zone.path()).unwrap(), "<zone>");
+    }
+
+    #[test]
+    fn our_entry_in_a_damaged_file_is_not_taken_for_removed() {
+        let top = tempfile::tempdir().unwrap();
+        let zone = zone_in(top.path());
+        zone.add_entry().unwrap();
+        fs::write(zone.path(), zone.read().unwrap().replace("</zone>", "")).unwrap();
+        assert!(zone.has_our_entry());
+        assert!(zone.remove_entry(None).unwrap_err().to_string().contains("trusted.xml"));
     }
 }

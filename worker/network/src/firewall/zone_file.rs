@@ -54,7 +54,7 @@ impl<'t> ZoneFile<'t> {
 
     /// Whether we have added the links. Somebody may have removed them since.
     pub(super) fn is_marked(&self) -> bool {
-        self.text.contains(MARK)
+        is_marked(self.text)
     }
 
     /// The text with our links, and the mark.
@@ -88,6 +88,11 @@ impl<'t> ZoneFile<'t> {
         }
         text.replace(&own_description(), "").replace(&format!(" {MARK}"), "").replace(MARK, "")
     }
+}
+
+/// Whether the text says that we have added the entry. It need not be a whole zone.
+pub(super) fn is_marked(text: &str) -> bool {
+    text.contains(MARK)
 }
 
 /// For a zone that has none.

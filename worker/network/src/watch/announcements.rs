@@ -1,6 +1,7 @@
 //! The sources from which we hear of other programs' changes.
 
 use std::collections::BTreeSet;
+use std::ffi::CStr;
 use std::mem::MaybeUninit;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 
@@ -65,10 +66,14 @@ impl Announcements {
             let mut buffer = [MaybeUninit::uninit(); 1024];
             let mut events = inotify::Reader::new(watch, &mut buffer);
             while let Ok(event) = events.next() {
-                // An event without a name says that some were lost.
-                let may_be_lock =
-                    event.file_name().is_none_or(|name| name.to_bytes() == LOCK_NAME.as_bytes());
-                if may_be_lock || Some(event.wd()) == self.zones {
+                let is_relevant = match event.file_name().map(CStr::to_bytes) {
+                    // Some events were lost.
+                    None => true,
+                    // Our own temporary file must not count, or a write that fails would be repeated without a pause.
+                    Some(name) if Some(event.wd()) == self.zones => name.ends_with(b".xml"),
+                    Some(name) => name == LOCK_NAME.as_bytes(),
+                };
+                if is_relevant {
                     changes.insert(Change::Firewall);
                 }
             }
