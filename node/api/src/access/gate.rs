@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
+use axum::extract::rejection::RawPathParamsRejection;
 use axum::extract::{FromRequestParts, RawPathParams, Request, State};
 use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
@@ -39,6 +40,11 @@ pub(crate) async fn gate(
 
 async fn pass(mut api: Api, rule: &'static Rule, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
+    let path = RawPathParams::from_request_parts(&mut parts, &()).await;
+    // A handler would refuse it too, but in plain text, which clients do not read.
+    if let Err(RawPathParamsRejection::InvalidUtf8InPathParam(_)) = path {
+        return closing(Refusal::malformed("invalid path: its percent-encoded bytes are not UTF-8"));
+    }
     // The daemon's own calls have no peer, and a local read needs neither a check nor a name.
     let peer = parts
         .extensions
@@ -64,7 +70,7 @@ async fn pass(mut api: Api, rule: &'static Rule, request: Request, next: Next) -
         Err(refusal) => return closing(refusal),
     };
     (api.is_fresh, api.is_remote) = (needs_barrier, peer.is_remote());
-    if let Ok(path) = RawPathParams::from_request_parts(&mut parts, &()).await {
+    if let Ok(path) = path {
         call.target = path.iter().next().map(|(_, value)| value.to_owned()).unwrap_or_default();
     }
     let reference = call.target.clone();

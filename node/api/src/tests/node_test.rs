@@ -34,6 +34,15 @@ async fn versions_are_negotiated() {
 }
 
 #[tokio::test]
+async fn a_path_that_is_not_text_is_refused_with_a_reason() {
+    let bench = Bench::alone();
+    let refusal = (400, "invalid path: its percent-encoded bytes are not UTF-8".to_owned());
+    for path in ["/containers/%ff/json", "/v1.51/images/a/%c3/json", "/volumes/%80"] {
+        assert_eq!(bench.get(path).await.message(), refusal, "{path}");
+    }
+}
+
+#[tokio::test]
 async fn what_is_not_there_is_said() {
     let bench = Bench::alone();
     let nowhere = (404, "page not found".to_owned());
