@@ -69,6 +69,7 @@ impl Agent {
             executor: Arc::clone(&self.options.executor),
             managers: Arc::clone(&self.options.managers),
             current: self.current.clone(),
+            swarm: self.options.swarm.clone(),
         }
     }
 

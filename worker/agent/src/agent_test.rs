@@ -7,8 +7,8 @@ use async_trait::async_trait;
 use futures::StreamExt;
 use skep_executor::fake::{FakeContainer, FakeExecutor};
 use skep_model::{
-    Checkup, Content, NodeId, NodeReport, ServiceId, ServiceSpec, SessionId, TaskAssignment, TaskId,
-    TaskReport, TaskState, Timestamp, TunnelKey,
+    Checkup, Content, NodeId, NodeReport, ServiceId, ServiceSpec, SessionId, SwarmView, TaskAssignment,
+    TaskId, TaskReport, TaskState, Timestamp, TunnelKey,
 };
 use skep_runtime::{Env, Latest, Shutdown, Task};
 use skep_wire::{Session, SessionUpdate};
@@ -35,6 +35,8 @@ pub(crate) struct Script {
     busy: Latest<usize>,
     /// Number of connections.
     picked: Latest<usize>,
+    /// Number of notices of a restart.
+    pub(crate) notices: Latest<usize>,
 }
 
 #[async_trait]
@@ -59,6 +61,11 @@ impl Manager for Script {
 
     async fn heartbeat(&self, _: SessionId, _: u64) -> Result<Duration, SessionError> {
         self.error.get().map_or(Ok(Duration::from_secs(1)), Err)
+    }
+
+    async fn restarting(&self, _: u64) -> Result<(), SessionError> {
+        self.notices.update(|count| *count += 1);
+        Ok(())
     }
 
     async fn report(&self, _: SessionId, _: u64, reports: &[TaskReport]) -> Result<(), SessionError> {
@@ -108,6 +115,7 @@ impl Bench {
             failing_reports: Mutex::default(),
             busy: Latest::new(0),
             picked: Latest::new(0),
+            notices: Latest::new(0),
         };
         Self {
             script: Arc::new(script),
@@ -117,17 +125,19 @@ impl Bench {
         }
     }
 
-    pub(crate) fn start(&self) -> Task<Result<(), StorageError>> {
-        let env = Env::real();
-        let agent = Agent::new(AgentOptions {
+    pub(crate) fn agent(&self, swarm: Latest<Option<SwarmView>>) -> Agent {
+        Agent::new(AgentOptions {
             volumes: None,
-            env: env.clone(),
+            env: Env::real(),
             executor: Arc::new(self.executor.clone()),
             storage: Arc::clone(&self.storage) as _,
             managers: Arc::new(Arc::clone(&self.script)),
-            swarm: Latest::new(None),
-        });
-        env.spawn("agent", agent.run(self.shutdown.clone()))
+            swarm,
+        })
+    }
+
+    pub(crate) fn start(&self) -> Task<Result<(), StorageError>> {
+        Env::real().spawn("agent", self.agent(Latest::new(None)).run(self.shutdown.clone()))
     }
 
     pub(crate) fn send(&self, complete: bool, assign: Vec<TaskAssignment>, forget: Vec<TaskId>) {

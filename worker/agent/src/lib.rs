@@ -46,6 +46,8 @@ mod writers;
 mod agent_test;
 #[cfg(test)]
 mod local_restarts_test;
+#[cfg(test)]
+mod restart_notice_test;
 
 pub use agent::{Agent, AgentOptions};
 pub use grpc::GrpcManager;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use skep_executor::Executor;
-use skep_model::deadlines;
+use skep_model::{SwarmView, deadlines};
 use skep_runtime::{Env, Latest};
 
 use crate::manager::{Manager, Managers, SessionError};
@@ -22,6 +22,8 @@ pub struct RestartNotice {
     pub(crate) managers: Arc<dyn Managers>,
     /// The manager to which the agent is connected.
     pub(crate) current: Latest<Option<Arc<dyn Manager>>>,
+    /// None until that manager has answered the request for a session.
+    pub(crate) swarm: Latest<Option<SwarmView>>,
 }
 
 impl fmt::Debug for RestartNotice {
@@ -36,10 +38,22 @@ impl RestartNotice {
         if self.executor.is_leaving() {
             return;
         }
-        let sent = self.env.timeout(deadlines::RESTART_NOTICE, self.deliver()).await;
+        let sent = self.env.timeout(deadlines::RESTART_NOTICE, self.deliver_last()).await;
         if let Err(error) = sent.unwrap_or_else(|late| Err(SessionError::Unreachable(late.to_string()))) {
             tracing::warn!(%error, "cannot announce the restart; if it is slow, this node's tasks are replaced");
         }
+    }
+
+    /// A request for a session that is under way may be handled after the notice, and then marks the node as ready. So the notice
+    /// is repeated, once the leader has had time to handle that request or its cancellation.
+    async fn deliver_last(&self) -> Result<(), SessionError> {
+        self.deliver().await?;
+        let was_connecting = self.current.read(Option::is_some) && self.swarm.read(Option::is_none);
+        if was_connecting {
+            self.env.sleep(NEXT_ATTEMPT).await;
+            self.deliver().await?;
+        }
+        Ok(())
     }
 
     /// Attempts overlap, because a slow leader cannot be told from a dead one.
