@@ -136,9 +136,15 @@ mod tests {
     }
 
     #[test]
+    fn removing_the_last_copy_by_force_warns_too() {
+        let warning = with_home_and_copy_down().skep("node rm --force host2").err;
+        assert!(warning.contains("gives up the last copy") && warning.contains(" of host1\n"), "{warning}");
+    }
+
+    #[test]
     fn removing_the_last_copy_warns_while_its_home_is_down() {
         let journal = with_home_and_copy_down();
-        let warning = journal.skep("node rm --force host2").err;
+        let warning = journal.skep("node rm host2").err;
         assert!(warning.contains("gives up the last copy") && warning.contains(" of host1\n"), "{warning}");
         let advice = journal.skep("doctor").out;
         assert!(advice.contains("host1") && !advice.contains("volume failover"), "{advice}");
