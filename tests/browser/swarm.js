@@ -94,7 +94,10 @@ async function deploysAfterAPlan() {
   await see('1h30m');
   await page.locator('button.danger', { hasText: 'Deploy' }).waitFor();
   await look(page, 'deploy');
+  // That changes the plan, so it must not happen between the plan and the deployment.
+  await until(() => inspect('service', 'shop_payments').ReleaseStatus.State === 'failed');
   await plan(next);
+  await see('Its release has failed, and is tried again.');
   await press('Show values');
   await see(/^two$/, page.locator('.plan'));
   await press('Hide values');
