@@ -29,9 +29,13 @@ fn replace_with_mode(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
         _ => {}
     }
     let mut file = File::options().write(true).create_new(true).mode(mode).open(&temporary)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
-    rename_synced(&temporary, path)
+    let replaced =
+        file.write_all(bytes).and_then(|()| file.sync_all()).and_then(|()| rename_synced(&temporary, path));
+    if replaced.is_err() {
+        // On a full disk, it would keep the last free space.
+        let _ = fs::remove_file(&temporary);
+    }
+    replaced
 }
 
 /// Where the new content is until it is complete. A crash may leave this file behind.
@@ -103,5 +107,14 @@ mod tests {
         fs::create_dir(temporary_path(&path)).unwrap();
         assert!(replace(&path, b"new").is_err());
         assert_eq!(fs::read(&path).unwrap(), b"old");
+    }
+
+    #[test]
+    fn a_failure_leaves_no_temporary_file() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("state");
+        fs::create_dir(&path).unwrap();
+        assert!(replace(&path, b"new").is_err());
+        assert!(!temporary_path(&path).exists());
     }
 }

@@ -112,11 +112,7 @@ impl PermanentZone {
             chown(&path, Some(before.uid()), Some(before.gid()))?;
             fs::set_permissions(&path, before.permissions())
         };
-        write().map_err(|source| {
-            // On a full disk, an empty one is left.
-            let _ = fs::remove_file(skep_files::temporary_path(&path));
-            self.failure("write", source)
-        })
+        write().map_err(|source| self.failure("write", source))
     }
 
     fn path(&self) -> PathBuf {
