@@ -12,6 +12,8 @@ rm -rf /etc/firewalld/zones
 mkdir /etc/firewalld/zones"#;
 const START: &str = "setsid -f sh -c 'echo $$ > /run/firewalld.pid; exec firewalld --nofork --nopid' </dev/null >/dev/null 2>&1";
 const TRUSTED: &str = "/etc/firewalld/zones/trusted.xml";
+const TURN_OFF: &str =
+    r#"mkdir -p /etc/skep; echo '{"firewall": "off"}' > /etc/skep/daemon.json; systemctl restart skep"#;
 const ADD_OWN_ZONE: &str =
     r#"echo '<zone target="ACCEPT"><interface name="sk+"/></zone>' > /etc/firewalld/zones/own.xml"#;
 
@@ -87,7 +89,26 @@ fn the_advice_of_doctor_works() {
     stop_firewalld(server);
     server.run(&format!("echo '<zone>' > /etc/firewalld/zones/own.xml; {START}")).ok();
     until_state(server, "failed");
-    assert!(findings().contains("firewalld runs without your settings"));
+    assert!(findings().contains("firewalld runs without your settings\n"));
+
+    server.run(TURN_OFF).ok();
+    until("the containers are blocked", || {
+        findings().contains("without your settings, and blocks the containers' traffic").then_some(())
+    });
+}
+
+#[test]
+fn a_damaged_file_does_not_keep_the_links_trusted() {
+    let site = node_with_firewalld();
+    let server = &site.servers[0];
+    // A daemon without containers removes all its rules when it stops.
+    site.deploy();
+    let trusted = || server.run("firewall-cmd --zone=trusted --list-interfaces").ok();
+    assert_eq!(trusted(), "sk+\n");
+    server.run(&format!("sed -i 's,</zone>,,' {TRUSTED}")).ok();
+    server.run(TURN_OFF).ok();
+    until("the links are no longer trusted", || (trusted() == "\n").then_some(()));
+    until("doctor names the file", || server.run("skep doctor").out.contains("trusted.xml").then_some(()));
 }
 
 #[test]

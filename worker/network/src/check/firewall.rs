@@ -63,14 +63,11 @@ fn of_firewalld(firewalld: Firewalld, mode: FirewallMode) -> Option<Finding> {
             );
         }
     };
+    let blocks_containers = zone.is_none() && mode == FirewallMode::Off;
     match zone {
         // In that state, it refuses the commands that the other findings advise.
-        _ if firewalld.has_failed().unwrap_or(false) => Some(
-            Finding::warning(Check::Firewall, "firewalld runs without your settings")
-                .cause("it could not load its configuration, and uses its built-in zones")
-                .fix("correct what \"firewall-offline-cmd --check-config\" reports, and run \"firewall-cmd --reload\""),
-        ),
-        None if mode == FirewallMode::Off => Some(turned_off("firewalld", TRUST)),
+        _ if firewalld.has_failed().unwrap_or(false) => Some(failed_firewalld(blocks_containers)),
+        _ if blocks_containers => Some(turned_off("firewalld", TRUST)),
         Some(zone) if !firewalld.may_forward_from(&zone).unwrap_or(true) => Some(
             Finding::warning(Check::Firewall, format!("firewalld's zone {zone} may keep containers from reaching other hosts"))
                 .cause("it has their interfaces (sk+), but its target is not ACCEPT, and no policy names it")
@@ -78,6 +75,20 @@ fn of_firewalld(firewalld: Firewalld, mode: FirewallMode) -> Option<Finding> {
         ),
         _ => None,
     }
+}
+
+fn failed_firewalld(blocks_containers: bool) -> Finding {
+    let finding = if blocks_containers {
+        Finding::fault(
+            Check::Firewall,
+            "firewalld runs without your settings, and blocks the containers' traffic",
+        )
+    } else {
+        Finding::warning(Check::Firewall, "firewalld runs without your settings")
+    };
+    finding.cause("it could not load its configuration, and uses its built-in zones").fix(
+        "correct what \"firewall-offline-cmd --check-config\" reports, and run \"firewall-cmd --reload\"",
+    )
 }
 
 fn of_namesake(name: &str) -> Finding {

@@ -49,13 +49,18 @@ impl TrustedLinks {
     }
 
     pub(super) fn remove(&mut self, running: Option<Firewalld>) -> Result<()> {
-        let has_permanent_entry = self.permanent.has_our_entry();
-        if has_permanent_entry {
+        let mut outcome = Ok(());
+        if self.permanent.has_our_entry() {
             // After a reboot, only the permanent entry shows that the runtime one is ours.
             fs::write(&self.runtime_mark, "").map_err(|source| self.failure("write", source))?;
             self.has_given_way |= self.permanent.is_in_the_way();
-            self.permanent.remove_entry(running)?;
+            outcome = self.permanent.remove_entry(running);
         }
+        // A file that cannot be edited is no reason to leave the links trusted now.
+        outcome.and(self.remove_runtime_entry(running))
+    }
+
+    fn remove_runtime_entry(&mut self, running: Option<Firewalld>) -> Result<()> {
         if !self.runtime_mark.exists() {
             return Ok(());
         }
