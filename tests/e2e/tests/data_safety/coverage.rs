@@ -228,7 +228,11 @@ mod tests {
         on(host, "volume rename new_log old_log").ok();
         up("old");
         save("old");
-        host.skep(&["volume", "restore", "--at", time, "old_rows", "old_log"]).ok();
+        let restored = host.skep(&["volume", "restore", "--at", time, "old_rows", "old_log"]);
+        for former in ["new_rows", "new_log"] {
+            assert!(restored.err.contains(&format!("which was made of the volume {former}")), "{restored:?}");
+        }
+        restored.ok();
         assert_eq!(on(host, "service exec old_db cat /rows/file /log/file").ok(), "new\nnew\n");
     }
 }

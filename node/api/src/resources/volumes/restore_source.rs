@@ -73,7 +73,9 @@ pub(super) async fn source(
         )));
     }
     let warning = histories.warning(&found.backups, &chosen).or(left_behind);
-    let warnings = Vec::from_iter(warning.into_iter().chain(found.doubt(name)));
+    let is_chosen_by_time = !body.at.is_empty() && !has_id(&chosen, &body.at);
+    let other_name = found.other_name(name, &chosen).filter(|_| is_chosen_by_time);
+    let warnings = Vec::from_iter(warning.into_iter().chain(other_name).chain(found.doubt(name)));
     let repository = found.repositories.remove(&chosen.id).unwrap_or(usual);
     let (history, until) = chosen.origin();
     let place =
@@ -86,7 +88,7 @@ pub(super) async fn source(
 pub(super) struct FormerRepositories {
     /// By the names of the volumes.
     pub(super) paths: BTreeMap<String, String>,
-    /// About those that may have had a repository that cannot be read.
+    /// About those that had another name then, or may have had a repository that cannot be read.
     pub(super) warnings: Vec<String>,
 }
 
@@ -118,9 +120,10 @@ pub(super) async fn former_repositories(
                 history == volume.backup.history && time <= place.until
             };
             if let Some(backup) = found.backups.iter().rfind(fits)
-                && let Some(path) = found.repositories.remove(&backup.id)
+                && let Some(path) = found.repositories.get(&backup.id)
             {
-                repositories.paths.insert(volume.name.clone(), path);
+                repositories.paths.insert(volume.name.clone(), path.clone());
+                repositories.warnings.extend(found.other_name(&volume.name, backup));
             }
             repositories.warnings.extend(found.doubt(&volume.name));
         }
@@ -179,6 +182,14 @@ impl FoundBackups {
             }
         }
         Ok(())
+    }
+
+    /// Says under which name the backup was made, if that is not this one. The backups do not always show whether that was the
+    /// volume's former name, or that of data which a restore has set aside.
+    fn other_name(&self, name: &str, backup: &Backup) -> Option<String> {
+        let (other, _) = BackupTarget::volume_of(self.repositories.get(&backup.id)?)?;
+        (other != name)
+            .then(|| format!("{name} gets backup {:.8}, which was made of the volume {other}", backup.id))
     }
 
     /// Why a backup of the volume with this name may exist although it was not found.
