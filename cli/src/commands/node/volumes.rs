@@ -141,7 +141,8 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
                  active again. Keep the node running until \"skep node drain {hostname}\" returns"
             ),
         };
-        output::warning(&format!("WARNING: volume {name} is on {hostname}, so {outcome}"));
+        let place = if node_state == "removed" { "has a copy on" } else { "is on" };
+        output::warning(&format!("WARNING: volume {name} {place} {hostname}, so {outcome}"));
     }
 }
 

@@ -157,5 +157,6 @@ mod tests {
         assert!(home.contains("waits for its copy on host2") && !home.contains("EMPTY"), "{home}");
         let last = journal.skep("node rm host2").err;
         assert!(last.contains("without host2, these tasks start with EMPTY volumes"), "{last}");
+        assert!(home.contains(" is on host1, ") && last.contains(" has a copy on host2, "), "{home}{last}");
     }
 }
