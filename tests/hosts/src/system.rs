@@ -39,11 +39,18 @@ impl System {
     }
 
     /// QEMU with its machine and CPU. Vector instructions and pointer authentication are slow to emulate, so
-    /// the CPUs are old ones.
+    /// the CPUs are old ones. QEMU 7.2 can put garbage into the flags at a `cmpxchg16b` (`cx16`), which the
+    /// kernel's allocator would use. If an interrupt follows at once, the kernel panics with a double fault.
     pub(crate) fn emulator(self) -> [&'static str; 5] {
         match self {
             Self::Debian12Arm => ["qemu-system-aarch64", "-machine", "virt", "-cpu", "cortex-a57"],
-            _ => ["qemu-system-x86_64", "-machine", "q35,sata=off,smbus=off", "-cpu", "qemu64,+rdrand,-svm"],
+            _ => [
+                "qemu-system-x86_64",
+                "-machine",
+                "q35,sata=off,smbus=off",
+                "-cpu",
+                "qemu64,+rdrand,-svm,-cx16",
+            ],
         }
     }
 
