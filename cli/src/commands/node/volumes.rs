@@ -69,16 +69,22 @@ pub(super) fn last_copies(all: &[SwarmVolume], nodes: &[Node]) -> Option<String>
         volume.in_use && volume.node_state == "down" && stays && is_recoverable(volume)
     });
     let mut lines = BTreeSet::new();
-    for volume in without_copies_on(stranded, nodes) {
-        if !is_recoverable(&volume) {
-            lines.insert(format!("\n  {} of {}", volume.name, volume.hostname));
+    let mut advice = "";
+    for (now, after) in stranded.iter().zip(without_copies_on(stranded.clone(), nodes)) {
+        if is_recoverable(&after) {
+            continue;
+        }
+        lines.insert(format!("\n  {} of {}", now.name, now.hostname));
+        let mut copies = now.protection.iter().flat_map(|protection| &protection.copies);
+        if copies.any(|copy| !copy.time.is_empty() && copy.node_state == "ready") {
+            advice = "\nTo keep it, first run \"skep volume failover VOLUME\", and then drain the node with the copy.";
         }
     }
     if lines.is_empty() {
         return None;
     }
     Some(format!(
-        "this gives up the last copy of these volumes, whose own nodes are down:{}\nTheir data is LOST unless one of those hosts returns.",
+        "this gives up the last copy of these volumes, whose own nodes are down:{}\nTheir data is LOST unless one of those hosts returns.{advice}",
         String::from_iter(lines)
     ))
 }
@@ -226,6 +232,20 @@ mod tests {
         };
         assert!(warning("removed").unwrap().starts_with("without spare, "));
         assert_eq!(warning("ready"), None);
+    }
+
+    #[test]
+    fn a_failover_is_advised_only_if_the_last_copy_is_in_reach() {
+        for (state, is_advised) in [("ready", true), ("down", false)] {
+            let copies = format!(
+                r#"{{"Copies": [{{"Time": "2026-01-01", "NodeID": "spare", "NodeState": "{state}"}}]}}"#
+            );
+            let protection = serde_json::from_str(&copies).unwrap();
+            let volume =
+                SwarmVolume { in_use: true, node_state: "down".into(), protection, ..SwarmVolume::default() };
+            let warning = last_copies(&[volume], &[node("spare")]).unwrap();
+            assert_eq!(warning.contains("skep volume failover"), is_advised, "{warning}");
+        }
     }
 
     #[test]
