@@ -183,6 +183,7 @@ mod tests {
         for (command, succeeds, words) in [
             ("node rm host2", true, "host2"),
             ("why db", true, "on host1 have to wait: the node's daemon is restarting"),
+            ("why db", true, "0 of 1 tasks are known to run"),
             ("doctor", false, "its daemon was stopped or restarted"),
             ("node rm host1", false, "its tasks still write"),
             ("stop db", false, "may still write to its volume"),

@@ -6,7 +6,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::detect::problems;
-use super::tasks::{TaskGroup, task_counts, troubled_tasks};
+use super::tasks::{TaskGroup, lost_node, task_counts, troubled_tasks};
 use super::{Problem, Shortfall};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -159,7 +159,14 @@ fn of_tasks(view: &View, service: &Service) -> (ServiceState, String, String) {
         && !service.spec.mode.is_job()
         && u64::from(view.task_counts(service.id).complete) >= wanted.max(1);
     let done = if is_done { wanted } else { done };
-    let what = if is_done || service.spec.mode.is_job() { "tasks are complete" } else { "tasks run" };
+    let may_run = |task| lost_node(view, task).is_some_and(|node| node.may_be_up());
+    let what = if is_done || service.spec.mode.is_job() {
+        "tasks are complete"
+    } else if done < wanted && view.wanted_tasks(service.id).any(|task| may_run(task)) {
+        "tasks are known to run"
+    } else {
+        "tasks run"
+    };
     let update = service.update.as_deref().filter(|update| update.state != UpdateState::Completed);
     let (state, cause) = match (update, groups.first()) {
         (Some(update), _) => of_update(update, done >= wanted, &groups),
