@@ -9,6 +9,7 @@ mod coverage;
 mod disaster;
 #[cfg(test)]
 mod failover;
+mod former_names;
 mod generations;
 #[cfg(test)]
 mod journal;

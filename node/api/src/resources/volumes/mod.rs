@@ -4,6 +4,7 @@ pub(crate) mod backup_targets;
 pub(crate) mod backups;
 pub(crate) mod cluster;
 pub(crate) mod dumps;
+mod found_backups;
 pub(crate) mod local;
 pub(crate) mod names;
 pub(crate) mod operations;

@@ -10,7 +10,7 @@ use skep_model::{BackupPlace, NodeId, Timestamp, validate_volume_name};
 use skep_rest::{VolumeOperation, VolumeRequest};
 use skep_store::View;
 
-use super::restore_source::{FormerRepositories, former_repositories, source};
+use super::restore_source::{Sources, sources};
 use crate::context::api::{Api, Managing};
 use crate::http::body::JsonBody;
 use crate::http::refusal::Refusal;
@@ -105,16 +105,11 @@ pub(crate) async fn restore(
     if !body.path.is_empty() && view.node(node).is_none_or(|own| own.description.data.is_none()) {
         return Err(Refusal::malformed("--path needs a newer version of Skep on the node and all managers"));
     }
-    let (place, warning) = source(&api, &view, &name, home, &body).await?;
+    let Sources { place, repositories, warnings } = sources(&api, &view, &name, home, &body).await?;
     let mut place = BackupPlace { volume: into.clone(), path: body.path.clone(), ..place };
     let at = place.until;
     if !view.cluster().is_some_and(|cluster| cluster.has_identities()) {
         (place.history, place.until) = (0, Timestamp::NEVER);
-    }
-    let FormerRepositories { paths: repositories, mut warnings } =
-        former_repositories(&api, &view, home, &place, &body).await?;
-    if !warning.is_empty() {
-        warnings.insert(0, warning);
     }
     let request = Request::Restore { place: place.into(), at, others: body.others, repositories, to: chosen };
     let begun = begin(&managing, node, into, request).await?;

@@ -1,70 +1,121 @@
-//! Finds the backups that a restore reads.
+//! Chooses the backups that a restore reads.
 //!
-//! A volume's repository is named after it, and the swarm forgets a former name at the next backup. Earlier backups are then found by
-//! the history of their data. That means reading all repositories, so it is done only to go back in time.
+//! Every volume of a restore is looked for under all its names, unless the names that the swarm knows have the very backup that is wanted.
 
 use std::collections::BTreeMap;
 
 use skep_manager::find_backup_target;
-use skep_model::{BackupPlace, BackupTarget, GroupVolume, NodeId, Timestamp};
+use skep_model::{BackupPlace, BackupTarget, GroupVolume, NodeId, Timestamp, VolumeGroup};
 use skep_rest::{Backup, VolumeRequest};
 use skep_store::View;
 
-use super::backups::{in_target, key_of, read_backups, refused};
-use crate::backup_catalog::{self, Ancestry, Histories, has_id, was_left_behind};
+use super::found_backups::{FoundBackups, Search};
+use crate::backup_catalog::{Histories, has_id, was_left_behind};
 use crate::context::api::Api;
 use crate::http::refusal::Refusal;
 
-/// The backup of the volume with this name, and what the user must know about the choice.
-pub(super) async fn source(
+/// What a restore reads.
+#[derive(Debug)]
+pub(super) struct Sources {
+    /// The backup of the volume that the request is about.
+    pub(super) place: BackupPlace,
+    /// The repositories of the volumes that go back with it, by their names.
+    pub(super) repositories: BTreeMap<String, String>,
+    /// What the user must know about the choice.
+    pub(super) warnings: Vec<String>,
+}
+
+pub(super) async fn sources(
     api: &Api,
     view: &View,
     name: &str,
     home: Option<NodeId>,
     body: &VolumeRequest,
-) -> Result<(BackupPlace, String), Refusal> {
-    let known = home.and_then(|home| view.group_of(home, name)?.volume(name));
+) -> Result<Sources, Refusal> {
+    let group = home.and_then(|home| view.group_of(home, name));
+    let known = group.and_then(|group| group.volume(name));
     let recorded = home.and_then(|home| view.volumes_named(name, Some(home)).map(|record| record.slot).min());
-    let usual =
-        BackupTarget::repository(name, known.map(|it| it.slot).or(recorded).or(body.slot).unwrap_or(1));
-    let target = [
-        body.target.clone(),
-        known.map(|it| it.backup.target.clone()).unwrap_or_default(),
-        policy_target(view, name),
-    ];
-    let target =
-        find_backup_target(view, target.iter().find(|name| !name.is_empty()).map_or("", |name| name))?;
-    let mut found = FoundBackups::default();
-    found.add(&usual, read_backups(api, target, &usual).await?);
-    if let Some(former) = known.map(GroupVolume::repository).filter(|path| *path != usual) {
-        found.add(&former, read_backups(api, target, &former).await?);
+    let slot = known.map(|it| it.slot).or(recorded).or(body.slot).unwrap_or(1);
+    let target = target_of(view, name, known, body)?;
+    let mut search = Search::new(api, view);
+    let mut found = search.under_known_names(target, name, slot, known).await?;
+    if let Some(volume) = known {
+        let is_found = match body.at.as_str() {
+            "" => found.has_newest(volume),
+            at => found.backups.iter().any(|backup| has_id(backup, at)),
+        };
+        if !is_found {
+            search.add_former_names(&mut found, target, volume).await?;
+        }
     }
-    let is_lost = !home.and_then(|home| view.node(home)).is_some_and(|node| node.may_be_up());
+    let (mut chosen, warning) =
+        choose(view, &found, home, known, &body.at, api.env.now()).map_err(|reason| {
+            let missing = format!("volume {name} has {reason} in the target {}", target.name);
+            Refusal::not_found(Vec::from_iter([missing].into_iter().chain(found.doubt())).join(". "))
+        })?;
+    refuse_dump(name, &chosen)?;
+
+    let mut warnings = Vec::from_iter(warning);
+    let mut others = Vec::new();
+    if let Some((group, volume)) = group.zip(known).filter(|_| body.new_name.is_empty()) {
+        others = companions(&mut search, group, target, name, time_of(&chosen), body).await?;
+        let mismatches = Vec::from_iter(others.iter().filter_map(|other| other.mismatch(name, &chosen)));
+        if !mismatches.is_empty() {
+            search.add_former_names(&mut found, target, volume).await?;
+        }
+        if let Some(shared) = shared_snapshot(&found, &chosen, &others) {
+            let (missing, time) = (shown_time(&chosen), shown_time(shared));
+            warnings.push(format!(
+                "not all of these volumes have a backup of {missing}, so all go back to {time}"
+            ));
+            chosen = shared.clone();
+        } else {
+            warnings.extend(mismatches);
+        }
+    }
+
+    let (history, until) = chosen.origin();
+    warnings.extend(found.other_name(&chosen).into_iter().chain(found.doubt()));
+    let mut repositories = BTreeMap::new();
+    for other in &others {
+        if let Some(backup) = other.last_until(until) {
+            repositories.insert(other.found.volume.clone(), other.found.repository_of(backup));
+            warnings.extend(other.found.other_name(backup));
+        }
+        warnings.extend(other.found.doubt());
+    }
+    let (target, repository) = (target.name.clone(), found.repository_of(&chosen));
+    let place = BackupPlace { target, repository, history, until, ..BackupPlace::default() };
+    Ok(Sources { place, repositories, warnings })
+}
+
+/// The backup that the user means, and perhaps a warning about another one that they may mean.
+fn choose(
+    view: &View,
+    found: &FoundBackups,
+    home: Option<NodeId>,
+    known: Option<&GroupVolume>,
+    at: &str,
+    now: Timestamp,
+) -> Result<(Backup, Option<String>), String> {
+    let mut backups = found.backups.clone();
     let mut left_behind = None;
-    if is_lost
-        && body.at.is_empty()
-        && let Some(volume) = known
-    {
-        left_behind = found.backups.last().filter(|newest| was_left_behind(volume, newest)).map(|newest| {
+    if let Some(volume) = known.filter(|_| at.is_empty() && is_lost(view, home)) {
+        left_behind = backups.last().filter(|newest| was_left_behind(volume, newest)).map(|newest| {
             format!("backup {0:.8} is newer, but the volume has gone on without its writes. To restore it, use --at {0:.8}", newest.id)
         });
-        found.backups.retain(|backup| !was_left_behind(volume, backup));
+        backups.retain(|backup| !was_left_behind(volume, backup));
     }
-    let mut histories = histories(view, name, home);
+    let mut histories = histories(view, &found.volume, home);
     histories
         .own
         .extend(known.filter(|it| it.backup.succeeded_at != Timestamp::NEVER).map(|it| it.backup.history));
-    let is_named = found.backups.iter().any(|backup| has_id(backup, &body.at));
-    if !body.at.is_empty()
-        && !is_named
-        && let Some(volume) = known
-    {
-        found.add_former_names(api, view, target, volume).await?;
-    }
-    let chosen = histories.choose(&found.backups, &body.at, api.env.now()).map_err(|reason| {
-        let missing = format!("volume {name} has {reason} in the target {}", target.name);
-        Refusal::not_found(Vec::from_iter([missing].into_iter().chain(found.doubt(name))).join(". "))
-    })?;
+    let chosen = histories.choose(&backups, at, now)?;
+    let warning = histories.warning(&backups, &chosen).or(left_behind);
+    Ok((chosen, warning))
+}
+
+fn refuse_dump(name: &str, chosen: &Backup) -> Result<(), Refusal> {
     if chosen.dump {
         return Err(Refusal::malformed(format!(
             "this backup of {name} is a dump, which only its database can load: pipe \"skep backup cat {:.8}\" into that. See \
@@ -72,131 +123,107 @@ pub(super) async fn source(
             chosen.id
         )));
     }
-    let warning = histories.warning(&found.backups, &chosen).or(left_behind);
-    let is_chosen_by_time = !body.at.is_empty() && !has_id(&chosen, &body.at);
-    let other_name = found.other_name(name, &chosen).filter(|_| is_chosen_by_time);
-    let warnings = Vec::from_iter(warning.into_iter().chain(other_name).chain(found.doubt(name)));
-    let repository = found.repositories.remove(&chosen.id).unwrap_or(usual);
-    let (history, until) = chosen.origin();
-    let place =
-        BackupPlace { target: target.name.clone(), repository, history, until, ..BackupPlace::default() };
-    Ok((place, warnings.join(". ")))
+    Ok(())
 }
 
-/// Where the other volumes of a restore had their backups at the time that it goes back to.
-#[derive(Debug, Default)]
-pub(super) struct FormerRepositories {
-    /// By the names of the volumes.
-    pub(super) paths: BTreeMap<String, String>,
-    /// About those that had another name then, or may have had a repository that cannot be read.
-    pub(super) warnings: Vec<String>,
+/// A volume that goes back together with the one that the request is about.
+#[derive(Debug)]
+struct Companion {
+    found: FoundBackups,
+    /// That of its last good backup.
+    history: u64,
+    /// Otherwise it goes back because its node is lost.
+    is_named: bool,
 }
 
-/// For the volumes that go back with the one of this `place`.
-pub(super) async fn former_repositories(
-    api: &Api,
-    view: &View,
-    home: Option<NodeId>,
-    place: &BackupPlace,
+impl Companion {
+    fn last_until(&self, until: Timestamp) -> Option<&Backup> {
+        self.found.last_until(self.history, until)
+    }
+
+    /// Warns if it was named, and its backup is of another snapshot than the one chosen for the volume with this name.
+    fn mismatch(&self, name: &str, chosen: &Backup) -> Option<String> {
+        let own = self
+            .last_until(time_of(chosen))
+            .filter(|own| self.is_named && time_of(own) != time_of(chosen))?;
+        Some(format!(
+            "{} gets its backup of {}, and {name} that of {}, so their data may not fit together",
+            self.found.volume,
+            shown_time(own),
+            shown_time(chosen)
+        ))
+    }
+}
+
+/// The other volumes of the group that go back to this time.
+async fn companions(
+    search: &mut Search<'_>,
+    group: &VolumeGroup,
+    usual_target: &BackupTarget,
+    name: &str,
+    until: Timestamp,
     body: &VolumeRequest,
-) -> Result<FormerRepositories, Refusal> {
-    let mut repositories = FormerRepositories::default();
-    let Some(group) = home.and_then(|home| view.group_of(home, &place.volume)) else {
-        return Ok(repositories);
-    };
-    let is_lost = !view.node(group.node).is_some_and(|node| node.may_be_up());
-    for volume in group.volumes.iter().filter(|volume| volume.name != place.volume) {
-        let goes_back = is_lost || body.others.contains(&volume.name);
-        let is_earlier = place.until != Timestamp::NEVER && place.until < volume.backup.succeeded_at;
-        if goes_back
-            && is_earlier
-            && let Some(target) = view.backup_target(&volume.backup.target)
-        {
-            let mut found = FoundBackups::default();
-            found.add(&volume.repository(), read_backups(api, target, &volume.repository()).await?);
-            found.add_former_names(api, view, target, volume).await?;
-            let fits = |backup: &&Backup| {
-                let (history, time) = backup.origin();
-                history == volume.backup.history && time <= place.until
-            };
-            if let Some(backup) = found.backups.iter().rfind(fits)
-                && let Some(path) = found.repositories.get(&backup.id)
-            {
-                repositories.paths.insert(volume.name.clone(), path.clone());
-                repositories.warnings.extend(found.other_name(&volume.name, backup));
-            }
-            repositories.warnings.extend(found.doubt(&volume.name));
+) -> Result<Vec<Companion>, Refusal> {
+    let view = search.view;
+    let mut all = Vec::new();
+    for volume in group.volumes.iter().filter(|volume| volume.name != name && !volume.backup.is_dump) {
+        let is_named = body.others.contains(&volume.name);
+        let goes_back = is_named || is_lost(view, Some(group.node));
+        let target = if volume.backup.target.is_empty() { &usual_target.name } else { &volume.backup.target };
+        let Some(target) = view.backup_target(target).filter(|_| goes_back) else { continue };
+        let found = match search.under_known_names(target, &volume.name, volume.slot, Some(volume)).await {
+            Ok(found) => found,
+            // No task may need it any more. If one does, the node reports this error.
+            Err(_) if !is_named => continue,
+            Err(refusal) => return Err(refusal),
+        };
+        let mut companion = Companion { found, history: volume.backup.history, is_named };
+        if companion.last_until(until).map(time_of) != Some(until) {
+            search.add_former_names(&mut companion.found, target, volume).await?;
         }
+        all.push(companion);
     }
-    Ok(repositories)
+    Ok(all)
 }
 
-/// Backups from several repositories of one target.
-#[derive(Debug, Default)]
-struct FoundBackups {
-    /// Oldest first.
-    backups: Vec<Backup>,
-    /// The repository of each, by its id.
-    repositories: BTreeMap<String, String>,
-    /// The first repository that could not be read, and why.
-    unreadable: Option<(String, String)>,
+/// If a named volume lacks the chosen snapshot and all have its last one: that backup among those found. The node would take it too,
+/// but it sees only one repository of each volume.
+fn shared_snapshot<'f>(found: &'f FoundBackups, chosen: &Backup, others: &[Companion]) -> Option<&'f Backup> {
+    let (history, until) = chosen.origin();
+    let mut named = others.iter().filter(|other| other.is_named);
+    let earliest = named.clone().filter_map(|other| other.last_until(until)).map(time_of).min()?;
+    let is_shared = named.all(|other| other.last_until(earliest).map(time_of) == Some(earliest));
+    found
+        .last_until(history, earliest)
+        .filter(|own| earliest < until && is_shared && time_of(own) == earliest)
 }
 
-impl FoundBackups {
-    fn add(&mut self, repository: &str, backups: Vec<Backup>) {
-        for backup in backups {
-            if self.repositories.insert(backup.id.clone(), repository.to_owned()).is_none() {
-                self.backups.push(backup);
-            }
-        }
-        self.backups.sort_by_key(|backup| backup.origin().1);
-    }
+/// In whole seconds, as lists show it.
+fn shown_time(backup: &Backup) -> String {
+    format!("{:.19}Z", backup.time.trim_end_matches('Z'))
+}
 
-    /// Adds the backups of the volume's data under other names.
-    async fn add_former_names(
-        &mut self,
-        api: &Api,
-        view: &View,
-        target: &BackupTarget,
-        volume: &GroupVolume,
-    ) -> Result<(), Refusal> {
-        let history = volume.data.history;
-        if !volume.data.is_known() || history != volume.backup.history {
-            return Ok(());
-        }
-        // The data that a restore has set aside has the same history, and may have been backed up since.
-        let is_relative =
-            |name: &str| view.volumes_named(name, None).any(|other| other.data.history == history);
-        let key = key_of(target)?;
-        let all = in_target(api, target, move |place, _| backup_catalog::repositories(place, &key, "", None));
-        let all = all.await?.map_err(refused)?;
-        let ancestry = Ancestry::of(volume.data, all.iter().flat_map(|repository| &repository.backups));
-        for mut repository in all {
-            if repository.volume != volume.name && is_relative(&repository.volume) {
-                continue;
-            }
-            repository.backups.retain(|backup| ancestry.includes(backup));
-            self.add(&repository.path, repository.backups);
-            if !repository.error.is_empty() && !repository.volume.is_empty() {
-                self.unreadable.get_or_insert((repository.volume, repository.error));
-            }
-        }
-        Ok(())
-    }
+fn time_of(backup: &Backup) -> Timestamp {
+    backup.origin().1
+}
 
-    /// Says under which name the backup was made, if that is not this one. The backups do not always show whether that was the
-    /// volume's former name, or that of data which a restore has set aside.
-    fn other_name(&self, name: &str, backup: &Backup) -> Option<String> {
-        let (other, _) = BackupTarget::volume_of(self.repositories.get(&backup.id)?)?;
-        (other != name)
-            .then(|| format!("{name} gets backup {:.8}, which was made of the volume {other}", backup.id))
-    }
+fn is_lost(view: &View, home: Option<NodeId>) -> bool {
+    !home.and_then(|home| view.node(home)).is_some_and(|node| node.may_be_up())
+}
 
-    /// Why a backup of the volume with this name may exist although it was not found.
-    fn doubt(&self, name: &str) -> Option<String> {
-        let (former, error) = self.unreadable.as_ref()?;
-        Some(format!("If {name} was called {former} before, its earlier backups cannot be read: {error}"))
-    }
+/// The target that the request names, or else that of the volume's last backup, or of its policy.
+fn target_of<'v>(
+    view: &'v View,
+    name: &str,
+    known: Option<&GroupVolume>,
+    body: &VolumeRequest,
+) -> Result<&'v BackupTarget, Refusal> {
+    let names = [
+        body.target.clone(),
+        known.map(|it| it.backup.target.clone()).unwrap_or_default(),
+        policy_target(view, name),
+    ];
+    Ok(find_backup_target(view, names.iter().find(|name| !name.is_empty()).map_or("", |name| name))?)
 }
 
 fn histories(view: &View, name: &str, home: Option<NodeId>) -> Histories {

@@ -1,0 +1,147 @@
+//! Tests restores of two volumes whose backups are under several names.
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use skep_harness::{Cluster, Ran, until};
+    use tempfile::TempDir;
+
+    use crate::data_safety::journal::on;
+
+    /// A stack with the volumes `rows` and `log`.
+    struct Stack {
+        cluster: Cluster,
+        directory: TempDir,
+        name: &'static str,
+    }
+
+    impl Stack {
+        fn start(name: &'static str) -> Self {
+            let stack = Self { cluster: Cluster::new(1, 0), directory: tempfile::tempdir().unwrap(), name };
+            stack.cluster.host(0).import_busybox("bb:1");
+            stack.skep(&format!("backup target add {}", stack.path("backups"))).ok();
+            let file = "services:\n  db: {image: 'bb:1', command: [sleep, '1000'], stop_signal: KILL, volumes: ['rows:/rows', 'log:/log'], \
+                        deploy: {update_config: {monitor: 1s}}}\nvolumes: {rows: {}, log: {}}\n";
+            fs::write(stack.path("compose.yml"), file).unwrap();
+            stack.up();
+            // From then on, one snapshot saves both, whichever is named.
+            stack.skep(&format!("backup now {name}_rows {name}_log")).ok();
+            stack
+        }
+
+        fn path(&self, name: &str) -> String {
+            format!("{}/{name}", self.directory.path().display())
+        }
+
+        fn skep(&self, command: &str) -> Ran {
+            on(self.cluster.host(0), command)
+        }
+
+        fn up(&self) {
+            self.skep(&format!("up --name {} {}", self.name, self.path("compose.yml"))).ok();
+        }
+
+        fn rename(&mut self, name: &'static str) {
+            self.skep(&format!("down {}", self.name)).ok();
+            for volume in ["rows", "log"] {
+                self.skep(&format!("volume rename {}_{volume} {name}_{volume}", self.name)).ok();
+            }
+            self.name = name;
+            self.up();
+        }
+
+        /// Writes the text to both volumes, and backs them up. Returns the ids of the two backups.
+        fn save(&self, text: &str) -> [String; 2] {
+            let (name, script) = (self.name, format!("echo {text} | tee /rows/file /log/file"));
+            self.cluster.host(0).skep(&["service", "exec", &format!("{name}_db"), "sh", "-c", &script]).ok();
+            self.skep(&format!("backup now {name}_rows")).ok();
+            ["rows", "log"].map(|volume| {
+                self.skep(&format!("backup ls -q {name}_{volume}")).ok().lines().last().unwrap().to_owned()
+            })
+        }
+
+        /// Restores both volumes, which must then have these texts. Returns the warnings.
+        #[track_caller]
+        fn restore(&self, flags: &str, [rows, log]: [&str; 2]) -> String {
+            let name = self.name;
+            let restored = self.skep(&format!("volume restore {flags}{name}_rows {name}_log"));
+            let warnings = restored.err.clone();
+            restored.ok();
+            let read = || self.skep(&format!("service exec {name}_db cat /rows/file /log/file"));
+            let texts = until("the task runs", || Some(read()).filter(|ran| ran.code == 0)).out;
+            assert_eq!(texts, format!("{rows}\n{log}\n"), "{warnings}");
+            warnings
+        }
+    }
+
+    #[test]
+    fn renamed_volumes_go_back_together_to_a_time_before_their_names() {
+        let mut stack = Stack::start("old");
+        let [id, _] = stack.save("old");
+        stack.rename("new");
+        stack.save("new");
+
+        let with_damaged = |volume: &str| {
+            let [config, away] =
+                ["config", "away"].map(|name| stack.path(&format!("backups/volumes/{volume}/1/{name}")));
+            fs::rename(&config, &away).unwrap();
+            fs::write(&config, "damaged").unwrap();
+            let ran = stack.skep(&format!("volume restore --at {id} new_rows new_log"));
+            fs::rename(&away, &config).unwrap();
+            ran
+        };
+        let refused = with_damaged("old_rows");
+        assert!(refused.code != 0 && refused.err.contains("If new_rows was called old_rows"), "{refused:?}");
+        let warned = with_damaged("old_log");
+        assert!(warned.err.contains("If new_log was called old_log"), "{warned:?}");
+        stack.restore(&format!("--at {id} "), ["old"; 2]);
+
+        // Under its first name, an older backup would fit that time too.
+        let times = stack.skep("backup ls --format {{.Time}} new_rows").ok();
+        // It has whole seconds, and the next backup must be later.
+        std::thread::sleep(std::time::Duration::from_secs(1));
+        stack.rename("old");
+        stack.save("old");
+        let warnings = stack.restore(&format!("--at {} ", times.lines().max().unwrap()), ["new"; 2]);
+        for former in ["new_rows", "new_log"] {
+            assert!(warnings.contains(&format!("which was made of the volume {former}")), "{warnings}");
+        }
+    }
+
+    #[test]
+    fn after_going_back_they_find_their_newest_backups_again() {
+        let mut stack = Stack::start("shop");
+        let [first, _] = stack.save("one");
+        let back = format!("--at {first} ");
+        stack.save("two");
+        stack.rename("store");
+        stack.save("three");
+        stack.restore(&back, ["one"; 2]);
+        stack.restore("", ["three"; 2]);
+
+        stack.rename("mall");
+        stack.restore(&back, ["one"; 2]);
+        let warnings = stack.restore("", ["three"; 2]);
+        for former in ["store_rows", "store_log"] {
+            assert!(warnings.contains(&format!("which was made of the volume {former}")), "{warnings}");
+        }
+    }
+
+    #[test]
+    fn a_snapshot_that_one_volume_lacks_is_not_passed_over_in_silence() {
+        let mut stack = Stack::start("shop");
+        stack.save("one");
+        let [second_of_rows, _] = stack.save("two");
+        stack.rename("store");
+        let [_, third_of_log] = stack.save("three");
+
+        stack.skep(&format!("backup rm {third_of_log}")).ok();
+        let warnings = stack.restore("", ["two"; 2]);
+        assert!(warnings.contains("so all go back to"), "{warnings}");
+
+        stack.skep(&format!("backup rm {second_of_rows}")).ok();
+        let warnings = stack.restore("", ["three", "two"]);
+        assert!(warnings.contains("their data may not fit together"), "{warnings}");
+    }
+}
