@@ -47,7 +47,7 @@ impl Rm {
         for name in &self.nodes {
             nodes.extend(find(client, name).await.ok());
         }
-        let mut warnings = Vec::from_iter(volumes::last_copies(all, &nodes));
+        let mut warnings = Vec::from_iter(volumes::last_copies(all, &nodes, self.force));
         if self.force {
             // The warnings after the removal cover the nodes' own volumes.
             warn(&warnings);

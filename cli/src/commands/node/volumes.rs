@@ -62,7 +62,8 @@ pub(super) fn only_data(volumes: &[SwarmVolume]) -> Option<String> {
 }
 
 /// The warning for removing nodes with the last copies of volumes whose own node is down, and stays in the swarm.
-pub(super) fn last_copies(all: &[SwarmVolume], nodes: &[Node]) -> Option<String> {
+/// Only a forced removal takes a node that is up, so otherwise there is still time to save them.
+pub(super) fn last_copies(all: &[SwarmVolume], nodes: &[Node], is_forced: bool) -> Option<String> {
     let mut stranded = all.to_vec();
     stranded.retain(|volume| {
         let stays = nodes.iter().all(|node| node.id != volume.node_id);
@@ -76,7 +77,7 @@ pub(super) fn last_copies(all: &[SwarmVolume], nodes: &[Node]) -> Option<String>
         }
         lines.insert(format!("\n  {} of {}", now.name, now.hostname));
         let mut copies = now.protection.iter().flat_map(|protection| &protection.copies);
-        if copies.any(|copy| !copy.time.is_empty() && copy.node_state == "ready") {
+        if !is_forced && copies.any(|copy| !copy.time.is_empty() && copy.node_state == "ready") {
             advice = "\nTo keep it, first run \"skep volume failover VOLUME\", and then drain the node with the copy.";
         }
     }
@@ -236,14 +237,16 @@ mod tests {
 
     #[test]
     fn a_failover_is_advised_only_if_the_last_copy_is_in_reach() {
-        for (state, is_advised) in [("ready", true), ("down", false)] {
+        for (state, is_forced, is_advised) in
+            [("ready", false, true), ("ready", true, false), ("down", false, false)]
+        {
             let copies = format!(
                 r#"{{"Copies": [{{"Time": "2026-01-01", "NodeID": "spare", "NodeState": "{state}"}}]}}"#
             );
             let protection = serde_json::from_str(&copies).unwrap();
             let volume =
                 SwarmVolume { in_use: true, node_state: "down".into(), protection, ..SwarmVolume::default() };
-            let warning = last_copies(&[volume], &[node("spare")]).unwrap();
+            let warning = last_copies(&[volume], &[node("spare")], is_forced).unwrap();
             assert_eq!(warning.contains("skep volume failover"), is_advised, "{warning}");
         }
     }
@@ -272,7 +275,7 @@ mod tests {
             };
             let nodes = Vec::from_iter(removed.iter().copied().map(node));
             assert_eq!(
-                last_copies(&[volume], &nodes).is_some(),
+                last_copies(&[volume], &nodes, false).is_some(),
                 is_warned,
                 "{home_state} {copies:?} {removed:?}"
             );
