@@ -1,19 +1,18 @@
-//! Waits until services have converged, or until tasks are gone.
+//! Waits until services have converged.
 
 use std::time::{Duration, Instant};
 
-use skep_client::{Client, Failure, Filters, Query};
+use skep_client::{Client, Failure};
 use skep_model::TaskMessageKind;
-use skep_rest::{Service, Task};
+use skep_rest::Service;
 
 use super::assess::ServiceProgress;
 use super::display::ProgressDisplay;
 use super::goal::Goal;
 use super::patience::Patience;
-use super::retry;
 use super::stability::Stability;
 use super::task_output::TaskOutput;
-use super::tasks::{ended_badly, has_ended};
+use super::tasks::ended_badly;
 use crate::commands::print_addresses;
 use crate::output;
 
@@ -263,65 +262,4 @@ fn timed_out(services: &[ServiceProgress], timeout: Duration) -> Failure {
         reported.join("; "),
         first.name
     ))
-}
-
-/// Waits until none of these tasks runs any more.
-///
-/// # Errors
-/// `TimedOut` with the number of tasks left.
-pub(crate) async fn gone(client: &Client, tasks: &Filters, timeout: Duration) -> Result<(), Failure> {
-    let deadline = Instant::now() + timeout;
-    let query = Query::new("/tasks").with_some("filters", tasks.json().as_deref());
-    loop {
-        let tasks = retry::get::<Option<Vec<Task>>>(client, query.as_str()).await?.unwrap_or_default();
-        let left = tasks.iter().filter(|task| !has_ended(task)).count();
-        if left == 0 {
-            return Ok(());
-        }
-        // A removed service's id is never used again.
-        if let Some(wanted) = tasks.iter().find(|task| task.desired_state == "running")
-            && let Ok(service) =
-                client.get::<skep_rest::Service>(&format!("/services/{}", wanted.service_id)).await
-        {
-            // Scripts know this case by the exit code of the timeout that would follow.
-            return Err(Failure::TimedOut(format!(
-                "service {} has been deployed again meanwhile, and keeps running",
-                service.spec.name
-            )));
-        }
-        if Instant::now() >= deadline {
-            let things = if left == 1 { "1 task is".to_owned() } else { format!("{left} tasks are") };
-            return Err(Failure::TimedOut(format!(
-                "{things} not gone after {} s; they are still being stopped: skep ps shows them",
-                timeout.as_secs()
-            )));
-        }
-        tokio::time::sleep(POLL_PERIOD).await;
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use axum::routing::get;
-
-    use super::*;
-
-    #[tokio::test]
-    async fn a_removal_ends_if_the_stack_is_deployed_again() {
-        let directory = tempfile::tempdir().unwrap();
-        let socket = directory.path().join("s");
-        let daemon = axum::Router::new()
-            .route(
-                "/{version}/tasks",
-                get(r#"[{"ServiceID": "new", "DesiredState": "running", "Status": {"State": "running"}}]"#),
-            )
-            .route("/{version}/services/new", get(r#"{"Spec": {"Name": "web"}}"#));
-        tokio::spawn(axum::serve(tokio::net::UnixListener::bind(&socket).unwrap(), daemon).into_future());
-        let client = Client::new(Some(&format!("unix://{}", socket.display())), false).unwrap();
-        let outcome = gone(&client, &Filters::default(), Duration::ZERO).await;
-        assert!(
-            matches!(&outcome, Err(Failure::TimedOut(text)) if text.contains("web has been deployed again")),
-            "{outcome:?}"
-        );
-    }
 }

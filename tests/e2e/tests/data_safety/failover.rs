@@ -136,6 +136,16 @@ mod tests {
     }
 
     #[test]
+    fn a_removal_names_the_node_that_cannot_stop_its_task() {
+        let journal = with_home_and_copy_down();
+        let ran = journal.skep("stack rm --detach=false --timeout 1s shop");
+        assert!(ran.code == 4 && ran.err.contains("no contact with host1"), "{ran:?}");
+        let (_, advice) = ran.err.split_once("If it is gone for good: skep ").unwrap();
+        journal.skep(advice.lines().next().unwrap()).ok();
+        until("the stack is gone", || (!journal.skep("stack ls").ok().contains("shop")).then_some(()));
+    }
+
+    #[test]
     fn removing_the_last_copy_by_force_warns_too() {
         let warning = with_home_and_copy_down().skep("node rm --force host2").err;
         assert!(warning.contains("gives up the last copy") && warning.contains(" of host1\n"), "{warning}");
