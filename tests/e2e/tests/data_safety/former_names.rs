@@ -116,12 +116,13 @@ mod tests {
         let back = format!("--at {first} ");
         stack.save("two");
         stack.rename("store");
-        stack.save("three");
+        let [third, _] = stack.save("three");
         stack.restore(&back, ["one"; 2]);
         stack.restore("", ["three"; 2]);
 
         stack.rename("mall");
         stack.restore(&back, ["one"; 2]);
+        assert_eq!(stack.skep("backup ls -q mall_rows").ok().lines().last(), Some(third.as_str()));
         let warnings = stack.restore("", ["three"; 2]);
         for former in ["store_rows", "store_log"] {
             assert!(warnings.contains(&format!("which was made of the volume {former}")), "{warnings}");
@@ -139,6 +140,11 @@ mod tests {
         stack.skep(&format!("backup rm {third_of_log}")).ok();
         let warnings = stack.restore("", ["two"; 2]);
         assert!(warnings.contains("so all go back to"), "{warnings}");
+        let log_first = stack.skep("volume restore store_log store_rows");
+        assert!(
+            log_first.code == 0 && log_first.err.contains("store_rows has a later backup"),
+            "{log_first:?}"
+        );
 
         stack.skep(&format!("backup rm {second_of_rows}")).ok();
         let warnings = stack.restore("", ["three", "two"]);

@@ -13,6 +13,7 @@ use skep_model::{BackupState, BackupTarget, GroupVolume, Timestamp};
 use skep_rest::{Backup, BackupRepository};
 use skep_store::View;
 
+use super::found_backups::Search;
 use crate::backup_catalog::{self, backups, has_id};
 use crate::context::api::Api;
 use crate::http::params::Params;
@@ -22,7 +23,12 @@ const PAUSED: &str = "the backup target is paused, so nothing in it is changed";
 
 /// `GET /backups`.
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<BackupRepository>>, Refusal> {
-    repositories(&api, &params, false).await.map(Json)
+    let mut all = repositories(&api, &params, false).await?;
+    if let Some(name) = params.get("volume") {
+        let view = api.reading().await?.view();
+        Search::new(&api, &view).complete_list(name, &mut all).await;
+    }
+    Ok(Json(all))
 }
 
 /// `POST /backups/verify`: reads all data.

@@ -51,28 +51,58 @@ impl<'a> Search<'a> {
         target: &BackupTarget,
         volume: &GroupVolume,
     ) -> Result<(), Refusal> {
+        for repository in self.under_all_names(target, volume).await? {
+            found.add(&repository.path, repository.backups);
+            if !repository.error.is_empty() && !repository.volume.is_empty() {
+                found.unreadable.get_or_insert((repository.volume, repository.error));
+            }
+        }
+        Ok(())
+    }
+
+    /// The repositories that may have been the volume's, each with only the backups of its data.
+    async fn under_all_names(
+        &mut self,
+        target: &BackupTarget,
+        volume: &GroupVolume,
+    ) -> Result<Vec<BackupRepository>, Refusal> {
         let was_backed_up = volume.backup.history != 0;
         if !volume.data.is_known() || !was_backed_up {
-            return Ok(());
+            return Ok(Vec::new());
         }
         let view = self.view;
         // The data that a restore has set aside has the same history, and may have been backed up since.
         let is_relative = |name: &str| {
             view.volumes_named(name, None).any(|other| other.data.history == volume.data.history)
         };
-        let all = self.all_repositories(target).await?;
+        let mut all = self.all_repositories(target).await?.to_vec();
         let ancestry = Ancestry::of(volume.data, all.iter().flat_map(|repository| &repository.backups));
-        for repository in all {
-            if repository.volume != volume.name && is_relative(&repository.volume) {
-                continue;
-            }
-            let own = repository.backups.iter().filter(|backup| ancestry.includes(backup));
-            found.add(&repository.path, own.cloned().collect());
-            if !repository.error.is_empty() && !repository.volume.is_empty() {
-                found.unreadable.get_or_insert((repository.volume.clone(), repository.error.clone()));
+        all.retain(|repository| repository.volume == volume.name || !is_relative(&repository.volume));
+        for repository in &mut all {
+            repository.backups.retain(|backup| ancestry.includes(backup));
+        }
+        Ok(all)
+    }
+
+    /// Completes the list of a name's backups, if the one that a restore would take may be under another name.
+    pub(super) async fn complete_list(&mut self, name: &str, listed: &mut Vec<BackupRepository>) {
+        let view = self.view;
+        for volume in view.volume_groups().filter_map(|group| group.volume(name)) {
+            let in_target = || listed.iter().filter(|repository| repository.target == volume.backup.target);
+            let is_complete = includes_newest(in_target().flat_map(|repository| &repository.backups), volume);
+            let is_target_listed = in_target().next().is_some();
+            let target =
+                view.backup_target(&volume.backup.target).filter(|_| is_target_listed && !is_complete);
+            let Some(target) = target else { continue };
+            // The list has the error of a target that cannot be read.
+            for repository in self.under_all_names(target, volume).await.unwrap_or_default() {
+                let is_listed =
+                    listed.iter().any(|own| own.target == target.name && own.path == repository.path);
+                if !is_listed && !repository.backups.is_empty() {
+                    listed.push(BackupRepository { target: target.name.clone(), ..repository });
+                }
             }
         }
-        Ok(())
     }
 
     async fn all_repositories(&mut self, target: &BackupTarget) -> Result<&[BackupRepository], Refusal> {
@@ -85,6 +115,16 @@ impl<'a> Search<'a> {
         }
         Ok(self.repositories.get(&target.name).map_or(&[], Vec::as_slice))
     }
+}
+
+/// Whether no other name can have a newer backup than these. A restore makes an older one the last good one, and begins a new branch.
+pub(super) fn includes_newest<'b>(
+    backups: impl IntoIterator<Item = &'b Backup>,
+    volume: &GroupVolume,
+) -> bool {
+    backups.into_iter().any(|backup| {
+        backup.data_id.parse().ok() == Some(volume.data) && backup.origin().1 >= volume.backup.succeeded_at
+    })
 }
 
 /// A volume's backups from several repositories of one target.
@@ -108,14 +148,6 @@ impl FoundBackups {
             }
         }
         self.backups.sort_by_key(|backup| backup.origin().1);
-    }
-
-    /// Whether no other name can have a newer one. A restore makes an older backup the last good one, and begins a new branch.
-    pub(super) fn has_newest(&self, volume: &GroupVolume) -> bool {
-        self.backups.iter().any(|backup| {
-            backup.data_id.parse().ok() == Some(volume.data)
-                && backup.origin().1 >= volume.backup.succeeded_at
-        })
     }
 
     /// The one that a node would read for this history and time.

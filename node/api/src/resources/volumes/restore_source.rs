@@ -9,7 +9,7 @@ use skep_model::{BackupPlace, BackupTarget, GroupVolume, NodeId, Timestamp, Volu
 use skep_rest::{Backup, VolumeRequest};
 use skep_store::View;
 
-use super::found_backups::{FoundBackups, Search};
+use super::found_backups::{FoundBackups, Search, includes_newest};
 use crate::backup_catalog::{Histories, has_id, was_left_behind};
 use crate::context::api::Api;
 use crate::http::refusal::Refusal;
@@ -41,7 +41,7 @@ pub(super) async fn sources(
     let mut found = search.under_known_names(target, name, slot, known).await?;
     if let Some(volume) = known {
         let is_found = match body.at.as_str() {
-            "" => found.has_newest(volume),
+            "" => includes_newest(&found.backups, volume),
             at => found.backups.iter().any(|backup| has_id(backup, at)),
         };
         if !is_found {
@@ -58,7 +58,8 @@ pub(super) async fn sources(
     let mut warnings = Vec::from_iter(warning);
     let mut others = Vec::new();
     if let Some((group, volume)) = group.zip(known).filter(|_| body.new_name.is_empty()) {
-        others = companions(&mut search, group, target, name, time_of(&chosen), body).await?;
+        let newest = time_of(&chosen);
+        others = companions(&mut search, group, target, name, newest, body).await?;
         let mismatches = Vec::from_iter(others.iter().filter_map(|other| other.mismatch(name, &chosen)));
         if !mismatches.is_empty() {
             search.add_former_names(&mut found, target, volume).await?;
@@ -71,6 +72,9 @@ pub(super) async fn sources(
             chosen = shared.clone();
         } else {
             warnings.extend(mismatches);
+        }
+        if body.at.is_empty() {
+            warnings.extend(others.iter().filter_map(|other| other.passed_over(name, newest)));
         }
     }
 
@@ -139,6 +143,17 @@ struct Companion {
 impl Companion {
     fn last_until(&self, until: Timestamp) -> Option<&Backup> {
         self.found.last_until(self.history, until)
+    }
+
+    /// Warns if it was named, and has a backup after the newest one of the volume with this name.
+    fn passed_over(&self, name: &str, newest: Timestamp) -> Option<String> {
+        let is_later = |backup: &&Backup| backup.origin().0 == self.history && time_of(backup) > newest;
+        let later = self.found.backups.iter().rfind(is_later).filter(|_| self.is_named)?;
+        Some(format!(
+            "{} has a later backup, of {}, but goes back with {name}",
+            self.found.volume,
+            shown_time(later)
+        ))
     }
 
     /// Warns if it was named, and its backup is of another snapshot than the one chosen for the volume with this name.
