@@ -18,7 +18,7 @@ use crate::output;
 pub(crate) async fn gone(client: &Client, tasks: &Filters, timeout: Duration) -> Result<(), Failure> {
     let deadline = Instant::now() + timeout;
     let query = Query::new("/tasks").with_some("filters", tasks.json().as_deref());
-    let mut told = BTreeSet::new();
+    let mut settled = BTreeSet::new();
     loop {
         let tasks = retry::get::<Option<Vec<Task>>>(client, query.as_str()).await?.unwrap_or_default();
         let left = tasks.iter().filter(|task| !has_ended(task)).count();
@@ -36,24 +36,16 @@ pub(crate) async fn gone(client: &Client, tasks: &Filters, timeout: Duration) ->
                 service.spec.name
             )));
         }
-        let absent = absent_nodes(client, &tasks).await;
-        for node in absent.iter().filter(|node| node.status.state == "down") {
-            if told.insert(node.id.clone()) {
-                output::warning(&format!(
-                    "WARNING: {} is down, so its tasks cannot be stopped until it returns. If it is gone for good: skep node rm {}",
-                    node.description.hostname, node.id
-                ));
+        let unreachable = tasks.iter().filter(|task| !task.status.contact_lost_at.is_empty());
+        let absent = BTreeSet::from_iter(unreachable.map(|task| task.node_id.as_str()));
+        for id in &absent {
+            if !settled.contains(*id) && warn_if_down(client, id).await {
+                settled.insert((*id).to_owned());
             }
         }
         if Instant::now() >= deadline {
             let things = if left == 1 { "1 task is".to_owned() } else { format!("{left} tasks are") };
-            let hosts =
-                Vec::from_iter(absent.iter().map(|node| node.description.hostname.as_str())).join(", ");
-            let reason = if hosts.is_empty() {
-                "they are still being stopped: skep ps shows them".to_owned()
-            } else {
-                format!("the managers have no contact with {hosts}: see \"skep doctor\"")
-            };
+            let reason = why_not_gone(client, &absent).await;
             return Err(Failure::TimedOut(format!(
                 "{things} not gone after {} s; {reason}",
                 timeout.as_secs()
@@ -63,14 +55,32 @@ pub(crate) async fn gone(client: &Client, tasks: &Filters, timeout: Duration) ->
     }
 }
 
-/// The nodes that cannot be told to stop their tasks. A user who may not see nodes gets none.
-async fn absent_nodes(client: &Client, tasks: &[Task]) -> Vec<Node> {
-    let unreachable = tasks.iter().filter(|task| !task.status.contact_lost_at.is_empty());
-    let mut nodes = Vec::new();
-    for id in BTreeSet::from_iter(unreachable.map(|task| &task.node_id)) {
-        nodes.extend(client.get::<Node>(&format!("/nodes/{id}")).await.ok());
+/// Returns whether there is no need to ask again: the user has been told, or may not see nodes.
+async fn warn_if_down(client: &Client, id: &str) -> bool {
+    let Ok(node) = client.get::<Node>(&format!("/nodes/{id}")).await else { return true };
+    if node.status.state != "down" {
+        return false;
     }
-    nodes
+    let demotion =
+        if node.spec.role == "manager" { format!("skep node demote {id} && ") } else { String::new() };
+    output::warning(&format!(
+        "WARNING: {} is down, so its tasks cannot be stopped until it returns. If it is gone for good: {demotion}skep node rm {id}",
+        node.description.hostname
+    ));
+    true
+}
+
+/// `absent` has the ids of the nodes that cannot be told to stop their tasks.
+async fn why_not_gone(client: &Client, absent: &BTreeSet<&str>) -> String {
+    if absent.is_empty() {
+        return "they are still being stopped: skep ps shows them".to_owned();
+    }
+    let mut names = Vec::new();
+    for id in absent {
+        let node = client.get::<Node>(&format!("/nodes/{id}")).await;
+        names.push(node.map_or_else(|_| format!("node {id}"), |node| node.description.hostname));
+    }
+    format!("the managers have no contact with {}: see \"skep doctor\"", names.join(", "))
 }
 
 #[cfg(test)]
@@ -79,22 +89,38 @@ mod tests {
 
     use super::*;
 
-    #[tokio::test]
-    async fn a_removal_ends_if_the_stack_is_deployed_again() {
+    /// The error of a removal that does not wait.
+    async fn timed_out(daemon: axum::Router) -> String {
         let directory = tempfile::tempdir().unwrap();
         let socket = directory.path().join("s");
+        tokio::spawn(axum::serve(tokio::net::UnixListener::bind(&socket).unwrap(), daemon).into_future());
+        let client = Client::new(Some(&format!("unix://{}", socket.display())), false).unwrap();
+        match gone(&client, &Filters::default(), Duration::ZERO).await {
+            Err(Failure::TimedOut(text)) => text,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    #[tokio::test]
+    async fn a_user_who_may_not_see_nodes_is_told_of_the_lost_contact() {
+        let tasks =
+            r#"[{"NodeID": "n1", "Status": {"State": "running", "ContactLostAt": "2026-01-01T00:00:00Z"}}]"#;
+        let daemon = axum::Router::new()
+            .route("/{version}/tasks", get(tasks))
+            .route("/{version}/nodes/n1", get(axum::http::StatusCode::FORBIDDEN));
+        let text = timed_out(daemon).await;
+        assert!(text.contains("no contact with node n1"), "{text}");
+    }
+
+    #[tokio::test]
+    async fn a_removal_ends_if_the_stack_is_deployed_again() {
         let daemon = axum::Router::new()
             .route(
                 "/{version}/tasks",
                 get(r#"[{"ServiceID": "new", "DesiredState": "running", "Status": {"State": "running"}}]"#),
             )
             .route("/{version}/services/new", get(r#"{"Spec": {"Name": "web"}}"#));
-        tokio::spawn(axum::serve(tokio::net::UnixListener::bind(&socket).unwrap(), daemon).into_future());
-        let client = Client::new(Some(&format!("unix://{}", socket.display())), false).unwrap();
-        let outcome = gone(&client, &Filters::default(), Duration::ZERO).await;
-        assert!(
-            matches!(&outcome, Err(Failure::TimedOut(text)) if text.contains("web has been deployed again")),
-            "{outcome:?}"
-        );
+        let text = timed_out(daemon).await;
+        assert!(text.contains("web has been deployed again"), "{text}");
     }
 }
