@@ -216,13 +216,8 @@ fn damage_that_a_restore_into_a_new_volume_finds_counts_against_the_original() {
     world.go_to(None);
     let (original, at) = (world.group().id, world.group().volumes[0].backup.succeeded_at);
     let place = BackupPlace { volume: "trial".into(), until: at, ..saved.clone() };
-    let request = Request::Restore {
-        place: place.into(),
-        at,
-        others: Vec::new(),
-        repositories: Default::default(),
-        to: None,
-    };
+    let request =
+        Request::Restore { place: place.into(), at, others: Vec::new(), found: Vec::new(), to: None };
     world.write(requested(&world.view(), world.now, world.group().node, "trial", &request).unwrap().0);
 
     let mut trial = VolumeGroup::clone(&world.group());

@@ -435,7 +435,7 @@ fn the_volumes_of_a_task_are_saved_from_one_snapshot_and_can_be_restored_togethe
         to: None,
         at: Timestamp::NEVER,
         others: vec![other.into()],
-        repositories: [("log".into(), "volumes/journal/1".into())].into(),
+        found: vec![skep_model::BackupPlace { repository: "volumes/journal/1".into(), ..places[1].clone() }],
     };
     assert!(world.request(restore("other")).unwrap_err().contains("one by one"));
     world.request(restore("log")).unwrap();

@@ -177,7 +177,7 @@ fn the_first_backup_follows_the_deployment_and_a_recovery_does_not_undo_a_restor
             to: None,
             at: good,
             others: Vec::new(),
-            repositories: Default::default(),
+            found: Vec::new(),
         })
         .unwrap();
     world.go_to(None);

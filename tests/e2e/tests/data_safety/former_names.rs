@@ -18,13 +18,25 @@ mod tests {
 
     impl Stack {
         fn start(name: &'static str) -> Self {
-            let stack = Self { cluster: Cluster::new(1, 0), directory: tempfile::tempdir().unwrap(), name };
-            stack.cluster.host(0).import_busybox("bb:1");
+            Self::start_in(Cluster::new(1, 0), name)
+        }
+
+        /// On the last host.
+        fn start_in(mut cluster: Cluster, name: &'static str) -> Self {
+            cluster.each_at_once(|host| host.import_busybox("bb:1"));
+            let stack = Self { cluster, directory: tempfile::tempdir().unwrap(), name };
+            let has_worker = stack.cluster.len() > 1;
+            if has_worker {
+                stack.skep("node update --availability pause host0").ok();
+            }
             stack.skep(&format!("backup target add {}", stack.path("backups"))).ok();
             let file = "services:\n  db: {image: 'bb:1', command: [sleep, '1000'], stop_signal: KILL, volumes: ['rows:/rows', 'log:/log'], \
                         deploy: {update_config: {monitor: 1s}}}\nvolumes: {rows: {}, log: {}}\n";
             fs::write(stack.path("compose.yml"), file).unwrap();
             stack.up();
+            if has_worker {
+                stack.skep("node update --availability active host0").ok();
+            }
             // From then on, one snapshot saves both, whichever is named.
             stack.skep(&format!("backup now {name}_rows {name}_log")).ok();
             stack
@@ -63,9 +75,15 @@ mod tests {
 
         /// Restores both volumes, which must then have these texts. Returns the warnings.
         #[track_caller]
-        fn restore(&self, flags: &str, [rows, log]: [&str; 2]) -> String {
+        fn restore(&self, flags: &str, texts: [&str; 2]) -> String {
             let name = self.name;
-            let restored = self.skep(&format!("volume restore {flags}{name}_rows {name}_log"));
+            self.restore_with(&format!("{flags}{name}_rows {name}_log"), texts)
+        }
+
+        #[track_caller]
+        fn restore_with(&self, arguments: &str, [rows, log]: [&str; 2]) -> String {
+            let name = self.name;
+            let restored = self.skep(&format!("volume restore {arguments}"));
             let warnings = restored.err.clone();
             restored.ok();
             let read = || self.skep(&format!("service exec {name}_db cat /rows/file /log/file"));
@@ -149,5 +167,36 @@ mod tests {
         stack.skep(&format!("backup rm {second_of_rows}")).ok();
         let warnings = stack.restore("", ["three", "two"]);
         assert!(warnings.contains("their data may not fit together"), "{warnings}");
+        // Each volume counts on the backup that it got.
+        stack.skep("backup verify").ok();
+    }
+
+    #[test]
+    fn a_volume_that_goes_back_because_its_node_is_down_is_not_passed_over_in_silence() {
+        let mut stack = Stack::start_in(Cluster::new(1, 1), "shop");
+        stack.save("one");
+        let [second_of_rows, _] = stack.save("two");
+        let [_, third_of_log] = stack.save("three");
+        for id in [second_of_rows, third_of_log] {
+            stack.skep(&format!("backup rm {id}")).ok();
+        }
+        stack.cluster.host_mut(1).kill_everything();
+        let state = || stack.skep("node inspect -f {{.Status.State}} host1").ok();
+        until("it is down", || (state().trim() == "down").then_some(()));
+        let warnings = stack.restore_with("shop_rows", ["three", "two"]);
+        assert!(warnings.contains("their data may not fit together"), "{warnings}");
+    }
+
+    #[test]
+    fn once_the_newest_backup_is_removed_that_of_a_former_name_counts() {
+        let mut stack = Stack::start("shop");
+        stack.rename("store");
+        let [second, _] = stack.save("two");
+        stack.rename("shop");
+        for id in stack.save("three") {
+            stack.skep(&format!("backup rm {id}")).ok();
+        }
+        assert!(stack.skep("backup ls -q shop_rows").ok().contains(&second));
+        stack.restore("", ["two"; 2]);
     }
 }

@@ -170,7 +170,7 @@ impl Command {
             to,
             at,
             others: Vec::new(),
-            repositories: Default::default(),
+            found: Vec::new(),
         })
     }
 

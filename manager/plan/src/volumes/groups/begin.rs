@@ -1,17 +1,17 @@
 //! Starts operations, and checks what users ask for.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use skep_model::{
-    BackupPlace, Change, GroupVolume, Node, NodeId, ObjectKey, OperationKind, Timestamp, VolumeOperation,
-    VolumeOrder, VolumeStep,
+    BackupPlace, Change, GroupVolume, Node, NodeId, ObjectKey, OperationKind, Timestamp, VolumeGroup,
+    VolumeOperation, VolumeOrder, VolumeStep,
 };
 use skep_store::View;
 
 use super::group_plan::GroupPlan;
 use super::health::rounded;
 use super::holders::{behind_copy, copies_ahead, unfit_for_backup, usable_copies};
-use super::members::{has_running_task, tasks_using};
+use super::members::{Members, has_running_task, tasks_using};
 use super::planner::{is_restorable, new_group};
 use crate::volumes::home::is_missing;
 
@@ -32,8 +32,8 @@ pub enum Request {
         at: Timestamp,
         /// Other volumes of the group that go back to the same time.
         others: Vec<String>,
-        /// Their repositories of that time, as far as known. They may have had other names then.
-        repositories: BTreeMap<String, String>,
+        /// The backups that were found for them, and for those of [`restored_along`]. They may be under former names.
+        found: Vec<BackupPlace>,
         /// The node that gets the data. If none, it is the volume's own, unless that is down.
         to: Option<NodeId>,
     },
@@ -75,7 +75,7 @@ pub fn requested(
         let version = &old.description.engine_version;
         return Err(format!("volume {volume} is on {host}, whose Skep {version} cannot do this: upgrade it"));
     }
-    let is_arriving = |other: &skep_model::VolumeGroup| {
+    let is_arriving = |other: &VolumeGroup| {
         other.node != node
             && other.active().is_some_and(|operation| operation.to == node)
             && plan.group.volumes.iter().any(|member| other.volume(&member.name).is_some())
@@ -86,8 +86,8 @@ pub fn requested(
     match request {
         Request::Move(to) => plan.asked_to_move(volume, *to)?,
         Request::Failover { to, force } => plan.asked_to_fail_over(volume, *to, *force)?,
-        Request::Restore { place, at, others, repositories, to } => {
-            plan.asked_to_restore(place, *at, others, repositories, *to)?
+        Request::Restore { place, at, others, found, to } => {
+            plan.asked_to_restore(place, *at, others, found, *to)?
         }
         Request::Keep => plan.asked_to_keep(volume)?,
         Request::Backup(target) => plan.asked_to_back_up(volume, target)?,
@@ -96,6 +96,17 @@ pub fn requested(
     }
     let id = plan.group.active().map_or(0, |operation| operation.id);
     Ok((plan.into_changes(), id))
+}
+
+/// The volumes that every restore in this group includes, named or not. If their node is lost, the tasks start on another one, and
+/// need all their data there.
+pub fn restored_along(view: &View, group: &VolumeGroup) -> BTreeSet<String> {
+    if view.node(group.node).is_some_and(|home| home.may_be_up()) {
+        return BTreeSet::new();
+    }
+    let mut used = Members::of(view, group.node, group.names()).used;
+    used.retain(|name| group.volume(name).is_some_and(|volume| is_restorable(view, volume)));
+    used
 }
 
 /// Where the volume's last good backup is.
@@ -283,13 +294,12 @@ impl GroupPlan<'_> {
         place: &BackupPlace,
         data_at: Timestamp,
         others: &[String],
-        repositories: &BTreeMap<String, String>,
+        found: &[BackupPlace],
         chosen: Option<NodeId>,
     ) -> Result<(), String> {
         let mut to = self.group.node;
         let mut backups = vec![place.clone()];
         let mut others: BTreeSet<&String> = others.iter().filter(|name| **name != place.volume).collect();
-        // If the tasks start on another node, they need their other volumes too.
         let is_lost = !self.is_there(to);
         if let Some(chosen) = chosen.filter(|chosen| *chosen != to) {
             let is_left = |member: &&GroupVolume| {
@@ -305,22 +315,20 @@ impl GroupPlan<'_> {
         } else if is_lost {
             to = self.best_destination(None).ok_or_else(|| self.why_no_destination(&place.volume))?;
         }
+        let needed = restored_along(self.view, &self.group);
         for member in self.group.volumes.iter().filter(|member| member.name != place.volume) {
-            let is_needed =
-                is_lost && self.members.used.contains(&member.name) && is_restorable(self.view, member);
             if member.backup.is_dump && others.contains(&member.name) {
                 return Err(format!(
                     "the backups of volume {} are dumps: load one with \"skep backup cat\"",
                     member.name
                 ));
             }
-            if others.remove(&member.name) || is_needed {
+            if others.remove(&member.name) || needed.contains(&member.name) {
                 let target =
                     if member.backup.target.is_empty() { &place.target } else { &member.backup.target }
                         .clone();
-                let repository =
-                    repositories.get(&member.name).cloned().unwrap_or_else(|| member.repository());
-                backups.push(BackupPlace { target, repository, until: place.until, ..backups_of(member) });
+                let usual = BackupPlace { target, until: place.until, ..backups_of(member) };
+                backups.push(found.iter().find(|own| own.volume == member.name).cloned().unwrap_or(usual));
             }
         }
         if let Some(other) = others.first() {

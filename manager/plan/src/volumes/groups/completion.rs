@@ -98,7 +98,13 @@ fn note_restore(volume: &mut GroupVolume, place: &BackupPlace, operation: &Volum
             state.history = volume.data.history;
         }
     } else if is_own && place.path.is_empty() {
-        state.ended(&place.target, operation.data_at, "", now);
+        // The operation has the time of its newest backup, which this volume may lack.
+        let at = if place.until == Timestamp::NEVER {
+            operation.data_at
+        } else {
+            place.until.min(operation.data_at)
+        };
+        state.ended(&place.target, at, "", now);
         state.history = place.history;
         state.repository = place.repository.clone();
         state.is_dump = false;

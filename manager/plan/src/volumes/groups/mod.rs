@@ -47,7 +47,7 @@ mod regroup;
 mod routine;
 mod unsaved;
 
-pub use begin::{Request, requested};
+pub use begin::{Request, requested, restored_along};
 pub(crate) use destination::why_no_node_takes;
 pub use duties::duties;
 pub use health::{Protection, describe_operation, protection};

@@ -8,7 +8,8 @@ use skep_manager::{check_backup_target, find_backup_target};
 use skep_model::{BackupTarget, Content};
 use skep_rest::{BackupKey, BackupTargetCreate};
 
-use super::backups::{forget_absent_backups, in_target, refused, report_unmoved_backups};
+use super::backup_removal::{forget_absent_backups, report_unmoved_backups};
+use super::backups::{in_target, refused};
 use crate::context::api::Api;
 use crate::http::body::JsonBody;
 use crate::http::params::Params;

@@ -3,13 +3,11 @@
 use std::collections::BTreeSet;
 
 use axum::Json;
-use axum::extract::Path;
 use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
-use skep_backup::{Address, CancelGuard, Error, Progress, Repository, Target, TargetKey};
+use skep_backup::{Address, CancelGuard, Error, Progress, Target, TargetKey};
 use skep_manager::backups::VerifiedRepository;
 use skep_manager::find_backup_target;
-use skep_model::{BackupState, BackupTarget, GroupVolume, Timestamp};
+use skep_model::{BackupTarget, Timestamp};
 use skep_rest::{Backup, BackupRepository};
 use skep_store::View;
 
@@ -19,7 +17,7 @@ use crate::context::api::Api;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 
-const PAUSED: &str = "the backup target is paused, so nothing in it is changed";
+pub(super) const PAUSED: &str = "the backup target is paused, so nothing in it is changed";
 
 /// `GET /backups`.
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<BackupRepository>>, Refusal> {
@@ -76,35 +74,6 @@ pub(crate) async fn unlock(api: Api, params: Params) -> Result<Json<Vec<BackupRe
     Ok(Json(unlocked))
 }
 
-/// `DELETE /backups/{id}`: removes one backup, and the data that only it had.
-pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> Result<Response, Refusal> {
-    let is_it = |backup: &Backup| has_id(backup, &id);
-    let BackupRepository { target, path, backups, .. } = repository_with(&api, &params, &id).await?;
-    let managing = api.managing()?;
-    let view = managing.view();
-    let target = find_backup_target(&view, &target)?;
-    if target.paused {
-        return Err(Refusal::new(StatusCode::CONFLICT, format!("target {}: {PAUSED}", target.name)));
-    }
-    let (mut gone, mut left): (Vec<Backup>, Vec<Backup>) = backups.into_iter().partition(is_it);
-    change(&api, target, &path, move |repository, progress| repository.forget(&id, progress))
-        .await?
-        .map_err(refused)?;
-    // Another call may have removed the backup to which the record goes back.
-    while !gone.is_empty() {
-        let correct = |state: &mut BackupState| go_back(state, &origins(&gone), &left);
-        managing.control.correct_backups(&target.name, &path, correct).await?;
-        let listed = read_backups(&api, target, &path).await?;
-        (left, gone) = left.into_iter().partition(|backup| listed.contains(backup));
-    }
-    let pruned = change(&api, target, &path, |repository, progress| {
-        repository.prune(&|_| BTreeSet::new(), progress).map(drop)
-    });
-    let Err(error) = pruned.await? else { return Ok(StatusCode::NO_CONTENT.into_response()) };
-    let warning = format!("the backup is removed, but its space is not freed: {error}");
-    Ok(Json(serde_json::json!({ "Warning": warning })).into_response())
-}
-
 /// The repository that has the backup with this id.
 pub(super) async fn repository_with(
     api: &Api,
@@ -118,73 +87,6 @@ pub(super) async fn repository_with(
         .map(|it| format!("; in target {}: {}", it.target, it.error));
     let found = all.into_iter().find(|repository| repository.backups.iter().any(|backup| has_id(backup, id)));
     found.ok_or_else(|| Refusal::not_found(format!("backup {id} not found{}", unread.unwrap_or_default())))
-}
-
-/// Corrects a record after backups have gone. The one that it goes back to may be of another kind.
-fn go_back(state: &mut BackupState, gone: &[(u64, Timestamp)], left: &[Backup]) {
-    state.removed(gone, &origins(left));
-    let last = left.iter().find(|backup| backup.origin().1 == state.succeeded_at);
-    if let Some(last) = last {
-        state.is_dump = last.dump;
-        state.is_empty &= last.files == 0;
-    }
-}
-
-/// Stops counting on the backups that a target does not have. It may be about to take the name of a removed one.
-pub(crate) async fn forget_absent_backups(api: &Api, target: &BackupTarget) -> Result<(), Refusal> {
-    let control = api.managing()?.control;
-    for (volume, found) in absent_backups(api, target).await? {
-        let absent = [(volume.backup.history, volume.backup.succeeded_at)];
-        let correct = |state: &mut BackupState| go_back(state, &absent, &found);
-        control.correct_backups(&target.name, &volume.repository(), correct).await?;
-    }
-    Ok(())
-}
-
-/// Reports the backups that a target lacks at its new address, which has them made again.
-pub(super) async fn report_unmoved_backups(api: &Api, target: &BackupTarget) -> Result<(), Refusal> {
-    let control = api.managing()?.control;
-    let began = api.env.now();
-    for (volume, found) in absent_backups(api, target).await? {
-        let error = format!("its last backup is not at the target's new address, {}", target.url);
-        let found = VerifiedRepository { intact: origins(&found), error };
-        control.note_repository(&target.name, &volume.repository(), began, &found).await?;
-    }
-    Ok(())
-}
-
-/// The volumes whose last backup should be in the target and is not, each with the backups that are.
-async fn absent_backups(
-    api: &Api,
-    target: &BackupTarget,
-) -> Result<Vec<(GroupVolume, Vec<Backup>)>, Refusal> {
-    let view = api.managing()?.view();
-    let volumes = view.volume_groups().flat_map(|group| &group.volumes);
-    let expected: Vec<_> = volumes.filter(|volume| volume.backup.target == target.name).cloned().collect();
-    let mut absent = Vec::new();
-    for volume in expected {
-        // A damaged repository must not keep anybody from restoring the others.
-        let Ok(found) = read_backups(api, target, &volume.repository()).await else { continue };
-        if volume.backup.missing_from(&origins(&found)).is_some() {
-            absent.push((volume, found));
-        }
-    }
-    Ok(absent)
-}
-
-/// Changes a repository. Waits a while for others that use it.
-async fn change(
-    api: &Api,
-    target: &BackupTarget,
-    path: &str,
-    work: impl Fn(&Repository, &Progress) -> Result<(), Error> + Send + 'static,
-) -> Result<Result<(), Error>, Refusal> {
-    let (key, path) = (key_of(target)?, path.to_owned());
-    in_target(api, target, move |place, progress| {
-        let repository = place.open(&key, &path)?;
-        progress.once_unlocked(|| work(&repository, progress))
-    })
-    .await
 }
 
 /// The backups in one repository, oldest first.
@@ -282,7 +184,7 @@ fn with_missing(
     found
 }
 
-fn origins(backups: &[Backup]) -> Vec<(u64, Timestamp)> {
+pub(super) fn origins(backups: &[Backup]) -> Vec<(u64, Timestamp)> {
     backups.iter().map(Backup::origin).collect()
 }
 

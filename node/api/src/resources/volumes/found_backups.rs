@@ -3,7 +3,7 @@
 //! A volume's repository is named after it, and the swarm remembers only that of its last good backup. The others are found by the
 //! history of their data, which means reading all repositories of the target.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use skep_model::{BackupPlace, BackupTarget, GroupVolume, Timestamp};
 use skep_rest::{Backup, BackupRepository};
@@ -35,7 +35,7 @@ impl<'a> Search<'a> {
         slot: u32,
         known: Option<&GroupVolume>,
     ) -> Result<FoundBackups, Refusal> {
-        let mut found = FoundBackups { volume: name.to_owned(), ..FoundBackups::default() };
+        let mut found = FoundBackups::new(target, name);
         let usual = BackupTarget::repository(name, slot);
         found.add(&usual, read_backups(self.api, target, &usual).await?);
         if let Some(former) = known.map(GroupVolume::repository).filter(|path| *path != usual) {
@@ -132,6 +132,7 @@ pub(super) fn includes_newest<'b>(
 pub(super) struct FoundBackups {
     /// Its present name.
     pub(super) volume: String,
+    target: String,
     /// Oldest first.
     pub(super) backups: Vec<Backup>,
     /// The repository of each, by its id.
@@ -141,6 +142,10 @@ pub(super) struct FoundBackups {
 }
 
 impl FoundBackups {
+    pub(super) fn new(target: &BackupTarget, volume: &str) -> Self {
+        Self { volume: volume.to_owned(), target: target.name.clone(), ..Self::default() }
+    }
+
     fn add(&mut self, repository: &str, backups: Vec<Backup>) {
         for backup in backups {
             if self.repositories.insert(backup.id.clone(), repository.to_owned()).is_none() {
@@ -148,6 +153,18 @@ impl FoundBackups {
             }
         }
         self.backups.sort_by_key(|backup| backup.origin().1);
+    }
+
+    /// Takes these as all that the repository has. Returns those that it no longer has.
+    pub(super) fn replace(&mut self, repository: &str, listed: Vec<Backup>) -> Vec<Backup> {
+        let ids = BTreeSet::from_iter(listed.iter().map(|backup| &backup.id));
+        let is_gone = |backup: &mut Backup| {
+            self.repositories.get(&backup.id).is_some_and(|own| own == repository)
+                && !ids.contains(&backup.id)
+        };
+        let gone = self.backups.extract_if(.., is_gone).collect();
+        self.add(repository, listed);
+        gone
     }
 
     /// The one that a node would read for this history and time.
@@ -161,6 +178,19 @@ impl FoundBackups {
 
     pub(super) fn repository_of(&self, backup: &Backup) -> String {
         self.repositories.get(&backup.id).cloned().unwrap_or_default()
+    }
+
+    /// What tells a node to read this very backup.
+    pub(super) fn place_of(&self, backup: &Backup) -> BackupPlace {
+        let (history, until) = backup.origin();
+        BackupPlace {
+            volume: self.volume.clone(),
+            target: self.target.clone(),
+            repository: self.repository_of(backup),
+            history,
+            until,
+            ..BackupPlace::default()
+        }
     }
 
     /// Says under which name the backup was made, if that is not the present one. The backups do not always show whether that was

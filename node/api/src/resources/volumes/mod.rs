@@ -1,5 +1,6 @@
 //! The calls for the volumes of this node and of the cluster, and for their backups.
 
+pub(crate) mod backup_removal;
 pub(crate) mod backup_targets;
 pub(crate) mod backups;
 pub(crate) mod cluster;

@@ -105,13 +105,16 @@ pub(crate) async fn restore(
     if !body.path.is_empty() && view.node(node).is_none_or(|own| own.description.data.is_none()) {
         return Err(Refusal::malformed("--path needs a newer version of Skep on the node and all managers"));
     }
-    let Sources { place, repositories, warnings } = sources(&api, &view, &name, home, &body).await?;
+    let Sources { place, mut others, warnings } = sources(&api, &view, &name, home, &body).await?;
     let mut place = BackupPlace { volume: into.clone(), path: body.path.clone(), ..place };
     let at = place.until;
     if !view.cluster().is_some_and(|cluster| cluster.has_identities()) {
-        (place.history, place.until) = (0, Timestamp::NEVER);
+        for place in others.iter_mut().chain([&mut place]) {
+            (place.history, place.until) = (0, Timestamp::NEVER);
+        }
     }
-    let request = Request::Restore { place: place.into(), at, others: body.others, repositories, to: chosen };
+    let request =
+        Request::Restore { place: place.into(), at, others: body.others, found: others, to: chosen };
     let begun = begin(&managing, node, into, request).await?;
     Ok(Json(VolumeOperation { message: warnings.join(". "), ..begun.0 }))
 }

@@ -2,9 +2,8 @@
 //!
 //! Every volume of a restore is looked for under all its names, unless the names that the swarm knows have the very backup that is wanted.
 
-use std::collections::BTreeMap;
-
 use skep_manager::find_backup_target;
+use skep_manager::groups::restored_along;
 use skep_model::{BackupPlace, BackupTarget, GroupVolume, NodeId, Timestamp, VolumeGroup};
 use skep_rest::{Backup, VolumeRequest};
 use skep_store::View;
@@ -19,8 +18,8 @@ use crate::http::refusal::Refusal;
 pub(super) struct Sources {
     /// The backup of the volume that the request is about.
     pub(super) place: BackupPlace,
-    /// The repositories of the volumes that go back with it, by their names.
-    pub(super) repositories: BTreeMap<String, String>,
+    /// Those of the volumes that go back with it.
+    pub(super) others: Vec<BackupPlace>,
     /// What the user must know about the choice.
     pub(super) warnings: Vec<String>,
 }
@@ -78,19 +77,16 @@ pub(super) async fn sources(
         }
     }
 
-    let (history, until) = chosen.origin();
     warnings.extend(found.other_name(&chosen).into_iter().chain(found.doubt()));
-    let mut repositories = BTreeMap::new();
+    let mut places = Vec::new();
     for other in &others {
-        if let Some(backup) = other.last_until(until) {
-            repositories.insert(other.found.volume.clone(), other.found.repository_of(backup));
+        if let Some(backup) = other.last_until(time_of(&chosen)) {
+            places.push(other.found.place_of(backup));
             warnings.extend(other.found.other_name(backup));
         }
         warnings.extend(other.found.doubt());
     }
-    let (target, repository) = (target.name.clone(), found.repository_of(&chosen));
-    let place = BackupPlace { target, repository, history, until, ..BackupPlace::default() };
-    Ok(Sources { place, repositories, warnings })
+    Ok(Sources { place: found.place_of(&chosen), others: places, warnings })
 }
 
 /// The backup that the user means, and perhaps a warning about another one that they may mean.
@@ -130,14 +126,12 @@ fn refuse_dump(name: &str, chosen: &Backup) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// A volume that goes back together with the one that the request is about.
+/// A volume that goes back together with the one that the request is about, because it was named or its node is lost.
 #[derive(Debug)]
 struct Companion {
     found: FoundBackups,
     /// That of its last good backup.
     history: u64,
-    /// Otherwise it goes back because its node is lost.
-    is_named: bool,
 }
 
 impl Companion {
@@ -145,10 +139,10 @@ impl Companion {
         self.found.last_until(self.history, until)
     }
 
-    /// Warns if it was named, and has a backup after the newest one of the volume with this name.
+    /// Warns if it has a backup after the newest one of the volume with this name.
     fn passed_over(&self, name: &str, newest: Timestamp) -> Option<String> {
         let is_later = |backup: &&Backup| backup.origin().0 == self.history && time_of(backup) > newest;
-        let later = self.found.backups.iter().rfind(is_later).filter(|_| self.is_named)?;
+        let later = self.found.backups.iter().rfind(is_later)?;
         Some(format!(
             "{} has a later backup, of {}, but goes back with {name}",
             self.found.volume,
@@ -156,11 +150,9 @@ impl Companion {
         ))
     }
 
-    /// Warns if it was named, and its backup is of another snapshot than the one chosen for the volume with this name.
+    /// Warns if its backup is of another snapshot than the one chosen for the volume with this name.
     fn mismatch(&self, name: &str, chosen: &Backup) -> Option<String> {
-        let own = self
-            .last_until(time_of(chosen))
-            .filter(|own| self.is_named && time_of(own) != time_of(chosen))?;
+        let own = self.last_until(time_of(chosen)).filter(|own| time_of(own) != time_of(chosen))?;
         Some(format!(
             "{} gets its backup of {}, and {name} that of {}, so their data may not fit together",
             self.found.volume,
@@ -180,19 +172,14 @@ async fn companions(
     body: &VolumeRequest,
 ) -> Result<Vec<Companion>, Refusal> {
     let view = search.view;
+    let needed = restored_along(view, group);
     let mut all = Vec::new();
     for volume in group.volumes.iter().filter(|volume| volume.name != name && !volume.backup.is_dump) {
-        let is_named = body.others.contains(&volume.name);
-        let goes_back = is_named || is_lost(view, Some(group.node));
+        let goes_back = body.others.contains(&volume.name) || needed.contains(&volume.name);
         let target = if volume.backup.target.is_empty() { &usual_target.name } else { &volume.backup.target };
         let Some(target) = view.backup_target(target).filter(|_| goes_back) else { continue };
-        let found = match search.under_known_names(target, &volume.name, volume.slot, Some(volume)).await {
-            Ok(found) => found,
-            // No task may need it any more. If one does, the node reports this error.
-            Err(_) if !is_named => continue,
-            Err(refusal) => return Err(refusal),
-        };
-        let mut companion = Companion { found, history: volume.backup.history, is_named };
+        let found = search.under_known_names(target, &volume.name, volume.slot, Some(volume)).await?;
+        let mut companion = Companion { found, history: volume.backup.history };
         if companion.last_until(until).map(time_of) != Some(until) {
             search.add_former_names(&mut companion.found, target, volume).await?;
         }
@@ -201,13 +188,11 @@ async fn companions(
     Ok(all)
 }
 
-/// If a named volume lacks the chosen snapshot and all have its last one: that backup among those found. The node would take it too,
-/// but it sees only one repository of each volume.
+/// If another volume lacks the chosen snapshot and all have its last one: that backup among those found.
 fn shared_snapshot<'f>(found: &'f FoundBackups, chosen: &Backup, others: &[Companion]) -> Option<&'f Backup> {
     let (history, until) = chosen.origin();
-    let mut named = others.iter().filter(|other| other.is_named);
-    let earliest = named.clone().filter_map(|other| other.last_until(until)).map(time_of).min()?;
-    let is_shared = named.all(|other| other.last_until(earliest).map(time_of) == Some(earliest));
+    let earliest = others.iter().filter_map(|other| other.last_until(until)).map(time_of).min()?;
+    let is_shared = others.iter().all(|other| other.last_until(earliest).map(time_of) == Some(earliest));
     found
         .last_until(history, earliest)
         .filter(|own| earliest < until && is_shared && time_of(own) == earliest)
