@@ -44,7 +44,9 @@ pub(crate) async fn remove<const IS_PLAN: bool>(
         let hostname = node.description.hostname.clone();
         let operation = view.group_of(id, &name).and_then(|group| group.active());
         let obstacle = match operation {
-            _ if !node.may_be_up() => Some("the node is down".to_owned()),
+            _ if !node.may_be_up() => Some(format!(
+                "the node is down. If it is gone for good, remove it with \"skep node rm {id}\""
+            )),
             operation => operation.map(|it| format!("a {} is in progress", it.kind)),
         };
         if let Some(obstacle) = obstacle.filter(|_| kept.is_none()) {
