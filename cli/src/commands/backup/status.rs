@@ -106,7 +106,7 @@ fn row(volume: &SwarmVolume, users: &[String], up: &[&str]) -> Row {
         (false, true) => "empty backup",
         (false, false) => "backup",
     };
-    let mut sources = vec![(backup.last_success.clone(), format!("{kind} in {}", backup.target))];
+    let mut sources = vec![(protection.recovered_from().to_owned(), format!("{kind} in {}", backup.target))];
     let copies = protection
         .copies
         .iter()

@@ -139,6 +139,10 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
                     "{service}.{slot} starts EMPTY on another node: load its dump with \"skep backup cat\""
                 )
             }
+            (true, _) if protection.recovered_from() != protection.backup.last_success => format!(
+                "{service}.{slot} may start from its backup of {}, WITHOUT the writes since: another of its volumes has no later one",
+                output::ago(protection.recovered_from()).to_lowercase()
+            ),
             (true, _) if has_backup => {
                 format!("{service}.{slot} starts from its last backup, WITHOUT the writes since")
             }
@@ -157,8 +161,8 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
 fn awaited_copy(protection: &VolumeProtection) -> Option<&VolumeCopy> {
     let mut complete = protection.copies.iter().filter(|copy| !copy.time.is_empty());
     let newest = complete.clone().max_by_key(|copy| from_rfc3339(&copy.time))?;
-    let backup = &protection.backup;
-    let has_newer_backup = !backup.dump && from_rfc3339(&backup.last_success) > from_rfc3339(&newest.time);
+    let has_newer_backup =
+        !protection.backup.dump && from_rfc3339(protection.recovered_from()) > from_rfc3339(&newest.time);
     (!has_newer_backup && complete.all(|copy| copy.node_state == "down")).then_some(newest)
 }
 

@@ -33,6 +33,7 @@ pub(crate) fn shown(view: &View, now: Timestamp, node: NodeId, name: &str) -> Op
         group_id: group.id.to_string(),
         schedule: judged.schedule,
         backup,
+        recovery_point: known_time(judged.recovery_point),
         copies_wanted: judged.copies_wanted,
         copies: copies.collect(),
         auto_failover: judged.auto_failover,

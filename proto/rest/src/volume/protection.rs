@@ -14,6 +14,9 @@ pub struct VolumeProtection {
     /// The schedule of its backups; empty if it has none.
     pub schedule: String,
     pub backup: BackupStatus,
+    /// How far back a recovery from backups may take it. That is before its last backup if another volume of its tasks lacks that
+    /// snapshot. Empty if it has no backup, or the daemon is older than 0.6.
+    pub recovery_point: String,
     pub copies_wanted: u32,
     pub copies: Vec<VolumeCopy>,
     pub auto_failover: bool,
@@ -25,6 +28,13 @@ pub struct VolumeProtection {
     pub operation: Option<VolumeOperation>,
     /// What is wrong, each with its cause.
     pub problems: Vec<String>,
+}
+
+impl VolumeProtection {
+    /// The recovery point, also if the daemon does not report one.
+    pub fn recovered_from(&self) -> &str {
+        if self.recovery_point.is_empty() { &self.backup.last_success } else { &self.recovery_point }
+    }
 }
 
 /// A copy on another node.

@@ -1,4 +1,4 @@
-//! Tests restores of two volumes whose backups are under several names.
+//! Tests restores of two volumes whose backups are under several names, or of different snapshots.
 
 #[cfg(test)]
 mod tests {
@@ -63,6 +63,18 @@ mod tests {
             self.up();
         }
 
+        fn lose_worker(&mut self) {
+            self.cluster.host_mut(1).kill_everything();
+            let state = || self.skep("node inspect -f {{.Status.State}} host1").ok();
+            until("it is down", || (state().trim() == "down").then_some(()));
+        }
+
+        /// What both volumes hold, once the task runs.
+        fn texts(&self) -> String {
+            let read = || self.skep(&format!("service exec {}_db cat /rows/file /log/file", self.name));
+            until("the task runs", || Some(read()).filter(|ran| ran.code == 0)).out
+        }
+
         /// Writes the text to both volumes, and backs them up. Returns the ids of the two backups.
         fn save(&self, text: &str) -> [String; 2] {
             let (name, script) = (self.name, format!("echo {text} | tee /rows/file /log/file"));
@@ -82,13 +94,10 @@ mod tests {
 
         #[track_caller]
         fn restore_with(&self, arguments: &str, [rows, log]: [&str; 2]) -> String {
-            let name = self.name;
             let restored = self.skep(&format!("volume restore {arguments}"));
             let warnings = restored.err.clone();
             restored.ok();
-            let read = || self.skep(&format!("service exec {name}_db cat /rows/file /log/file"));
-            let texts = until("the task runs", || Some(read()).filter(|ran| ran.code == 0)).out;
-            assert_eq!(texts, format!("{rows}\n{log}\n"), "{warnings}");
+            assert_eq!(self.texts(), format!("{rows}\n{log}\n"), "{warnings}");
             warnings
         }
     }
@@ -180,11 +189,29 @@ mod tests {
         for id in [second_of_rows, third_of_log] {
             stack.skep(&format!("backup rm {id}")).ok();
         }
-        stack.cluster.host_mut(1).kill_everything();
-        let state = || stack.skep("node inspect -f {{.Status.State}} host1").ok();
-        until("it is down", || (state().trim() == "down").then_some(()));
+        stack.lose_worker();
         let warnings = stack.restore_with("shop_rows", ["three", "two"]);
         assert!(warnings.contains("their data may not fit together"), "{warnings}");
+    }
+
+    #[test]
+    fn the_loss_of_a_volume_counts_from_the_snapshot_that_a_recovery_takes() {
+        let mut stack = Stack::start_in(Cluster::new(1, 1), "shop");
+        stack.save("one");
+        let [_, second_of_log] = stack.save("two");
+        stack.skep(&format!("backup rm {second_of_log}")).ok();
+        stack.lose_worker();
+        let times = stack.skep("backup status --format {{.SavedAt}}").ok();
+        let [of_log, of_rows] = Vec::from_iter(times.lines())[..] else { panic!("{times}") };
+        assert_eq!(of_rows, of_log);
+
+        let warnings = stack.skep("node rm host1").err;
+        assert!(warnings.contains("another of its volumes has no later one"), "{warnings}");
+        assert_eq!(stack.texts(), "one\none\n");
+        let volumes = stack.cluster.api(0).get("/swarm/volumes").unwrap();
+        let volumes = volumes.as_array().unwrap().iter();
+        let last = Vec::from_iter(volumes.map(|volume| &volume["Protection"]["Backup"]["LastSuccess"]));
+        assert_eq!(last, [of_log; 2]);
     }
 
     #[test]

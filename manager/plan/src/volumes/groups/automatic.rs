@@ -58,6 +58,22 @@ impl GroupPlan<'_> {
         self.group.volumes.iter().filter(|volume| self.members.used.contains(&volume.name))
     }
 
+    /// The volumes that a recovery from backups brings back.
+    fn restorable(&self) -> impl Iterator<Item = &GroupVolume> {
+        self.used().filter(|volume| is_restorable(self.view, volume))
+    }
+
+    /// If this is one of them, the oldest of their last backups. They all go back to that snapshot if they have it.
+    pub(super) fn shared_recovery_point(&self, volume: &GroupVolume) -> Option<Timestamp> {
+        self.restorable().find(|other| other.name == volume.name)?;
+        let times = self.restorable().map(|other| other.backup.restorable_at());
+        // A volume without an intact backup takes no other back.
+        times
+            .filter(|time| *time != Timestamp::NEVER)
+            .min()
+            .map(|time| time.min(volume.backup.restorable_at()))
+    }
+
     /// The failover or restore that recovers the data of a node that was given up. It takes the newer of copy and backup, and
     /// waits for a node with a newer copy even if that is down. A volume that the chosen one lacks gets an operation of its
     /// own afterwards.
@@ -79,7 +95,7 @@ impl GroupPlan<'_> {
             return Some(VolumeOperation { data_at, ..self.operation(OperationKind::Failover, to) });
         }
         // An older backup loses more than the operator has agreed to.
-        if self.used().any(|volume| is_restorable(self.view, volume) && volume.backup.intact_at.is_some()) {
+        if self.restorable().any(|volume| volume.backup.intact_at.is_some()) {
             return None;
         }
         let last = |volume: &GroupVolume| BackupPlace {
@@ -87,7 +103,7 @@ impl GroupPlan<'_> {
             lost: volume.data,
             ..super::begin::backups_of(volume)
         };
-        let backups = self.used().filter(|volume| is_restorable(self.view, volume)).map(last).collect();
+        let backups = self.restorable().map(last).collect();
         Some(VolumeOperation {
             backups,
             ..self.operation(OperationKind::Restore, self.best_destination(None)?)

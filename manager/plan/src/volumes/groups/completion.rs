@@ -97,6 +97,12 @@ fn note_restore(volume: &mut GroupVolume, place: &BackupPlace, operation: &Volum
             state.succeeded_at = operation.data_at;
             state.history = volume.data.history;
         }
+        // It has gone back with a volume that lacks its last snapshot.
+        if operation.backups.iter().any(|other| other.until == operation.data_at)
+            && operation.data_at != Timestamp::NEVER
+        {
+            state.succeeded_at = state.succeeded_at.min(operation.data_at);
+        }
     } else if is_own && place.path.is_empty() {
         // The operation has the time of its newest backup, which this volume may lack.
         let at = if place.until == Timestamp::NEVER {

@@ -28,6 +28,8 @@ pub struct Protection {
     pub schedule: String,
     /// The time of its last backup; never if it has none, or the swarm no longer has that target.
     pub backed_up_at: Timestamp,
+    /// How far back a recovery from backups may take it. That is earlier if another volume of its tasks lacks the last snapshot.
+    pub recovery_point: Timestamp,
     /// When its next backup is or was due.
     pub backup_due_at: Timestamp,
     pub copies_wanted: u32,
@@ -58,9 +60,11 @@ pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &Gro
     ];
     let leftovers = plan.leftover_problems(&volume.name).map(|finding| about("outdated", finding));
     let problems = problems.into_iter().flatten().chain(leftovers);
+    let backed_up_at = if is_saved(view, volume) { volume.backup.restorable_at() } else { Timestamp::NEVER };
     Protection {
         schedule: backup.map(|backup| backup.schedule().to_string()).unwrap_or_default(),
-        backed_up_at: if is_saved(view, volume) { volume.backup.restorable_at() } else { Timestamp::NEVER },
+        backed_up_at,
+        recovery_point: plan.shared_recovery_point(volume).unwrap_or(backed_up_at),
         backup_due_at,
         copies_wanted: policy.copies,
         copy_period: plan.copy_period(),
