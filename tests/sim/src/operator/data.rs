@@ -165,13 +165,7 @@ impl Command {
             until: at,
             ..BackupPlace::default()
         };
-        Some(Request::Restore {
-            place: place.into(),
-            to,
-            at,
-            others: Vec::new(),
-            found: Vec::new(),
-        })
+        Some(Request::Restore { place: place.into(), to, at, others: Vec::new(), found: Vec::new() })
     }
 
     pub(super) async fn on_volume(&self) {
