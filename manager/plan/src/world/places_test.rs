@@ -7,7 +7,7 @@ use skep_model::{
     ServiceSpec, SlotPath, TaskState, UpdateOrder, directory_volume, limits,
 };
 
-use super::fixture::{World, spec};
+use super::fixture::{World, is_to_run, spec};
 use crate::task_data;
 
 const PATH: &str = "/srv/pg";
@@ -145,6 +145,24 @@ fn a_successor_joins_a_task_whose_first_write_may_not_be_reported_yet() {
     let mut world = World::has_written(spec, None);
     assert!(world.overlaps_in_release());
     assert_eq!(world.count(|task| task.node == Some(NodeId::new(1))), 2);
+}
+
+#[test]
+fn a_successor_joins_the_current_task_and_not_one_that_was_lost_with_its_node() {
+    for state_of_lost_node in [NodeState::Down, NodeState::Ready] {
+        let mut spec = with_path(UpdateOrder::StartFirst);
+        spec.task.container.mounts[0].kind = MountKind::Volume(skep_model::VolumeMount::default());
+        let mut world = World::has_written(spec, None);
+        world.set_state(1, NodeState::Down);
+        world.wait(Duration::from_secs(60));
+        world.report(TaskState::Running, is_to_run);
+        world.set_state(1, state_of_lost_node);
+        assert_eq!(world.homes(), [2]);
+        world.overlaps_in_release();
+        let view = world.view();
+        let successor = view.tasks().find(|task| task.spec_version == 2).unwrap();
+        assert_eq!(successor.node, Some(NodeId::new(2)), "with the lost node {state_of_lost_node:?}");
+    }
 }
 
 #[test]

@@ -153,8 +153,8 @@ impl<'v> Binder<'v> {
             return group.send_home(nodes, home).map(Some);
         }
         let has_preference = slot.current.is_placed_by_data() || slot.current.home().is_some();
-        let writing = self.unreported.node_of(view, task, slot);
-        let preferred = if has_preference { group.preferred(nodes, task, slot, writing)? } else { None };
+        let writing = self.unreported.nodes_of(view, task, slot);
+        let preferred = if has_preference { group.preferred(nodes, task, slot, &writing)? } else { None };
         let suits_all = |position: &usize| {
             let fits = |node| {
                 partners.iter().all(|partner| {

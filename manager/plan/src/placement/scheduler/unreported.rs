@@ -3,11 +3,13 @@
 //! A node reports a first write a second or two later. A successor that went elsewhere in that time would start without the data.
 
 use std::cell::OnceCell;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use skep_model::{MountRole, NodeId, ServiceId, Task, TaskState};
 use skep_store::View;
 
+use crate::placement::project_home::has_started;
 use crate::volumes::Slot;
 
 #[derive(Debug, Default)]
@@ -30,11 +32,14 @@ impl<'v> UnreportedWrites<'v> {
         self.placed.contains(&(task.service, task.slot))
     }
 
-    /// The node on which an earlier task of the slot may be writing its first data.
-    pub(super) fn node_of(&self, view: &'v View, task: &Task, slot: &Slot<'v>) -> Option<NodeId> {
+    /// The nodes on which an earlier task of the slot may be writing its first data, the likeliest first.
+    ///
+    /// A task that was lost with its node has not ended either, so the slot's current task comes before all that it has replaced.
+    /// Of those, one that is not known to have started comes last.
+    pub(super) fn nodes_of(&self, view: &'v View, task: &Task, slot: &Slot<'v>) -> Vec<NodeId> {
         let spec = slot.current;
         if !spec.is_placed_by_data() {
-            return None;
+            return Vec::new();
         }
         let may_write = spec.task.container.mounts.iter().any(|mount| {
             !mount.read_only
@@ -47,16 +52,16 @@ impl<'v> UnreportedWrites<'v> {
             .slot_tasks(task.service, task.slot)
             .filter(|other| other.is_assigned() && !other.status.state.is_ended());
         // Until it runs, nobody knows whether its image has a `VOLUME`.
-        let writers = alive.filter(|other| may_write || other.status.state < TaskState::Running);
-        match writers.min_by_key(|other| (other.meta.created_at, other.id)) {
-            Some(first) => first.node,
-            None if may_write => self
-                .departing
-                .get_or_init(|| departing(view))
-                .get(&(spec.name.as_str(), slot.number))
-                .copied(),
-            None => None,
+        let mut writers =
+            Vec::from_iter(alive.filter(|other| may_write || other.status.state < TaskState::Running));
+        if writers.is_empty() && may_write {
+            let departing = self.departing.get_or_init(|| departing(view));
+            return Vec::from_iter(departing.get(&(spec.name.as_str(), slot.number)).copied());
         }
+        writers.sort_by_key(|other| {
+            Reverse((other.is_wanted(), has_started(other), other.meta.created_at, other.id))
+        });
+        writers.into_iter().filter_map(|other| other.node).collect()
     }
 }
 

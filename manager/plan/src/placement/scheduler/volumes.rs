@@ -118,8 +118,8 @@ impl Group {
     }
 
     /// The position of a node that the slot prefers, if that can take it: where it has a project's files, or paths and
-    /// anonymous volumes that its last task may yet write while it stops; or else its home. `writing` is the node on which it may have data
-    /// that is not reported yet.
+    /// anonymous volumes that its last task may yet write while it stops; or else its home. `writing` are the nodes on which it may have
+    /// data that is not reported yet.
     ///
     /// # Errors
     /// If its last task has to make room first.
@@ -128,7 +128,7 @@ impl Group {
         nodes: &mut NodeSet<'_>,
         task: &Task,
         slot: &Slot<'_>,
-        writing: Option<NodeId>,
+        writing: &[NodeId],
     ) -> Result<Option<usize>, TaskError> {
         let view = nodes.view;
         let spec = slot.current;
@@ -158,11 +158,11 @@ impl Group {
         let project = if is_first_task || was_rejected { spec.project_node() } else { None };
         let home = if spec.stays_home() || was_rejected { spec.home() } else { None };
         let candidates = if follows_home {
-            [writing, with_files, home, of_host, project]
+            [with_files, home, of_host, project]
         } else {
-            [writing, with_files, of_host, project, home]
+            [with_files, of_host, project, home]
         };
-        for node in candidates.into_iter().flatten() {
+        for node in writing.iter().copied().chain(candidates.into_iter().flatten()) {
             let Some(position) = nodes.position(node) else { continue };
             if rejected.iter().any(|task| task.node == Some(node)) || !self.may_fit(nodes, position) {
                 continue;
