@@ -147,21 +147,40 @@ fn a_successor_joins_a_task_whose_first_write_may_not_be_reported_yet() {
     assert_eq!(world.count(|task| task.node == Some(NodeId::new(1))), 2);
 }
 
+/// The service has an anonymous volume, and has moved to the second node. Its task on the first was lost, and has not ended.
+fn with_lost_task(state_of_its_node: NodeState) -> World {
+    let mut spec = with_path(UpdateOrder::StartFirst);
+    spec.task.container.mounts[0].kind = MountKind::Volume(skep_model::VolumeMount::default());
+    let mut world = World::has_written(spec, None);
+    world.set_state(1, NodeState::Down);
+    world.wait(Duration::from_secs(60));
+    world.report(TaskState::Running, is_to_run);
+    world.set_state(1, state_of_its_node);
+    assert_eq!(world.homes(), [2]);
+    world
+}
+
 #[test]
 fn a_successor_joins_the_current_task_and_not_one_that_was_lost_with_its_node() {
-    for state_of_lost_node in [NodeState::Down, NodeState::Ready] {
-        let mut spec = with_path(UpdateOrder::StartFirst);
-        spec.task.container.mounts[0].kind = MountKind::Volume(skep_model::VolumeMount::default());
-        let mut world = World::has_written(spec, None);
-        world.set_state(1, NodeState::Down);
-        world.wait(Duration::from_secs(60));
-        world.report(TaskState::Running, is_to_run);
-        world.set_state(1, state_of_lost_node);
-        assert_eq!(world.homes(), [2]);
+    for state in [NodeState::Down, NodeState::Ready] {
+        let mut world = with_lost_task(state);
         world.overlaps_in_release();
         let view = world.view();
         let successor = view.tasks().find(|task| task.spec_version == 2).unwrap();
-        assert_eq!(successor.node, Some(NodeId::new(2)), "with the lost node {state_of_lost_node:?}");
+        assert_eq!(successor.node, Some(NodeId::new(2)), "with the lost node {state:?}");
+    }
+}
+
+#[test]
+fn a_crashed_task_restarts_beside_its_volume_and_not_beside_a_lost_task() {
+    for state in [NodeState::Down, NodeState::Ready] {
+        let mut world = with_lost_task(state);
+        let owner = Some(SlotPath { service: "web".into(), slot: 1, target: "/d".into() });
+        let unwritten = NodeVolume { dispensable: true, owner, ..written("0f".repeat(32)) };
+        world.change_node(2, |node| node.description.put_volume(unwritten));
+        world.report(TaskState::Failed, |task| task.is_wanted());
+        world.wait(Duration::from_secs(6));
+        assert_eq!(world.homes(), [2], "with the lost node {state:?}");
     }
 }
 

@@ -34,8 +34,7 @@ impl<'v> UnreportedWrites<'v> {
 
     /// The nodes on which an earlier task of the slot may be writing its first data, the likeliest first.
     ///
-    /// A task that was lost with its node has not ended either, so the slot's current task comes before all that it has replaced.
-    /// Of those, one that is not known to have started comes last.
+    /// The slot's current task comes first. Of those that it has replaced, one that is not known to have started comes last.
     pub(super) fn nodes_of(&self, view: &'v View, task: &Task, slot: &Slot<'v>) -> Vec<NodeId> {
         let spec = slot.current;
         if !spec.is_placed_by_data() {
@@ -50,7 +49,8 @@ impl<'v> UnreportedWrites<'v> {
         });
         let alive = view
             .slot_tasks(task.service, task.slot)
-            .filter(|other| other.is_assigned() && !other.status.state.is_ended());
+            .filter(|other| other.is_assigned() && !other.status.state.is_ended())
+            .filter(|other| !is_left_behind(view, other));
         // Until it runs, nobody knows whether its image has a `VOLUME`.
         let mut writers =
             Vec::from_iter(alive.filter(|other| may_write || other.status.state < TaskState::Running));
@@ -63,6 +63,14 @@ impl<'v> UnreportedWrites<'v> {
         });
         writers.into_iter().filter_map(|other| other.node).collect()
     }
+}
+
+/// Whether the slot has since started on another node. A task that was lost with its node ends only once that node is back.
+fn is_left_behind(view: &View, task: &Task) -> bool {
+    let has_taken_over = |other: &Task| {
+        other.meta.created_at > task.meta.created_at && other.node != task.node && has_started(other)
+    };
+    !task.is_wanted() && view.slot_tasks(task.service, task.slot).any(|other| has_taken_over(other))
 }
 
 fn departing(view: &View) -> BTreeMap<(&str, u32), NodeId> {
