@@ -227,7 +227,11 @@ impl Command {
     /// Moves a volume, or removes one that is outdated, unused or set aside. Returns why that was refused.
     async fn follow(&self, error: &str) -> Option<String> {
         let number = |host: &str| host.trim_start_matches("host").parse::<usize>().unwrap_or_default();
-        match Vec::from_iter(error.split('"').nth(1)?.split(' '))[..] {
+        let is_set_aside = error.contains("was set aside");
+        let mut commands = error.split('"').skip(1).step_by(2);
+        // The first commands for a volume that was set aside apply only if there is newer data.
+        let command = if is_set_aside { commands.last() } else { commands.next() }?;
+        match Vec::from_iter(command.split(' '))[..] {
             ["skep", "volume", "move", "--from", from, name, to] => {
                 let ([from, to], name) =
                     ([from, to].map(|host| self.world.agents.node(number(host))), name.to_owned());
@@ -239,7 +243,7 @@ impl Command {
                 return Some(refusal);
             }
             ["skep", "volume", "rm", .., "--node", host, name]
-                if !error.contains("--force") || error.contains("set aside") =>
+                if is_set_aside || !error.contains("--force") =>
             {
                 self.remove_volume(number(host), name)
             }
