@@ -158,6 +158,7 @@ fn the_volume_of_a_slot_that_is_gone_makes_way_and_is_not_forgotten() {
     world.assert_recovered();
     world.deploy(db("data", 3));
     assert!(world.waits_for("its volume data was set aside on host2"));
+    assert!(world.waits_for("the task then starts with the volume data that its node has"));
 }
 
 #[test]

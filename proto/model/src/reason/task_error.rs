@@ -60,7 +60,8 @@ reasons! {
     VolumeSetAside { volume: String, host: String, name: String } = "volume-set-aside"
         => ("its volume {volume} was set aside on {host}, as {name}: rename that back, on another node if the name is taken. If \
              there is newer data, run \"skep volume restore {volume}\", or rename a copy that \"skep doctor\" names to {volume} and \
-             then give {name} any other name. Or start empty with \"skep volume rm --force --node {host} {name}\"");
+             then give {name} any other name. Or delete it with \"skep volume rm --force --node {host} {name}\": the task then \
+             starts with the volume {volume} that its node has, or else empty");
     VolumeMissing { volume: String, host: String } = "volume-missing"
         => ("the data of volume {volume} is missing on {host}: is its disk mounted? Use \"skep volume failover --force\" or \
              \"skep volume restore\", or give it up with \"skep volume rm --force --node {host} {volume}\"");
