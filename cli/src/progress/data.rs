@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use skep_client::{Client, Failure};
+use skep_model::KEEP_DATA_LABEL;
 use skep_rest::{Node, Service, SwarmVolume, Task};
 
 use crate::output;
@@ -13,29 +14,35 @@ pub(super) struct DataBefore {
     warnings: BTreeSet<String>,
     /// The ids of the nodes with running tasks, by service id.
     writers: BTreeMap<String, BTreeSet<String>>,
+    /// The ids of services and nodes, for the tasks that were running when their node went down.
+    lost_writers: BTreeSet<(String, String)>,
 }
 
 impl DataBefore {
     pub(super) async fn of(client: &Client, services: &[Service], tasks: &[Task]) -> Self {
         let mut writers = BTreeMap::<String, BTreeSet<String>>::new();
-        // The tasks of a node that is down have been given up. Those of one whose daemon restarts have not.
+        // Contact is also lost with a node whose daemon only restarts.
         let lost: BTreeSet<&String> = tasks
             .iter()
             .filter(|task| !task.status.contact_lost_at.is_empty())
             .map(|task| &task.node_id)
             .collect();
         let mut down = BTreeSet::new();
-        for id in lost.into_iter().filter(|_| services.iter().any(has_volume)) {
+        for id in lost.into_iter().filter(|_| services.iter().any(may_have_data)) {
             if client.get::<Node>(&format!("/nodes/{id}")).await.is_ok_and(|node| node.status.state == "down")
             {
                 down.insert(id);
             }
         }
-        let kept = tasks.iter().filter(|task| !down.contains(&task.node_id));
-        for task in kept.filter(|task| matches!(&*task.status.state, "starting" | "running")) {
-            writers.entry(task.service_id.clone()).or_default().insert(task.node_id.clone());
+        let mut lost_writers = BTreeSet::new();
+        for task in tasks.iter().filter(|task| matches!(&*task.status.state, "starting" | "running")) {
+            if down.contains(&task.node_id) {
+                lost_writers.insert((task.service_id.clone(), task.node_id.clone()));
+            } else {
+                writers.entry(task.service_id.clone()).or_default().insert(task.node_id.clone());
+            }
         }
-        Self { warnings: warnings(client, services).await, writers }
+        Self { warnings: warnings(client, services).await, writers, lost_writers }
     }
 
     /// Warns of tasks that have started away from their data.
@@ -51,16 +58,48 @@ impl DataBefore {
                 // A node that was removed has been given up.
                 let node = client.get::<Node>(&format!("/nodes/{node}")).await.ok();
                 if let Some(node) = node.filter(|node| node.status.state != "ready") {
-                    return Err(Failure::TimedOut(format!(
-                        "Service {} is stopped, but node {} does not answer: its task there may still write to its volume. \
-                         It is stopped when the node is back",
-                        service.spec.name, node.description.hostname
-                    )));
+                    return Err(may_still_write(service, &node.description.hostname));
                 }
             }
         }
         Ok(())
     }
+
+    /// Fails if a stopped service has a task on a node that is down, and its data is still there. Once the data has gone on
+    /// elsewhere, that task no longer matters.
+    pub(super) async fn check_lost_writers(
+        &self,
+        client: &Client,
+        services: &[Service],
+    ) -> Result<(), Failure> {
+        if self.lost_writers.is_empty() {
+            return Ok(());
+        }
+        for service in services.iter().filter(|service| is_stopped(service)) {
+            let is_written = |volume: &SwarmVolume| {
+                volume.service == service.spec.name
+                    && volume.node_state == "down"
+                    && self.lost_writers.contains(&(service.id.clone(), volume.node_id.clone()))
+            };
+            if let Some(volume) = swarm_volumes(client).await.into_iter().find(is_written) {
+                return Err(may_still_write(service, &volume.hostname));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn may_still_write(service: &Service, host: &str) -> Failure {
+    Failure::TimedOut(format!(
+        "Service {} is stopped, but node {host} does not answer: its task there may still write to its volume. It is stopped \
+         when the node is back",
+        service.spec.name
+    ))
+}
+
+async fn swarm_volumes(client: &Client) -> Vec<SwarmVolume> {
+    // An older daemon has no such call.
+    client.get("/swarm/volumes").await.unwrap_or_default()
 }
 
 async fn warnings(client: &Client, services: &[Service]) -> BTreeSet<String> {
@@ -70,10 +109,12 @@ async fn warnings(client: &Client, services: &[Service]) -> BTreeSet<String> {
     if names.is_empty() {
         return BTreeSet::new();
     }
-    // An older daemon has no such call.
-    let all: Vec<SwarmVolume> = client.get("/swarm/volumes").await.unwrap_or_default();
-    let own = all.into_iter().filter(|volume| names.contains(&volume.service));
+    let own = swarm_volumes(client).await.into_iter().filter(|volume| names.contains(&volume.service));
     own.map(|volume| volume.warning).filter(|warning| !warning.is_empty()).collect()
+}
+
+fn may_have_data(service: &Service) -> bool {
+    has_volume(service) || service.spec.labels.iter().any(|labels| labels.contains_key(KEEP_DATA_LABEL))
 }
 
 fn has_volume(service: &Service) -> bool {

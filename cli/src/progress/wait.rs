@@ -157,7 +157,12 @@ async fn finish(client: &Client, goal: &Goal) -> Result<(), Failure> {
     if !updated.is_empty() {
         Box::pin(super::skipped::warn(client, &updated, &goal.tasks(client).await?)).await?;
     }
-    goal.baseline.data.compare(client, &services).await
+    goal.baseline.data.compare(client, &services).await?;
+    // A deployment or a rotation does not fail for a service that was stopped earlier.
+    if goal.baseline.is_operating && !goal.baseline.is_rotating {
+        Box::pin(goal.baseline.data.check_lost_writers(client, &services)).await?;
+    }
+    Ok(())
 }
 
 /// A task that is never restarted still counts as running after it has turned unhealthy.

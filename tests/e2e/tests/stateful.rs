@@ -67,6 +67,11 @@ mod tests {
         cluster.set_cut(1, true);
         let refused = skep(cluster.host(0), "stop db").failed();
         assert!(refused.contains("node host1 does not answer"), "{refused}");
+        until("the node is down", || {
+            (skep(cluster.host(0), "node inspect -f {{.Status.State}} host1").ok() == "down\n").then_some(())
+        });
+        let again = skep(cluster.host(0), "stop db");
+        assert!(again.code == 4 && again.err.contains("node host1 does not answer"), "{again:?}");
         cluster.set_cut(1, false);
         until("the task ends", || (log(cluster.host(1)) == "start end ").then_some(()));
     }
