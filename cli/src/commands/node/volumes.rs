@@ -57,7 +57,10 @@ pub(super) fn only_data(volumes: &[SwarmVolume]) -> Option<String> {
         lost.map(|volume| format!("\n  {}.{}: {}", volume.service, volume.slot, volume.name)).collect();
     let host = &volumes.first()?.hostname;
     (!lines.is_empty()).then(|| {
-        format!("without {host}, these tasks start with EMPTY volumes:{lines}\nThey keep their data if that host returns or joins again first.")
+        format!(
+            "without {host}, these tasks start with EMPTY volumes:{lines}\nIf another node has an older volume of the same name, they \
+             start with that instead. They keep their data if {host} returns or joins again first."
+        )
     })
 }
 

@@ -37,18 +37,18 @@ pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
                 "the task starts when {host} is back and active. To start it from the newest copy: skep volume failover {name}"
             )),
             (NodeState::Down, _) if backup.is_some_and(|backup| backup.is_dump) => Some(format!(
-                "the task starts when {host} is back and active. To start it elsewhere with an empty volume {name}: skep node rm \
+                "the task starts when {host} is back and active. To start it elsewhere without the data of volume {name}: skep node rm \
                  {host}. Then load its last dump with: skep backup cat"
             )),
             (NodeState::Down, _) if is_saved => Some(format!(
                 "the task starts when {host} is back and active. To start it from the last backup: skep volume restore {name}"
             )),
             (NodeState::Down, Availability::Drain) => Some(format!(
-                "the task starts when {host} is back and active. To start it elsewhere with an empty volume {name}: skep \
+                "the task starts when {host} is back and active. To start it elsewhere without the data of volume {name}: skep \
                  node rm {host}"
             )),
             (NodeState::Down, _) => Some(format!(
-                "the task starts when {host} is back and active. To start it elsewhere with an empty volume {name}: skep \
+                "the task starts when {host} is back and active. To start it elsewhere without the data of volume {name}: skep \
                  node update --availability drain {host}"
             )),
             (_, Availability::Drain | Availability::Pause) => Some(format!(
