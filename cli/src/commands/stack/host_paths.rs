@@ -1,6 +1,7 @@
 //! Creates the missing directories of bind mounts on this host, as Compose does.
 //!
-//! No node creates them by itself: a task would find an empty directory there in place of its data. It fails instead.
+//! A node does not create them by itself: a task would find an empty directory there in place of its data. It fails instead, unless
+//! the managers have let it go on without that data.
 
 use std::path::Path;
 

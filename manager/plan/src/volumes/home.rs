@@ -68,7 +68,7 @@ pub(super) fn outdated(view: &View, node: &Node, name: &str) -> Option<TaskError
 }
 
 /// Whether the record's data is on a node that counts, or can be recovered.
-pub(super) fn is_kept(view: &View, record: &Volume) -> bool {
+pub fn is_kept(view: &View, record: &Volume) -> bool {
     view.node(record.node).is_some_and(|node| still_holds_data(view, node))
         || view.group_of(record.node, &record.name).is_some_and(|group| {
             group.active().is_some()

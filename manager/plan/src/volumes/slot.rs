@@ -18,7 +18,7 @@ use crate::rollout::release::waits_for_health_with_data;
 #[derive(Debug)]
 pub(crate) struct Slot<'v> {
     view: &'v View,
-    service: ServiceId,
+    pub(super) service: ServiceId,
     /// The service's present spec, or the task's if the service was removed.
     pub(crate) current: &'v ServiceSpec,
     /// 0 for a global service, whose tasks never change nodes. See [`super::global`].
@@ -354,6 +354,7 @@ pub fn task_data(view: &View, task: &Task) -> TaskData {
         keeps_anonymous: slot.service == task.service && slot.current.keeps_anonymous_volumes(),
         directories: [paths(MountRole::ProjectPath), paths(MountRole::HostPath)].concat(),
         saved_directories: if has_backups { paths(MountRole::ProjectPath) } else { Vec::new() },
+        new_directories: super::new_directories::of_task(view, &slot, spec, task),
         copies,
         waits_for_health_once_written: waits_for_health_with_data(view, task),
         lent_by: if borrows { slot.current.name.clone() } else { String::new() },

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use skep_model::{
     Availability, DataId, KEEP_DATA_LABEL, Mount, MountKind, NodeData, NodeId, NodeState, NodeVolume,
-    ServiceSpec, SlotPath, TaskState, UpdateOrder, directory_volume, limits,
+    PROJECT_PATHS_LABEL, ServiceSpec, SlotPath, TaskState, UpdateOrder, VolumeMount, VolumePolicy,
+    directory_volume, limits,
 };
 
 use super::fixture::{World, is_to_run, spec};
@@ -45,10 +46,7 @@ impl World {
     }
 
     fn with_written_path(order: UpdateOrder) -> Self {
-        Self::has_written(
-            with_path(order),
-            Some(NodeVolume { directory: PATH.into(), ..written(directory_volume(PATH)) }),
-        )
+        Self::has_written(with_path(order), Some(written_path()))
     }
 
     /// Whether a new release starts its task while the old one is still to run.
@@ -265,4 +263,56 @@ fn a_drain_moves_no_volume_of_a_service_that_has_become_global() {
     let view = world.view();
     assert!(crate::user_of(&view, view.volumes().next().unwrap()).is_none());
     assert_eq!(view.volume_groups().count(), 0);
+}
+
+impl World {
+    /// The directories that the node of the wanted task may create.
+    fn new_directories(&self) -> Vec<String> {
+        let view = self.view();
+        task_data(&view, view.tasks().find(|task| task.is_wanted()).unwrap()).new_directories
+    }
+}
+
+fn written_path() -> NodeVolume {
+    NodeVolume { directory: PATH.into(), ..written(directory_volume(PATH)) }
+}
+
+#[test]
+fn a_directory_of_the_project_is_created_only_once_its_data_is_given_up() {
+    let mut spec = with_path(UpdateOrder::StopFirst);
+    spec.labels.insert(PROJECT_PATHS_LABEL.into(), "/d".into());
+    let mut world = World::has_written(spec, Some(written_path()));
+    assert!(world.new_directories().is_empty());
+    world.set_state(1, NodeState::Down);
+    assert!(world.new_directories().is_empty());
+    world.remove_node(1);
+    assert_eq!((world.homes(), world.new_directories()), (vec![2], vec![PATH.to_owned()]));
+    world.work();
+    world.change_node(2, |node| node.description.put_volume(written_path()));
+    assert!(world.new_directories().is_empty());
+}
+
+#[test]
+fn another_directory_is_created_only_for_a_task_that_fails_over_by_itself() {
+    for (is_leased, is_file) in [(true, false), (true, true), (false, false)] {
+        let mut spec = with_path(UpdateOrder::StopFirst);
+        let options = [("type".to_owned(), "nfs".to_owned())].into();
+        let shared = VolumeMount { name: "shared".into(), options, ..VolumeMount::default() };
+        spec.task.container.mounts.push(Mount {
+            target: "/s".into(),
+            kind: MountKind::Volume(shared),
+            read_only: false,
+        });
+        let policy = VolumePolicy { volume: "shared".into(), auto_failover: true, ..VolumePolicy::default() };
+        spec.volume_policies.extend(is_leased.then_some(policy));
+        let mut world = World::has_written(spec, Some(NodeVolume { is_file, ..written_path() }));
+        assert!(world.new_directories().is_empty());
+        let now = world.now;
+        world.change_node(1, |node| {
+            (node.status.state, node.status.since, node.status.lease_expired) = (NodeState::Down, now, true);
+        });
+        world.wait(limits::HOST_PATH_WAIT);
+        assert_eq!(world.homes(), [2]);
+        assert_eq!(world.new_directories() == [PATH], is_leased && !is_file, "{is_leased} {is_file}");
+    }
 }

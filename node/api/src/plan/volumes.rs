@@ -17,6 +17,7 @@ pub(super) fn describe(view: &View, service: &Service, step: &mut PlanStep) {
         project_files(view, service).into_iter().chain(places(service)).chain(separate(view, service)),
     );
     step.notes.extend(written_anonymous(view, service));
+    step.notes.extend(needed_for_failover(service));
     for name in written_volumes(service) {
         let policy = spec.volume_policy(service.id, 1, &name);
         let backup = spec.backup_policy(service.id, 1, &name);
@@ -139,6 +140,27 @@ pub(super) fn written_anonymous(view: &View, service: &Service) -> Vec<String> {
         }
     }
     notes
+}
+
+/// Notes the paths of the host that a service with automatic failover needs on other nodes too.
+pub(super) fn needed_for_failover(service: &Service) -> Vec<String> {
+    let spec = &service.spec;
+    if !spec.is_leased() {
+        return Vec::new();
+    }
+    let mounts =
+        spec.task.container.mounts.iter().filter(|mount| spec.role_of(mount) != MountRole::Configuration);
+    let paths = mounts.filter_map(|mount| match &mount.kind {
+        MountKind::Bind { source, .. } if !DOCKER_SOCKETS.contains(&source.as_str()) => Some(source),
+        MountKind::Volume(volume) if volume.is_directory() => volume.options.get("device"),
+        _ => None,
+    });
+    let note = |path| {
+        format!(
+            "A failover does not take {path} along. Make sure that the other nodes have that path, or use a volume."
+        )
+    };
+    paths.map(note).collect()
 }
 
 /// Notes the volumes of which several with the same name will exist.

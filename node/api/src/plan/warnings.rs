@@ -42,9 +42,10 @@ pub(crate) fn deployment_warnings(
         warnings
             .extend(of_service(before, after, name).iter().map(|danger| format!("service {name}: {danger}")));
     }
-    // What would be otherwise under Compose.
+    // What the file does not show about its data.
     for service in done.created.iter().chain(&done.updated).filter_map(|name| after.service_named(name)) {
         let mut notes = super::volumes::written_anonymous(after, service);
+        notes.extend(super::volumes::needed_for_failover(service));
         if service.spec.follows_compose() && after.node_count() > 1 {
             notes.extend(super::volumes::separate(after, service));
         }

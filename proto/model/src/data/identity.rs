@@ -85,6 +85,8 @@ pub struct TaskData {
     pub directories: Vec<String>,
     /// Those of them that are to be backed up. They become volumes as soon as they have a file, whoever has written it.
     pub saved_directories: Vec<String>,
+    /// Those of them whose data the slot has left on another node. They are created if they are missing.
+    pub new_directories: Vec<String>,
     /// The targets at which it gets the copy of a project file, in place of any bind mount.
     pub copies: Vec<String>,
     /// Whether it is left running although it has never been healthy, if it has written to its volumes or directories by then.

@@ -53,6 +53,7 @@ message!(TaskData {
     keeps_anonymous,
     directories,
     saved_directories,
+    new_directories,
     copies,
     waits_for_health_once_written,
     lent_by,

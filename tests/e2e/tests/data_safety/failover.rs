@@ -2,8 +2,9 @@
 
 #[cfg(test)]
 mod tests {
-    use skep_harness::{Cluster, until};
+    use skep_harness::{Cluster, Host, until};
 
+    use crate::comeback::tests::skep;
     use crate::data_safety::journal::Journal;
 
     /// Waits for copies that have rows.
@@ -143,6 +144,80 @@ mod tests {
         let (_, advice) = ran.err.split_once("If it is gone for good: skep ").unwrap();
         journal.skep(advice.lines().next().unwrap()).ok();
         until("the stack is gone", || (!journal.skep("stack ls").ok().contains("shop")).then_some(()));
+    }
+
+    #[test]
+    fn down_does_not_pass_over_a_volume_that_a_copy_would_bring_back() {
+        let mut journal = Journal::start(Cluster::new(1, 1), 1, "copies: 1, every: 1s");
+        until_copied(&journal, 1);
+        journal.skep("down shop").ok();
+        journal.cluster.host_mut(1).kill_everything();
+        journal.skep("node rm --force host1").ok();
+        let host = journal.cluster.host(0);
+        std::fs::create_dir_all(host.path("shop")).unwrap();
+        let file = "services: {db: {image: a, volumes: ['data:/data']}}\nvolumes: {data: }";
+        std::fs::write(host.path("shop/compose.yml"), file).unwrap();
+        let ran = skep(host, "down -v");
+        assert!(ran.code == 3 && ran.err.contains("shop_data on host1 was not deleted"), "{ran:?}");
+        let (_, advice) = ran.err.split_once("To prevent that: skep ").unwrap();
+        journal.skep(advice.lines().next().unwrap()).ok();
+        skep(host, "down -v").ok();
+    }
+
+    /// A project whose task runs on host1, and has written to `./logs`. Returns the warnings of its deployment.
+    fn up_with_logs(cluster: &Cluster, policy: &str) -> String {
+        let host = cluster.host(0);
+        (0..2).for_each(|number| cluster.host(number).import_busybox("busybox"));
+        std::fs::create_dir_all(host.path("shop/logs")).unwrap();
+        let file = format!(
+            "services:\n  db:\n    image: busybox\n    command: [sh, -c, 'echo start >> /logs/log; exec sleep 600']\n    \
+             stop_signal: SIGKILL\n    restart: always\n    volumes: ['data:/data', './logs:/logs']\n    \
+             deploy: {{update_config: {{monitor: 1ms}}}}\nvolumes: {{data: {{x-skep: {{{policy}}}}}}}"
+        );
+        std::fs::write(host.path("shop/compose.yml"), file).unwrap();
+        skep(host, "node update --availability drain host0").ok();
+        let ran = skep(host, "up");
+        assert_eq!(ran.code, 0, "{ran:?}");
+        skep(host, "node update --availability active host0").ok();
+        until("the directory counts as data, and the volume has a copy", || {
+            let listed = skep(host, "volume ls --swarm").ok();
+            (listed.contains("directory-logs-") && listed.contains("1/1 on host0")).then_some(())
+        });
+        ran.err
+    }
+
+    /// The hosts of a test share their files, so the directory has to be lost by hand.
+    fn lose_host_and_logs(cluster: &mut Cluster) {
+        cluster.host_mut(1).kill_everything();
+        std::fs::remove_dir_all(cluster.host(0).path("shop/logs")).unwrap();
+    }
+
+    fn until_started_without_logs(host: &Host) {
+        until("it starts with a new directory", || {
+            std::fs::read_to_string(host.path("shop/logs/log")).ok().filter(|log| log == "start\n")
+        });
+        until("it says where the old one is", || {
+            skep(host, "why shop_db").out.contains(" on host1").then_some(())
+        });
+    }
+
+    #[test]
+    fn a_task_that_fails_over_gets_a_new_directory() {
+        let mut cluster = Cluster::new(1, 1);
+        let warnings = up_with_logs(&cluster, "copies: 1, every: 1s, failover: auto");
+        assert!(warnings.contains("A failover does not take "), "{warnings}");
+        lose_host_and_logs(&mut cluster);
+        until_started_without_logs(cluster.host(0));
+    }
+
+    #[test]
+    fn a_task_whose_node_is_removed_gets_a_new_directory() {
+        let mut cluster = Cluster::new(1, 1);
+        let warnings = up_with_logs(&cluster, "copies: 1, every: 1s");
+        assert!(!warnings.contains("failover"), "{warnings}");
+        lose_host_and_logs(&mut cluster);
+        skep(cluster.host(0), "node rm --force host1").ok();
+        until_started_without_logs(cluster.host(0));
     }
 
     #[test]

@@ -136,6 +136,7 @@ impl ContainerController {
         image.config.volumes.retain(|path| !copies.cover(path));
         self.until_network_owner_runs().await?;
         self.engine.volume_data().check_task(&self.assignment.data).await.map_err(volume_rejected)?;
+        self.engine.volume_data().create_directories(&self.assignment.data).await.map_err(volume_rejected)?;
         let _turn = self
             .containers
             .processes

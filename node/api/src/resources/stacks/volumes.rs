@@ -8,8 +8,10 @@ use axum::http::StatusCode;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use skep_manager::access::{Disposal, StackVolume};
-use skep_model::{NodeId, limits};
+use skep_manager::is_kept;
+use skep_model::{NodeId, NodeRole, limits};
 use skep_rest::{StackVolumes, SwarmVolume, Volumes};
+use skep_store::View;
 
 use crate::context::api::Api;
 use crate::http::body::JsonBody;
@@ -40,13 +42,20 @@ pub(crate) async fn remove<const IS_PLAN: bool>(
     let view = control.view();
     let mut listed = Vec::new();
     for StackVolume { name, node: id, kept } in disposal.volumes(&view, IS_PLAN).map_err(Refusal::denied)? {
-        let Some(node) = view.node(id) else { continue };
+        let Some(node) = view.node(id) else {
+            listed.extend(left_by_removed_node(&view, id, name, kept).map(|volume| (id, volume)));
+            continue;
+        };
         let hostname = node.description.hostname.clone();
         let operation = view.group_of(id, &name).and_then(|group| group.active());
         let obstacle = match operation {
-            _ if !node.may_be_up() => Some(format!(
-                "the node is down. If it is gone for good, remove it with \"skep node rm {id}\""
-            )),
+            _ if !node.may_be_up() => {
+                let is_manager = node.spec.role == NodeRole::Manager;
+                let demotion = if is_manager { format!("skep node demote {id} && ") } else { String::new() };
+                Some(format!(
+                    "the node is down. If it is gone for good, remove it with \"{demotion}skep node rm {id}\""
+                ))
+            }
             operation => operation.map(|it| format!("a {} is in progress", it.kind)),
         };
         if let Some(obstacle) = obstacle.filter(|_| kept.is_none()) {
@@ -68,6 +77,24 @@ pub(crate) async fn remove<const IS_PLAN: bool>(
         }
     }
     Ok(Json(listed.into_iter().map(|(_, volume)| volume).collect()))
+}
+
+/// The volume of a removed node, if the next deployment would get its data back.
+fn left_by_removed_node(
+    view: &View,
+    node: NodeId,
+    name: String,
+    kept: Option<String>,
+) -> Option<SwarmVolume> {
+    let hostname =
+        view.volumes_named(&name, Some(node)).find(|record| is_kept(view, record))?.hostname.clone();
+    let warning = kept.unwrap_or_else(|| {
+        format!(
+            "its node was removed, and the next deployment would recover it from a copy or a backup. To prevent that: skep \
+             volume rm --force --node {hostname} {name}"
+        )
+    });
+    Some(SwarmVolume { name, node_id: node.to_string(), hostname, warning, ..SwarmVolume::default() })
 }
 
 /// Returns when the swarm knows which of these volumes the node has. Nodes report a new one after a moment, and global
