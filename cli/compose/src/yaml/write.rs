@@ -3,6 +3,9 @@
 
 use super::{Node, NodeKind, Scalar};
 
+/// YAML finds a key by its colon only within 1,024 characters. A longer key needs a `?` before it.
+const IMPLICIT_KEY_BYTES: usize = 1000;
+
 /// Writes a tree as YAML that gives the same tree when read, in any version of YAML.
 pub(crate) fn write(root: &Node) -> String {
     let mut out = String::new();
@@ -40,7 +43,12 @@ fn value(node: &Node, depth: usize, start: ValueStart, out: &mut String) {
         NodeKind::Mapping(entries) => {
             for (index, entry) in entries.iter().enumerate() {
                 begin(index, depth, start, out);
-                out.push_str(&format!("{}:", quoted_if_needed(&entry.key)));
+                let key = quoted_if_needed(&entry.key);
+                if key.len() < IMPLICIT_KEY_BYTES {
+                    out.push_str(&format!("{key}:"));
+                } else {
+                    out.push_str(&format!("? {key}\n{}:", "  ".repeat(depth)));
+                }
                 value(&entry.value, depth + 1, ValueStart::Key, out);
             }
         }
@@ -137,6 +145,22 @@ mod tests {
                 let all = entries.iter().map(|entry| format!("{:?}={}", entry.key, shown(&entry.value)));
                 format!("{{{}}}", all.collect::<Vec<_>>().join(";"))
             }
+        }
+    }
+
+    #[test]
+    fn a_key_that_grows_long_when_it_is_quoted_reads_back() {
+        let at = Position::default();
+        let mapping = |keys: &[&str], value: &Node| {
+            let entry = |key: &&str| MappingEntry { key: (*key).to_owned(), at, value: value.clone() };
+            Node::new(at, NodeKind::Mapping(keys.iter().map(entry).collect()))
+        };
+        for length in [166, 167, 171, 400] {
+            let key = "\u{1}".repeat(length);
+            let inner = mapping(&[&key, "b"], &Node::text(at, "text"));
+            let root =
+                mapping(&["a", &key], &Node::new(at, NodeKind::Sequence(vec![mapping(&[&key], &inner)])));
+            assert_eq!(shown(&parse(&write(&root), 0).unwrap()), shown(&root));
         }
     }
 
