@@ -102,6 +102,9 @@ pub(crate) fn read(image: &str, bytes: &[u8]) -> Result<Content, TransferError> 
         if document.config.is_some() || document.layers.is_some_and(|layers| !layers.is_empty()) {
             return Err(wrong("it is both an index and an image".into()));
         }
+        if let Some(entry) = manifests.iter().find(|entry| !is_digest(&entry.digest)) {
+            return Err(wrong(format!("its index has {:?} in place of a digest", entry.digest)));
+        }
         return Ok(Content::Index(manifests.into_iter().filter_map(offer).collect()));
     }
     let config = document.config.ok_or_else(|| wrong("it does not name a configuration".into()))?;
@@ -116,6 +119,16 @@ pub(crate) fn read(image: &str, bytes: &[u8]) -> Result<Content, TransferError> 
         return Err(wrong(format!("it has {} layers, more than {LAYERS_MAX}", layers.len())));
     }
     Ok(Content::Image(ImageManifest { config, layers }))
+}
+
+/// Whether it has the form `algorithm:encoded`, whatever the algorithm. Anything else would be requested as a tag, whose content
+/// nothing verifies.
+fn is_digest(text: &str) -> bool {
+    let is_part = |part: &str| {
+        !part.is_empty()
+            && part.chars().all(|letter| letter.is_ascii_alphanumeric() || "+._-=".contains(letter))
+    };
+    text.split_once(':').is_some_and(|(algorithm, encoded)| is_part(algorithm) && is_part(encoded))
 }
 
 /// Converts an entry of an index. None for attestations, which BuildKit stores next to images.
@@ -199,12 +212,12 @@ mod tests {
     fn an_index_gives_the_machines_version_and_no_attestation() {
         let offers = index(
             r#"{"manifests": [
-                {"digest": "a", "size": 1, "platform": {"os": "linux", "architecture": "arm64", "variant": "v8"}},
-                {"digest": "b", "size": 1, "platform": {"os": "linux", "architecture": "amd64"}},
-                {"digest": "c", "size": 1, "platform": {"os": "unknown", "architecture": "unknown"},
+                {"digest": "sha256:a", "size": 1, "platform": {"os": "linux", "architecture": "arm64", "variant": "v8"}},
+                {"digest": "sha256:b", "size": 1, "platform": {"os": "linux", "architecture": "amd64"}},
+                {"digest": "sha256:c", "size": 1, "platform": {"os": "unknown", "architecture": "unknown"},
                  "annotations": {"vnd.docker.reference.type": "attestation-manifest"}}]}"#,
         );
-        assert_eq!(choose("nginx", &offers, &"linux/amd64".parse().unwrap()).unwrap().digest, "b");
+        assert_eq!(choose("nginx", &offers, &"linux/amd64".parse().unwrap()).unwrap().digest, "sha256:b");
         let none = choose("nginx", &offers, &"linux/s390x".parse().unwrap()).unwrap_err().to_string();
         assert_eq!(none, "nginx has no version for linux/s390x, only for linux/arm64/v8, linux/amd64");
     }
@@ -241,6 +254,16 @@ mod tests {
         assert_eq!(types(&gzip), [DOCKER_MANIFEST, DOCKER_CONFIG, DOCKER_LAYER, DOCKER_LAYER]);
         assert_eq!(types(&zstd), [OCI_MANIFEST, OCI_CONFIG, &zstd, &gzip]);
         assert_eq!(types(OCI_LAYER), [OCI_MANIFEST, OCI_CONFIG, OCI_LAYER, &gzip]);
+    }
+
+    #[test]
+    fn an_index_refers_only_to_digests() {
+        let with =
+            |digest: &str| read("x", format!(r#"{{"manifests": [{{"digest": "{digest}"}}]}}"#).as_bytes());
+        for wrong in ["latest", "", "sha256:", "{ha256:a"] {
+            assert!(with(wrong).unwrap_err().to_string().contains("in place of a digest"), "{wrong}");
+        }
+        assert!(with("multihash+base58:Qm").is_ok());
     }
 
     #[test]
