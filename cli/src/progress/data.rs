@@ -1,6 +1,6 @@
 //! Tells what a change that has converged means for the data in volumes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use skep_client::{Client, Failure};
 use skep_model::KEEP_DATA_LABEL;
@@ -12,15 +12,20 @@ use crate::output;
 #[derive(Debug, Default)]
 pub(super) struct DataBefore {
     warnings: BTreeSet<String>,
-    /// The ids of the nodes with running tasks, by service id.
-    writers: BTreeMap<String, BTreeSet<String>>,
-    /// The ids of services and nodes, for the tasks that were running when their node went down.
-    lost_writers: BTreeSet<(String, String)>,
+    writers: BTreeSet<Writer>,
+}
+
+/// A node on which a service had a running task.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Writer {
+    service_id: String,
+    node_id: String,
+    /// Whether the node was already down.
+    was_lost: bool,
 }
 
 impl DataBefore {
     pub(super) async fn of(client: &Client, services: &[Service], tasks: &[Task]) -> Self {
-        let mut writers = BTreeMap::<String, BTreeSet<String>>::new();
         // Contact is also lost with a node whose daemon only restarts.
         let lost: BTreeSet<&String> = tasks
             .iter()
@@ -34,58 +39,62 @@ impl DataBefore {
                 down.insert(id);
             }
         }
-        let mut lost_writers = BTreeSet::new();
-        for task in tasks.iter().filter(|task| matches!(&*task.status.state, "starting" | "running")) {
-            if down.contains(&task.node_id) {
-                lost_writers.insert((task.service_id.clone(), task.node_id.clone()));
-            } else {
-                writers.entry(task.service_id.clone()).or_default().insert(task.node_id.clone());
-            }
-        }
-        Self { warnings: warnings(client, services).await, writers, lost_writers }
+        let running = tasks.iter().filter(|task| matches!(&*task.status.state, "starting" | "running"));
+        let writers = running.map(|task| Writer {
+            service_id: task.service_id.clone(),
+            node_id: task.node_id.clone(),
+            was_lost: down.contains(&task.node_id),
+        });
+        let writers = writers.collect();
+        Self { warnings: warnings(client, services).await, writers }
     }
 
     /// Warns of tasks that have started away from their data.
-    ///
-    /// # Errors
-    /// If a service is stopped, but nobody knows whether its programs have ended.
-    pub(super) async fn compare(&self, client: &Client, services: &[Service]) -> Result<(), Failure> {
+    pub(super) async fn warn(&self, client: &Client, services: &[Service]) {
         for warning in warnings(client, services).await.difference(&self.warnings) {
             output::warning(&format!("WARNING: {warning}"));
         }
-        for service in services.iter().filter(|service| has_volume(service) && is_stopped(service)) {
-            for node in self.writers.get(&service.id).into_iter().flatten() {
-                // A node that was removed has been given up.
-                let node = client.get::<Node>(&format!("/nodes/{node}")).await.ok();
-                if let Some(node) = node.filter(|node| node.status.state != "ready") {
+    }
+
+    /// Checks that the programs of stopped services no longer write. A node that was down before the change counts only `with_lost`.
+    ///
+    /// # Errors
+    /// If such a service has had a task and data on a node that does not answer.
+    pub(super) async fn check_stopped(
+        &self,
+        client: &Client,
+        services: &[Service],
+        with_lost: bool,
+    ) -> Result<(), Failure> {
+        for service in services.iter().filter(|service| may_have_data(service) && is_stopped(service)) {
+            let own = self.writers.iter().filter(|writer| writer.service_id == service.id);
+            for writer in own.filter(|writer| with_lost || !writer.was_lost) {
+                let node = match client.get::<Node>(&format!("/nodes/{}", writer.node_id)).await {
+                    Ok(node) => node,
+                    // A node that was removed has been given up. Not every role may see nodes.
+                    Err(Failure::Daemon { status: 403 | 404, .. }) => continue,
+                    Err(failure) => return Err(failure),
+                };
+                if node.status.state != "ready" && writer.has_data(client, service).await {
                     return Err(may_still_write(service, &node.description.hostname));
                 }
             }
         }
         Ok(())
     }
+}
 
-    /// Fails if a stopped service has a task on a node that is down, and its data is still there. Once the data has gone on
-    /// elsewhere, that task no longer matters.
-    pub(super) async fn check_lost_writers(
-        &self,
-        client: &Client,
-        services: &[Service],
-    ) -> Result<(), Failure> {
-        if self.lost_writers.is_empty() {
-            return Ok(());
+impl Writer {
+    /// Whether the service's data is on this node. Once that has gone on elsewhere, a lost task no longer matters.
+    async fn has_data(&self, client: &Client, service: &Service) -> bool {
+        // The list lacks volumes on file servers.
+        if !self.was_lost && has_volume(service) {
+            return true;
         }
-        for service in services.iter().filter(|service| is_stopped(service)) {
-            let is_written = |volume: &SwarmVolume| {
-                volume.service == service.spec.name
-                    && volume.node_state == "down"
-                    && self.lost_writers.contains(&(service.id.clone(), volume.node_id.clone()))
-            };
-            if let Some(volume) = swarm_volumes(client).await.into_iter().find(is_written) {
-                return Err(may_still_write(service, &volume.hostname));
-            }
-        }
-        Ok(())
+        let is_here =
+            |volume: &SwarmVolume| volume.service == service.spec.name && volume.node_id == self.node_id;
+        // Without the list, nothing shows that it is safe.
+        swarm_volumes(client).await.map_or(true, |volumes| volumes.iter().any(is_here))
     }
 }
 
@@ -97,9 +106,12 @@ fn may_still_write(service: &Service, host: &str) -> Failure {
     ))
 }
 
-async fn swarm_volumes(client: &Client) -> Vec<SwarmVolume> {
-    // An older daemon has no such call.
-    client.get("/swarm/volumes").await.unwrap_or_default()
+async fn swarm_volumes(client: &Client) -> Result<Vec<SwarmVolume>, Failure> {
+    match client.get("/swarm/volumes").await {
+        // An older daemon has no such call.
+        Err(failure) if failure.is_not_found() => Ok(Vec::new()),
+        answer => answer,
+    }
 }
 
 async fn warnings(client: &Client, services: &[Service]) -> BTreeSet<String> {
@@ -109,7 +121,11 @@ async fn warnings(client: &Client, services: &[Service]) -> BTreeSet<String> {
     if names.is_empty() {
         return BTreeSet::new();
     }
-    let own = swarm_volumes(client).await.into_iter().filter(|volume| names.contains(&volume.service));
+    let own = swarm_volumes(client)
+        .await
+        .unwrap_or_default()
+        .into_iter()
+        .filter(|volume| names.contains(&volume.service));
     own.map(|volume| volume.warning).filter(|warning| !warning.is_empty()).collect()
 }
 

@@ -157,12 +157,10 @@ async fn finish(client: &Client, goal: &Goal) -> Result<(), Failure> {
     if !updated.is_empty() {
         Box::pin(super::skipped::warn(client, &updated, &goal.tasks(client).await?)).await?;
     }
-    goal.baseline.data.compare(client, &services).await?;
+    goal.baseline.data.warn(client, &services).await;
     // A deployment or a rotation does not fail for a service that was stopped earlier.
-    if goal.baseline.is_operating && !goal.baseline.is_rotating {
-        Box::pin(goal.baseline.data.check_lost_writers(client, &services)).await?;
-    }
-    Ok(())
+    let with_lost = goal.baseline.is_operating && !goal.baseline.is_rotating;
+    Box::pin(goal.baseline.data.check_stopped(client, &services, with_lost)).await
 }
 
 /// A task that is never restarted still counts as running after it has turned unhealthy.

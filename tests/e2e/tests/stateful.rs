@@ -77,6 +77,25 @@ mod tests {
     }
 
     #[test]
+    fn a_stop_fails_too_if_the_data_is_only_in_a_directory_of_the_project() {
+        let cluster = Cluster::new(1, 1);
+        let manager = cluster.host(0);
+        (0..2).for_each(|number| cluster.host(number).import_busybox("busybox"));
+        std::fs::create_dir_all(manager.path("shop/data")).unwrap();
+        skep(manager, "node update --availability drain host0").ok();
+        crate::comeback::tests::up(
+            manager,
+            "\n  db: {<<: *quick, command: [sh, -c, 'echo 1 > /data/row; exec sleep 600'], volumes: ['./data:/data']}",
+        );
+        until("the directory counts as data", || {
+            skep(manager, "volume ls --swarm").ok().contains("directory-data-").then_some(())
+        });
+        cluster.set_cut(1, true);
+        let ran = skep(manager, "stop shop_db");
+        assert!(ran.code == 4 && ran.err.contains("node host1 does not answer"), "{ran:?}");
+    }
+
+    #[test]
     fn a_task_is_taken_back_with_its_node_and_leaves_its_data_only_on_request() {
         let cluster = cluster();
         let (manager, worker) = (cluster.host(0), cluster.host(1));
