@@ -259,7 +259,8 @@ impl GroupPlan<'_> {
             });
             (after_failure.unwrap_or(scheduled), &policy?.target)
         } else {
-            (self.now, &state.requested)
+            // It takes turns with copies. If it were due only now, copies that outlast their period would always come first.
+            (state.tried_at.min(self.now), &state.requested)
         };
         let mut records = self.view.volumes_named(&volume.name, Some(self.group.node));
         let is_upgraded = self.home().is_some_and(|home| home.knows_generations());
