@@ -51,12 +51,10 @@ impl VolumeTransfer for Receiver {
         let permission = permission.ok_or_else(|| {
             Status::permission_denied("the managers have not told that node to expect this")
         })?;
-        if let Some(path) = worker.data.missing_source(permission.paths.clone()).await {
-            return Err(Status::failed_precondition(format!(
-                "the tasks mount {path}, which does not exist on {}: create it there, or choose another node",
-                worker.hostname
-            )));
-        }
+        worker
+            .check_paths(&permission.paths)
+            .await
+            .map_err(|reason| Status::failed_precondition(format!("{reason}, or choose another node")))?;
         for image in &permission.images {
             Box::pin(worker.images.prefetch(&image.name, image.pull, &image.registry_login)).await.map_err(
                 |error| {

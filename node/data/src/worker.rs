@@ -199,8 +199,24 @@ impl DataWorker {
         watched(&self.links.env, counts, self.send(order, to, source, Arc::clone(&progress), &alone)).await
     }
 
+    /// Checks that this node has the paths which the tasks of some volumes need.
+    pub(crate) async fn check_paths(&self, paths: &[String]) -> Result<(), String> {
+        match self.data.missing_source(paths.to_vec()).await {
+            Some(path) => Err(format!(
+                "the tasks mount {path}, which does not exist on {}: create it there",
+                self.hostname
+            )),
+            None => Ok(()),
+        }
+    }
+
     async fn promote(&self, order: &VolumeOrder) -> Result<(), String> {
         let (key, operation) = (order.group.to_string(), order.operation.to_string());
+        // Once the copy is used up, there is no way back.
+        let has_begun = order.volumes.iter().any(|volume| self.data.installed(volume, &operation));
+        if !has_begun {
+            self.check_paths(&order.paths).await?;
+        }
         let label = order.needs_final_copy().then_some(operation.as_str());
         let promoted = self.data.promote(&key, &all_bound(order), label, &operation, &order.suffix).await;
         promoted.map(drop).map_err(|error| error.to_string())

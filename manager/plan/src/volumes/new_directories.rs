@@ -3,15 +3,15 @@
 //! A missing directory rejects the task, since an empty one would stand in for its data. But once it is decided that the slot goes
 //! on without that data, a rejection would only keep the service down.
 
-use skep_model::{MountRole, ServiceSpec, Task, Volume, directory_volume};
+use skep_model::{MountRole, NodeId, ServiceSpec, Volume, directory_volume};
 use skep_store::View;
 
 use super::groups::is_single_file;
 use super::slot::Slot;
 
 /// The directories that the slot has written on another node, and has left by the operator's decision or by a failover.
-pub(super) fn of_task(view: &View, slot: &Slot<'_>, spec: &ServiceSpec, task: &Task) -> Vec<String> {
-    let is_here = |record: &Volume| Some(record.node) == task.node;
+pub(super) fn on_node(view: &View, slot: &Slot<'_>, spec: &ServiceSpec, node: Option<NodeId>) -> Vec<String> {
+    let is_here = |record: &Volume| Some(record.node) == node;
     let is_given_up = |record: &Volume| {
         is_here(record)
             && !record.data.is_known()

@@ -354,7 +354,7 @@ pub fn task_data(view: &View, task: &Task) -> TaskData {
         keeps_anonymous: slot.service == task.service && slot.current.keeps_anonymous_volumes(),
         directories: [paths(MountRole::ProjectPath), paths(MountRole::HostPath)].concat(),
         saved_directories: if has_backups { paths(MountRole::ProjectPath) } else { Vec::new() },
-        new_directories: super::new_directories::of_task(view, &slot, spec, task),
+        new_directories: super::new_directories::on_node(view, &slot, spec, task.node),
         copies,
         waits_for_health_once_written: waits_for_health_with_data(view, task),
         lent_by: if borrows { slot.current.name.clone() } else { String::new() },

@@ -38,6 +38,8 @@ pub struct VolumeOrder {
     pub report: OrderReport,
     /// Whether it is a [`crate::VolumeGroup::extra_copy`], which may need a snapshot of its own.
     pub is_extra: bool,
+    /// The paths that the node must have, or else it refuses a `Promote`. They are added when the order is sent, and not stored.
+    pub paths: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -153,7 +155,7 @@ pub struct InboundVolumes {
     pub group: VolumeGroupId,
     pub from: NodeId,
     pub volumes: Vec<String>,
-    /// The sources of the tasks' bind mounts. A move is refused if one is missing.
+    /// The sources of the tasks' bind mounts and devices. A move is refused if one is missing.
     pub paths: Vec<String>,
     /// The images of the running tasks. The node gets them before it accepts a move.
     pub images: Vec<NeededImage>,
@@ -207,6 +209,7 @@ impl VolumeOrder {
             suffix: String::new(),
             report: OrderReport::default(),
             is_extra: false,
+            paths: Vec::new(),
         }
     }
 

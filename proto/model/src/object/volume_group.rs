@@ -209,6 +209,7 @@ impl VolumeGroup {
     pub fn needs_format_10(&self) -> bool {
         let is_new = |order: &VolumeOrder| {
             order.report != order.report.clone().for_format_9()
+                || !order.paths.is_empty()
                 || order.backups.iter().any(|place| place.is_dump() || !place.runs_in.is_empty())
         };
         self.extra_copy.is_some()

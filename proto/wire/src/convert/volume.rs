@@ -31,7 +31,7 @@ message!(BackupTarget {
 message!(VolumeCopy { node, taken_at, error, lacks, generations });
 message!(VolumeOperation { id, kind, from, to, started_at, data_at, backups, automatic, ended_at, error });
 message!(VolumeOrder {
-    id, group, step, node, since, volumes, data, to, backups, before, freeze_limit, operation, data_at, suffix, is_extra,
+    id, group, step, node, since, volumes, data, to, backups, before, freeze_limit, operation, data_at, suffix, is_extra, paths,
 } nested { report });
 message!(BackupPlace { volume, target, repository, keep, before, is_first, history, until, path, command, runs_in } defaulted { lost });
 message!(OrderReport { done, done_bytes, total_bytes, error, failures, data_at, generations, empty, cost });

@@ -169,9 +169,12 @@ mod tests {
         let host = cluster.host(0);
         (0..2).for_each(|number| cluster.host(number).import_busybox("busybox"));
         std::fs::create_dir_all(host.path("shop/logs")).unwrap();
+        std::os::unix::fs::chown(host.path("shop/logs"), Some(1000), None).unwrap();
+        std::fs::create_dir_all(host.path("certs")).unwrap();
         let file = format!(
             "services:\n  db:\n    image: busybox\n    command: [sh, -c, 'echo start >> /logs/log; exec sleep 600']\n    \
-             stop_signal: SIGKILL\n    restart: always\n    volumes: ['data:/data', './logs:/logs']\n    \
+             stop_signal: SIGKILL\n    restart: always\n    user: '1000'\n    \
+             volumes: ['data:/data', './logs:/logs', '../certs:/certs:ro']\n    \
              deploy: {{update_config: {{monitor: 1ms}}}}\nvolumes: {{data: {{x-skep: {{{policy}}}}}}}"
         );
         std::fs::write(host.path("shop/compose.yml"), file).unwrap();
@@ -202,12 +205,19 @@ mod tests {
     }
 
     #[test]
-    fn a_task_that_fails_over_gets_a_new_directory() {
+    fn a_failover_waits_for_a_missing_path_but_creates_a_written_directory() {
         let mut cluster = Cluster::new(1, 1);
         let warnings = up_with_logs(&cluster, "copies: 1, every: 1s, failover: auto");
         assert!(warnings.contains("A failover does not take "), "{warnings}");
         lose_host_and_logs(&mut cluster);
-        until_started_without_logs(cluster.host(0));
+        let host = cluster.host(0);
+        std::fs::remove_dir(host.path("certs")).unwrap();
+        until("it says what is missing", || {
+            skep(host, "doctor").out.contains("certs, which does not exist on host0").then_some(())
+        });
+        assert!(skep(host, "volume ls --swarm").ok().contains("1/1 on host0"), "the copy is not used up");
+        std::fs::create_dir(host.path("certs")).unwrap();
+        until_started_without_logs(host);
     }
 
     #[test]

@@ -136,7 +136,6 @@ impl ContainerController {
         image.config.volumes.retain(|path| !copies.cover(path));
         self.until_network_owner_runs().await?;
         self.engine.volume_data().check_task(&self.assignment.data).await.map_err(volume_rejected)?;
-        self.engine.volume_data().create_directories(&self.assignment.data).await.map_err(volume_rejected)?;
         let _turn = self
             .containers
             .processes
@@ -290,6 +289,7 @@ impl ContainerController {
     ) -> Result<(), EngineError> {
         let early = self.containers.launcher.begin_network(&container.info, &launch);
         self.containers.factory.create(container.info.clone(), spec).await?;
+        self.containers.files.create_directories(container, &self.assignment.data.new_directories).await?;
         self.engine.volume_data().update_copies(&container.info, writable_copies).await?;
         let launch = self.engine.with_contents(&self.id, launch, files).await?;
         self.containers.launcher.launch(container, launch, early).await

@@ -9,7 +9,6 @@ use super::VolumeData;
 use super::data::{Result, SERVICE_LABEL};
 use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::state::Phase;
-use crate::error::EngineError;
 use crate::volumes::age::FileAge;
 use crate::volumes::stored_mount::StoredMount;
 use crate::volumes::{ANONYMOUS, CopySource, InitialContent, Owner, Volume, WritableCopy};
@@ -96,21 +95,6 @@ impl VolumeData {
                 data.volumes.store.check_mounted(&skep_model::directory_volume(path))?;
             }
             wanted.iter().try_for_each(|it| data.volumes.store.check_unless_removed(it))
-        })
-        .await
-    }
-
-    /// Creates those of the task's new directories that are missing.
-    pub(crate) async fn create_directories(&self, data: &TaskData) -> Result<()> {
-        if data.new_directories.is_empty() {
-            return Ok(());
-        }
-        let paths = data.new_directories.clone();
-        self.blocking(move |_, _| {
-            for path in paths.iter().filter(|path| Path::new(path).symlink_metadata().is_err()) {
-                std::fs::create_dir_all(path).map_err(EngineError::file(format!("create {path}")))?;
-            }
-            Ok(())
         })
         .await
     }

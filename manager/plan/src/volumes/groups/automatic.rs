@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use skep_model::{
-    Availability, BackupPlace, GroupVolume, Node, NodeState, OperationKind, Timestamp, VolumeOperation,
+    Availability, BackupPlace, GroupVolume, Node, NodeId, NodeState, OperationKind, Timestamp,
+    VolumeOperation,
 };
 
 use super::group_plan::GroupPlan;
@@ -124,19 +125,32 @@ impl GroupPlan<'_> {
         if let Some(spec) = specs.find(|spec| !spec.is_leased() || !home.protects_volumes()) {
             return Err(format!("a task of {} has no lease, so it may still be running", spec.name));
         }
-        let (data_at, to) = self.newest_copy().ok_or("no node with a copy can run the task")?;
+        let mut copies = self.startable_copies();
+        let newest = *copies.first().ok_or("no node with a copy can run the task")?;
+        // Each copy gets its turn, since only its node can tell whether it has the tasks' paths.
+        if let Some(failed) = copies.iter().position(|copy| Some(*copy) == self.failed_copy()) {
+            copies.rotate_left(failed + 1);
+        }
+        let next = copies.into_iter().find(|copy| self.check_for_failover(*copy).is_ok());
+        let (data_at, to) = next.unwrap_or(newest);
+        self.check_for_failover((data_at, to))?;
+        Ok(Some(VolumeOperation { data_at, ..self.operation(OperationKind::Failover, to) }))
+    }
+
+    /// Checks that a copy is whole and new enough to be used without an operator. The error is worded for the newest one.
+    fn check_for_failover(&self, (data_at, holder): (Timestamp, NodeId)) -> Result<(), String> {
         if let Some(volume) =
-            self.used().find(|volume| !self.group.copies_of(&volume.name).any(|copy| copy.node == to))
+            self.used().find(|volume| !self.group.copies_of(&volume.name).any(|copy| copy.node == holder))
         {
             return Err(format!("the newest copy does not have volume {}", volume.name));
         }
-        if let Some(limit) = policy.max_loss.filter(|limit| self.loss(data_at) > *limit) {
+        if let Some(limit) = self.members.policy().max_loss.filter(|limit| self.loss(data_at) > *limit) {
             let loss = rounded(self.loss(data_at));
             let limit = rounded(limit);
             return Err(format!(
                 "the newest copy lacks up to {loss} of writes, which is more than max_loss ({limit})"
             ));
         }
-        Ok(Some(VolumeOperation { data_at, ..self.operation(OperationKind::Failover, to) }))
+        Ok(())
     }
 }

@@ -1,10 +1,9 @@
 //! Chooses the nodes that get a group's data.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use skep_model::{
-    Availability, Node, NodeId, NodeState, OperationKind, Timestamp, Volume, VolumeCopy, VolumeGroup,
-};
+use skep_model::{Availability, Node, NodeId, NodeState, OperationKind, Timestamp, Volume, VolumeGroup};
 use skep_store::View;
 
 use super::group_plan::GroupPlan;
@@ -68,18 +67,31 @@ impl GroupPlan<'_> {
             .min_by_key(|node| (is_apart(node), Some(*node) == avoided, lacks_copy(*node)))
     }
 
-    /// The newest copy from which the tasks can start, with its time. One that has just failed comes last.
+    /// The copies from which the tasks can start, with their times: the newest first, and of equals the one on the better node.
+    pub(super) fn startable_copies(&self) -> Vec<(Timestamp, NodeId)> {
+        if self.group.whole_copies().next().is_none() {
+            return Vec::new();
+        }
+        let on_node = |node| self.group.whole_copies().find(|copy| copy.node == node);
+        let mut copies: Vec<_> = self
+            .destinations()
+            .into_iter()
+            .filter_map(on_node)
+            .map(|copy| (copy.taken_at, copy.node))
+            .collect();
+        copies.sort_by_key(|(taken_at, _)| Reverse(*taken_at));
+        copies
+    }
+
+    /// The copy to which the last operation has tried in vain to fail over.
+    pub(super) fn failed_copy(&self) -> Option<(Timestamp, NodeId)> {
+        let last = self.group.operation.as_ref().filter(|last| last.kind == OperationKind::Failover)?;
+        (!last.error.is_empty() && last.data_at != Timestamp::NEVER).then_some((last.data_at, last.to))
+    }
+
+    /// The newest copy from which the tasks can start. One that has just failed comes last.
     pub(super) fn newest_copy(&self) -> Option<(Timestamp, NodeId)> {
-        self.group.whole_copies().next()?;
-        let fit = self.destinations();
-        let copies =
-            fit.iter().rev().filter_map(|node| self.group.whole_copies().find(|copy| copy.node == *node));
-        let last = self.group.operation.as_ref().filter(|last| last.kind == OperationKind::Failover);
-        let failed = last.filter(|last| !last.error.is_empty() && last.data_at != Timestamp::NEVER);
-        let has_failed = |copy: &VolumeCopy| {
-            failed.is_some_and(|operation| (operation.to, operation.data_at) == (copy.node, copy.taken_at))
-        };
-        copies.max_by_key(|copy| (!has_failed(copy), copy.taken_at)).map(|copy| (copy.taken_at, copy.node))
+        self.startable_copies().into_iter().min_by_key(|copy| Some(*copy) == self.failed_copy())
     }
 
     /// Whether a node that has a copy is still a good place for one, however full it is at the moment.

@@ -1,14 +1,15 @@
 //! Collects what one node has to do for all groups.
 
 use skep_model::{
-    AdoptedTask, Content, HOME_LABEL, InboundVolumes, MountKind, MountRole, NeededImage, NodeId,
-    OperationKind, OrderReport, Service, ServiceSpec, TaskState, VolumeCopy, VolumeDuties, VolumeGroup,
-    VolumeGroupId, VolumeOrder, VolumeStep, directory_volume,
+    AdoptedTask, Content, HOME_LABEL, InboundVolumes, MountRole, NeededImage, NodeId, OperationKind,
+    OrderReport, Service, ServiceSpec, TaskState, VolumeCopy, VolumeDuties, VolumeGroup, VolumeGroupId,
+    VolumeOrder, VolumeStep, directory_volume,
 };
 use skep_store::View;
 
 use super::holders::{expendable_up_to, judge_copies, newer_copy, unfit_for_backup};
 use super::members::{Members, tasks_using};
+use super::needed_paths;
 use crate::rollout::release::version_for_replacement;
 use crate::volumes::task_data;
 
@@ -26,9 +27,11 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
         let open =
             orders.filter(|order| order.node == node && order.step != VolumeStep::Stop && !order.report.done);
         // Without the progress, so that the node's own reports are no news to it.
-        duties
-            .orders
-            .extend(open.map(|order| VolumeOrder { report: OrderReport::default(), ..order.clone() }));
+        duties.orders.extend(open.map(|order| VolumeOrder {
+            report: OrderReport::default(),
+            paths: needed_paths::of_order(view, group, order),
+            ..order.clone()
+        }));
         let operation = group.active();
         if group.node == node
             && (group.order.is_some() || Members::of(view, node, group.names()).has_policy())
@@ -70,11 +73,7 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
             from: group.node,
             volumes: sending.unwrap_or_else(|| plain.map(|volume| volume.name.clone()).collect()),
             images: if is_destination { images(view, group, login) } else { Vec::new() },
-            paths: if is_destination {
-                bind_sources(&Members::of(view, group.node, group.names()))
-            } else {
-                Vec::new()
-            },
+            paths: if is_destination { needed_paths::of_tasks(view, group) } else { Vec::new() },
         });
     }
     if let Some(node) = view.node(node) {
@@ -110,18 +109,6 @@ fn images(view: &View, group: &VolumeGroup, login: fn(&Service, &str) -> Content
         })
     });
     needed.collect()
-}
-
-fn bind_sources(members: &Members<'_>) -> Vec<String> {
-    let containers = members.services.iter().map(|service| &service.spec.task.container);
-    let mounts = containers
-        .flat_map(|container| container.mounts.iter().filter(|mount| !container.has_copy_of(mount)));
-    let sources = mounts.filter_map(|mount| match &mount.kind {
-        MountKind::Bind { source, .. } => Some(source),
-        MountKind::Volume(volume) if volume.is_directory() => volume.options.get("device"),
-        MountKind::Volume(_) | MountKind::Tmpfs { .. } => None,
-    });
-    sources.filter(|source| !source.contains("{{")).cloned().collect()
 }
 
 /// The node's tasks that were made before their service kept all the data that it keeps now: before it began to keep any, or

@@ -138,6 +138,7 @@ impl<'v> GroupPlan<'v> {
             suffix: operation.map(|operation| operation.suffix()).unwrap_or_default(),
             report: OrderReport::default(),
             is_extra: false,
+            paths: Vec::new(),
         }
     }
 

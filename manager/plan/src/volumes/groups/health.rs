@@ -161,7 +161,7 @@ pub(super) fn rounded(time: Duration) -> String {
 /// What an operator can do for a lost volume whose last backup cannot be restored.
 fn way_past_damage(name: &str, host: &str, intact_at: Timestamp) -> String {
     let otherwise = if intact_at == Timestamp::NEVER {
-        format!("start empty with \"skep volume rm --force --node {host} {name}\"")
+        format!("give up its data with \"skep volume rm --force --node {host} {name}\"")
     } else {
         format!(
             "go back to the newest intact one with \"skep volume restore --at {} {name}\"",
@@ -252,12 +252,19 @@ impl GroupPlan<'_> {
             let restore =
                 if has_backup { format!(" run \"skep volume restore {name}\",") } else { String::new() };
             let fix = format!(
-                "fix the cause,{restore} or start empty with \"skep volume rm --force --node {host} {name}\""
+                "fix the cause,{restore} or give up its data with \"skep volume rm --force --node {host} {name}\""
             );
             (format!("volume {name} was lost with {host}, and is not recovered yet"), cause, fix)
         } else {
-            let fix = format!("bring {host} back, or run \"skep volume failover {name}\"");
-            (format!("volume {name} does not fail over from {host}"), self.failover().err()?, fix)
+            let (cause, fix) = match self.failover() {
+                Err(cause) => (cause, format!("bring {host} back, or run \"skep volume failover {name}\"")),
+                Ok(Some(_)) if self.failed_copy().is_some() => (
+                    error?,
+                    format!("bring {host} back, or fix the cause; the failover is retried automatically"),
+                ),
+                Ok(_) => return None,
+            };
+            (format!("volume {name} does not fail over from {host}"), cause, fix)
         };
         Some(Finding::fault(Check::Services, title).cause(cause).fix(fix))
     }

@@ -15,7 +15,7 @@
 //! ```text
 //! planner.rs       creates groups, and looks at each
 //! members.rs       which volumes, services and tasks belong to a group; regroup.rs: when that changes
-//! destination.rs   which nodes can take it
+//! destination.rs   which nodes can take it; needed_paths.rs: what they must have
 //! routine.rs       scheduled copies and backups; cost.rs: their freezes and their room; last_copy.rs: at a shutdown
 //! holders.rs       compares the generations of volumes and copies; old_disk.rs: when a node returns
 //! begin.rs         starts operations; automatic.rs: those that nobody has to ask for
@@ -40,6 +40,7 @@ mod holds;
 mod last_copy;
 mod leftovers;
 mod members;
+mod needed_paths;
 mod old_disk;
 mod operation;
 mod planner;
