@@ -7,6 +7,7 @@ mod canary_test;
 mod comeback_test;
 mod compose_test;
 mod deploy_test;
+mod failover_test;
 mod fixture;
 mod generations_test;
 mod global_test;
