@@ -1,4 +1,4 @@
-//! Tests when a volume fails over by itself, and to which copy.
+//! Tests when a volume fails over by itself, and what its new node must have.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -69,6 +69,24 @@ fn an_automatic_failover_tries_each_copy_until_a_node_has_the_paths() {
 
     world.request(Request::Failover { to: None, force: true }).unwrap();
     assert!(world.duties_of(world.step().unwrap().1).orders[0].paths.is_empty(), "the operator decides");
+}
+
+#[test]
+fn a_move_and_a_failover_ask_for_paths_with_their_templates_filled_in() {
+    let mut world = World::protected(Some(copies(2, true)));
+    let mut spec = ServiceSpec::clone(&world.service().spec);
+    let kind = MountKind::bind("/srv/{{.Node.Hostname}}/{{.Task.Slot}}");
+    spec.task.container.mounts.push(Mount { target: "/c".into(), kind, read_only: true });
+    world.deploy(spec);
+    world.finish();
+    world.go_to(None);
+    world.request(Request::Move(Some(NodeId::new(2)))).unwrap();
+    assert_eq!(world.duties_of(2).inbound[0].paths, ["/srv/host2/1"]);
+    world.order_ends("it does not exist");
+    world.set_state(3, NodeState::Down);
+    world.change_node(3, |node| node.status.lease_expired = true);
+    let (_, to) = world.step().unwrap();
+    assert_eq!(world.duties_of(to).orders[0].paths, [format!("/srv/host{to}/1")]);
 }
 
 #[test]

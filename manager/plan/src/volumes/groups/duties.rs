@@ -73,7 +73,7 @@ pub fn duties(view: &View, node: NodeId, login: fn(&Service, &str) -> Content) -
             from: group.node,
             volumes: sending.unwrap_or_else(|| plain.map(|volume| volume.name.clone()).collect()),
             images: if is_destination { images(view, group, login) } else { Vec::new() },
-            paths: if is_destination { needed_paths::of_tasks(view, group) } else { Vec::new() },
+            paths: if is_destination { needed_paths::of_tasks(view, group, node) } else { Vec::new() },
         });
     }
     if let Some(node) = view.node(node) {

@@ -1,16 +1,25 @@
 //! Finds the paths that a node must have before it gets a group's data. Without them the tasks could not start there, and would
 //! stay down even when their old node is back.
 
-use skep_model::{MountKind, OperationKind, VolumeGroup, VolumeOrder, VolumeStep};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use skep_model::{
+    Content, ExpectedPorts, MountKind, Node, NodeId, OperationKind, Service, TaskAssignment, TaskData,
+    TaskId, TaskState, TaskTemplate, VolumeGroup, VolumeOrder, VolumeStep, template,
+};
 use skep_store::View;
 
 use super::members::{Members, tasks_using};
-use crate::volumes::{Slot, new_directories, still_holds_data};
+use crate::volumes::{Slot, new_directories, still_holds_data, user_of};
 
-/// What the group's tasks use of their host.
-pub(super) fn of_tasks(view: &View, group: &VolumeGroup) -> Vec<String> {
-    let mut paths = Vec::new();
-    for service in Members::of(view, group.node, group.names()).services {
+/// What the group's tasks would use of this node's host.
+pub(super) fn of_tasks(view: &View, group: &VolumeGroup, node: NodeId) -> Vec<String> {
+    let Some(node) = view.node(node) else { return Vec::new() };
+    let members = Members::of(view, group.node, group.names());
+    let mut paths = BTreeSet::new();
+    for record in members.used.iter().flat_map(|name| view.volumes_named(name, Some(group.node))) {
+        let Some(service) = user_of(view, record) else { continue };
         let container = &service.spec.task.container;
         let mounts = container.mounts.iter().filter(|mount| !container.has_copy_of(mount));
         let sources = mounts.filter_map(|mount| match &mount.kind {
@@ -18,10 +27,44 @@ pub(super) fn of_tasks(view: &View, group: &VolumeGroup) -> Vec<String> {
             MountKind::Volume(volume) if volume.is_directory() => volume.options.get("device"),
             MountKind::Volume(_) | MountKind::Tmpfs { .. } => None,
         });
-        let devices = container.devices.iter().map(|device| &device.source);
-        paths.extend(sources.chain(devices).filter(|source| !source.contains("{{")).cloned());
+        paths.extend(sources.filter_map(|source| filled_in(source, service, record.slot, node)));
+        paths.extend(container.devices.iter().map(|device| device.source.clone()));
     }
-    paths
+    paths.into_iter().collect()
+}
+
+/// The path as the slot's next task would see it on the node.
+fn filled_in(path: &str, service: &Service, slot: u32, node: &Node) -> Option<String> {
+    if !template::is_template(path) {
+        return Some(path.to_owned());
+    }
+    // Templates read only the ids, the slot and the spec.
+    let task = TaskAssignment {
+        id: TaskId::new(0),
+        service: service.id,
+        slot,
+        node: node.id,
+        desired: TaskState::Running,
+        spec: Arc::clone(&service.spec),
+        networks: Vec::new(),
+        network_of: None,
+        egress: false,
+        generic: Vec::new(),
+        registry_login: Content::default(),
+        data: TaskData::default(),
+        expected_ports: ExpectedPorts::default(),
+        waits_for_health: false,
+        monitor: None,
+        quota: None,
+    };
+    let host = &node.description;
+    let values = TaskTemplate {
+        task: &task,
+        node_hostname: &host.hostname,
+        node_os: &host.os,
+        node_architecture: &host.architecture,
+    };
+    values.expand(path).ok()
 }
 
 /// Only an automatic failover asks for any. An operator who fails over, or gives up a node, gets the data in any case.
@@ -33,7 +76,7 @@ pub(super) fn of_order(view: &View, group: &VolumeGroup, order: &VolumeOrder) ->
     if order.step != VolumeStep::Promote || !is_automatic || !may_return {
         return Vec::new();
     }
-    let mut paths = of_tasks(view, group);
+    let mut paths = of_tasks(view, group, order.node);
     for task in tasks_using(view, group.node, &group.names()) {
         if let Some(slot) = Slot::of_task(view, task) {
             let created = new_directories::on_node(view, &slot, slot.current, Some(order.node));
