@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use skep_model::{Change, Mount, MountKind, Node, NodeId, NodeState, ServiceSpec, VolumeStep};
+use skep_model::{
+    Change, DataId, Device, KEEP_DATA_LABEL, Mount, MountKind, Node, NodeId, NodeState, NodeVolume,
+    STOPPED_LABEL, ServiceMode, ServiceSpec, VolumeStep, directory_volume,
+};
 
 use super::fixture::World;
 use super::groups_test::copies;
@@ -72,21 +75,55 @@ fn an_automatic_failover_tries_each_copy_until_a_node_has_the_paths() {
 }
 
 #[test]
-fn a_move_and_a_failover_ask_for_paths_with_their_templates_filled_in() {
+fn a_move_and_a_failover_ask_for_devices_and_for_paths_with_their_templates_filled_in() {
     let mut world = World::protected(Some(copies(2, true)));
     let mut spec = ServiceSpec::clone(&world.service().spec);
     let kind = MountKind::bind("/srv/{{.Node.Hostname}}/{{.Task.Slot}}");
     spec.task.container.mounts.push(Mount { target: "/c".into(), kind, read_only: true });
+    let device = Device { source: "/dev/fuse".into(), target: "/dev/f".into(), permissions: "rw".into() };
+    spec.task.container.devices.push(device);
     world.deploy(spec);
     world.finish();
     world.go_to(None);
     world.request(Request::Move(Some(NodeId::new(2)))).unwrap();
-    assert_eq!(world.duties_of(2).inbound[0].paths, ["/srv/host2/1"]);
+    assert_eq!(world.duties_of(2).inbound[0].paths, ["/dev/fuse", "/srv/host2/1"]);
     world.order_ends("it does not exist");
     world.set_state(3, NodeState::Down);
     world.change_node(3, |node| node.status.lease_expired = true);
     let (_, to) = world.step().unwrap();
-    assert_eq!(world.duties_of(to).orders[0].paths, [format!("/srv/host{to}/1")]);
+    assert_eq!(world.duties_of(to).orders[0].paths, ["/dev/fuse".into(), format!("/srv/host{to}/1")]);
+}
+
+#[test]
+fn a_failover_does_not_ask_for_a_written_directory_even_if_no_task_runs() {
+    for is_stopped in [false, true] {
+        let mut world = World::protected(Some(copies(2, true)));
+        let mut spec = ServiceSpec::clone(&world.service().spec);
+        spec.labels.insert(KEEP_DATA_LABEL.into(), "true".into());
+        for path in ["/srv/logs", "/srv/unwritten"] {
+            let mount = Mount { target: path.into(), kind: MountKind::bind(path), read_only: false };
+            spec.task.container.mounts.push(mount);
+        }
+        world.deploy(spec.clone());
+        world.finish();
+        let logs = NodeVolume {
+            name: directory_volume("/srv/logs"),
+            directory: "/srv/logs".into(),
+            id: DataId { history: 1, branch: 0 },
+            ..NodeVolume::default()
+        };
+        world.change_node(3, |node| node.description.put_volume(logs));
+        if is_stopped {
+            spec.labels.insert(STOPPED_LABEL.into(), "1".into());
+            world.deploy(ServiceSpec { mode: ServiceMode::Replicated { replicas: 0 }, ..spec });
+            world.finish();
+        }
+        world.go_to(None);
+        world.set_state(3, NodeState::Down);
+        world.change_node(3, |node| node.status.lease_expired = true);
+        let (VolumeStep::Promote, to) = world.step().unwrap() else { panic!("{:?}", world.group()) };
+        assert_eq!(world.duties_of(to).orders[0].paths, ["/srv/unwritten"], "stopped: {is_stopped}");
+    }
 }
 
 #[test]

@@ -10,16 +10,14 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::members::{Members, tasks_using};
+use super::members::Members;
 use crate::volumes::{Slot, new_directories, still_holds_data, user_of};
 
 /// What the group's tasks would use of this node's host.
 pub(super) fn of_tasks(view: &View, group: &VolumeGroup, node: NodeId) -> Vec<String> {
     let Some(node) = view.node(node) else { return Vec::new() };
-    let members = Members::of(view, group.node, group.names());
     let mut paths = BTreeSet::new();
-    for record in members.used.iter().flat_map(|name| view.volumes_named(name, Some(group.node))) {
-        let Some(service) = user_of(view, record) else { continue };
+    for (service, slot) in slots(view, group) {
         let container = &service.spec.task.container;
         let mounts = container.mounts.iter().filter(|mount| !container.has_copy_of(mount));
         let sources = mounts.filter_map(|mount| match &mount.kind {
@@ -27,10 +25,17 @@ pub(super) fn of_tasks(view: &View, group: &VolumeGroup, node: NodeId) -> Vec<St
             MountKind::Volume(volume) if volume.is_directory() => volume.options.get("device"),
             MountKind::Volume(_) | MountKind::Tmpfs { .. } => None,
         });
-        paths.extend(sources.filter_map(|source| filled_in(source, service, record.slot, node)));
+        paths.extend(sources.filter_map(|source| filled_in(source, service, slot, node)));
         paths.extend(container.devices.iter().map(|device| device.source.clone()));
     }
     paths.into_iter().collect()
+}
+
+/// The services and slots that use the group's volumes, whether or not they have a task at the moment.
+fn slots<'v>(view: &'v View, group: &VolumeGroup) -> Vec<(&'v Service, u32)> {
+    let members = Members::of(view, group.node, group.names());
+    let records = members.used.iter().flat_map(|name| view.volumes_named(name, Some(group.node)));
+    records.filter_map(|record| Some((user_of(view, record)?.as_ref(), record.slot))).collect()
 }
 
 /// The path as the slot's next task would see it on the node.
@@ -77,11 +82,10 @@ pub(super) fn of_order(view: &View, group: &VolumeGroup, order: &VolumeOrder) ->
         return Vec::new();
     }
     let mut paths = of_tasks(view, group, order.node);
-    for task in tasks_using(view, group.node, &group.names()) {
-        if let Some(slot) = Slot::of_task(view, task) {
-            let created = new_directories::on_node(view, &slot, slot.current, Some(order.node));
-            paths.retain(|path| !created.contains(path));
-        }
+    for (service, number) in slots(view, group) {
+        let slot = Slot::of_service(view, service, number);
+        let created = new_directories::on_node(view, &slot, slot.current, Some(order.node));
+        paths.retain(|path| !created.contains(path));
     }
     paths
 }
