@@ -85,6 +85,8 @@ run(async (open) => {
   await look(page, 'nodes-overfull');
   await page.getByRole('heading', { name: LONG }).getByRole('link').click();
   await page.getByRole('button', { name: '24 h' }).click();
+  // The old plots stay until the next frame, and a key that is pressed in one of them is lost with it.
+  await page.getByRole('button', { name: '24 h', pressed: true }).waitFor();
   await page.getByRole('slider', { name: /CPU/ }).press('ArrowLeft');
   await page.locator('[aria-valuenow="178"]').first().waitFor();
   await look(page, 'node-day');
