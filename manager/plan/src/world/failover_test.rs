@@ -112,7 +112,10 @@ fn a_failover_does_not_ask_for_a_written_directory_even_if_no_task_runs() {
             id: DataId { history: 1, branch: 0 },
             ..NodeVolume::default()
         };
-        world.change_node(3, |node| node.description.put_volume(logs));
+        world.change_node(3, |node| {
+            node.description.data.get_or_insert_default();
+            node.description.put_volume(logs);
+        });
         if is_stopped {
             spec.labels.insert(STOPPED_LABEL.into(), "1".into());
             world.deploy(ServiceSpec { mode: ServiceMode::Replicated { replicas: 0 }, ..spec });

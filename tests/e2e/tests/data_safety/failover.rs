@@ -231,6 +231,25 @@ mod tests {
     }
 
     #[test]
+    fn stop_fails_while_a_task_may_still_write_to_an_anonymous_volume() {
+        let mut cluster = Cluster::new(1, 1);
+        cluster.each_at_once(|host| host.import_busybox("busybox"));
+        let file = "services:\n  db:\n    image: busybox\n    command: [sh, -c, 'echo row > /data/rows; exec sleep 600']\n    \
+                    stop_signal: SIGKILL\n    volumes: [/data]\n    \
+                    deploy: {placement: {constraints: [node.hostname==host1]}, update_config: {monitor: 1ms}}";
+        std::fs::create_dir_all(cluster.host(0).path("shop")).unwrap();
+        std::fs::write(cluster.host(0).path("shop/compose.yml"), file).unwrap();
+        let ran = skep(cluster.host(0), "up");
+        assert_eq!(ran.code, 0, "{ran:?}");
+        until("the volume counts as data", || {
+            skep(cluster.host(0), "volume ls --swarm").ok().contains("shop_db").then_some(())
+        });
+        cluster.host_mut(1).stop_daemon();
+        let ran = skep(cluster.host(0), "stop shop_db");
+        assert!(ran.code == 4 && ran.err.contains("may still write to its volume"), "{ran:?}");
+    }
+
+    #[test]
     fn removing_the_last_copy_by_force_warns_too() {
         let warning = with_home_and_copy_down().skep("node rm --force host2").err;
         assert!(warning.contains("gives up the last copy") && warning.contains(" of host1\n"), "{warning}");

@@ -55,6 +55,38 @@ mod tests {
         journal.assert_nothing_lost();
     }
 
+    #[test]
+    fn a_volume_moves_back_from_a_node_where_its_task_fails() {
+        let mut cluster = Cluster::new(1, 1);
+        cluster.each_at_once(|host| host.import_busybox("bb:1"));
+        let host = cluster.host(0);
+        let file = "services:\n  db:\n    image: bb:1\n    environment: {NODE: '{{.Node.Hostname}}'}\n    \
+                    command: [sh, -c, '[ $$NODE = host1 ] && echo start >> /data/rows && exec sleep 600']\n    \
+                    stop_signal: SIGKILL\n    volumes: ['data:/data']\n    \
+                    deploy: {restart_policy: {delay: 100ms}, update_config: {monitor: 1ms}}\nvolumes: {data: {}}";
+        fs::write(host.path("stack.yml"), file).unwrap();
+        on(host, "node update --availability pause host0").ok();
+        let path = host.path("stack.yml");
+        on(host, &format!("stack deploy --detach=false --resolve-image never -c {} shop", path.display()))
+            .ok();
+        on(host, "node update --availability active host0").ok();
+        let rows = cluster.host(1).path("data/volumes/shop_data/_data/rows");
+        let until_rows = |wanted: &str| {
+            until("the task has written", || fs::read_to_string(&rows).ok().filter(|rows| rows == wanted))
+        };
+        until_rows("start\n");
+        until("its node has reported the volume", || {
+            cluster.api(0).get("/nodes/host1").ok()?["Description"]["Volumes"].as_array().map(drop)
+        });
+
+        on(host, "volume move shop_data host0").ok();
+        until("the task fails there", || {
+            on(host, "service ps --filter node=host0 shop_db").ok().contains("non-zero exit").then_some(())
+        });
+        on(host, "volume move shop_data host1").ok();
+        until_rows("start\nstart\n");
+    }
+
     /// `SKEP_TEST_EVERY_STEP=1` kills each of the three at each step, not just each at one.
     #[test]
     fn a_move_survives_the_death_of_either_node_and_of_the_leader() {
