@@ -162,6 +162,9 @@ fn a_task_waits_for_a_drained_node_until_that_is_given_up() {
     let warning =
         "web.1 started on host1 with an empty volume data; the data that was written last is on host3";
     assert_eq!(world.warnings(), [warning]);
+    world.change_node(3, |node| (node.status.state, node.status.given_up) = (NodeState::Ready, false));
+    assert_eq!(world.homes(), [1], "the new task may have written, even if it has not reported yet");
+    assert_eq!(world.warnings(), [warning]);
 }
 
 #[test]

@@ -17,7 +17,10 @@ impl Data {
         for group in view.volume_groups().filter(|group| group.operation.is_some()) {
             // The record of an earlier move does not undo that the operator has given up the only data.
             let is_given_up = view.node(group.node).is_some_and(|node| node.status.given_up);
-            if is_given_up && group.active().is_none() && group.copies.is_empty() {
+            // Nor does it once the slot has gone on and the node returns. A node that was never given up is still remembered.
+            let is_left =
+                group.names().iter().all(|name| view.volumes_named(name, Some(group.node)).next().is_none());
+            if (is_given_up || is_left) && group.active().is_none() && group.copies.is_empty() {
                 continue;
             }
             self.0.extend(group.names().into_iter().map(|name| (name, group.node)));
