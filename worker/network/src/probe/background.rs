@@ -397,8 +397,12 @@ impl SharedProber {
         let state = self.state();
         let (Some(targets), Some(probe_sockets)) = (&state.targets, &state.probe_sockets) else { return };
         for path in measured {
-            let peer = targets.peers.get(&path.peer);
-            path.heard |= peer.is_some_and(|(number, _)| probe_sockets.has_heard(*number, HEARD_NOW));
+            let Some((number, _)) = targets.peers.get(&path.peer) else { continue };
+            path.heard |= probe_sockets.has_heard(*number, HEARD_NOW);
+            // The background looks further back. It would take a probe from before the path broke for proof that it works.
+            if path.is_silent() && !path.heard {
+                probe_sockets.forget_heard(*number);
+            }
         }
     }
 }

@@ -150,6 +150,11 @@ impl ProbeSockets {
         self.shared.heard().get(&from.hop()).is_some_and(|at| at.elapsed() <= within)
     }
 
+    /// From now on, only a new question from that node counts for [`Self::has_heard`].
+    pub(super) fn forget_heard(&self, from: Number) {
+        self.shared.heard().remove(&from.hop());
+    }
+
     /// Whether a question or answer of any node has arrived within this time.
     pub(super) fn has_received(&self, within: Duration) -> bool {
         self.shared.received.lock().is_some_and(|at| at.elapsed() <= within)

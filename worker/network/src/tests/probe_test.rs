@@ -191,6 +191,29 @@ fn a_blocked_port_is_distinguished_from_a_host_that_is_not_there() {
 }
 
 #[test]
+fn a_node_that_a_checkup_has_not_heard_is_not_heard_later_by_an_older_probe() {
+    in_lab(|lab| async move {
+        let [one, two] = Node::several(&lab).await;
+        let task = two.cell("task", vec![on(1, 6)]).await;
+        // With a service, the background measures a silent path soon.
+        follow(1, &[&one, &two], &[line_service(&task)]).await;
+        path(&one).await;
+        assert!(path(&two).await.heard);
+        lab.set_wire_rules(&format!("ip saddr {} udp dport 4789 drop", one.address));
+        let mut tries = 0;
+        while path(&two).await.heard {
+            tries += 1;
+            assert!(tries < 20, "it is still heard");
+        }
+        let (version, _) = two.network.next_paths(0).await;
+        // This gives the background something to report.
+        lab.set_wire_rules(&format!("ip saddr {} drop", one.address));
+        let (_, paths) = two.network.next_paths(version).await;
+        assert!(paths[0].is_silent() && !paths[0].heard, "{paths:?}");
+    });
+}
+
+#[test]
 fn some_loss_is_no_blockage() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;
