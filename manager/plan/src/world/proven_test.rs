@@ -2,11 +2,11 @@
 
 use skep_model::{
     Change, Dependency, DependencyCondition, PreStartStep, RestartCondition, Service, ServiceId, ServiceSpec,
-    TaskState, UpdateState,
+    TaskState, Timestamp, UpdateState,
 };
 
 use super::fixture::{World, is_to_run, spec};
-use crate::Transition;
+use crate::{Reconciler, Transition, Updater};
 
 fn version(tag: u32, replicas: u64) -> ServiceSpec {
     let mut spec = spec(replicas);
@@ -163,16 +163,22 @@ fn a_release_that_is_deployed_while_stopped_is_judged_too() {
     }
 }
 
+/// A service that has never run was stopped during its update.
+fn stopped_during_update() -> World {
+    let mut world = World::new(1);
+    for spec in [version(1, 2), version(2, 2), version(2, 0)] {
+        world.deploy(spec);
+    }
+    world.report(TaskState::Shutdown, |task| !task.is_wanted() && !task.status.state.is_ended());
+    world
+}
+
 #[test]
 fn a_stop_and_a_start_complete_no_update_of_a_service_that_has_never_run() {
     for (outcome, state) in
         [(TaskState::Running, UpdateState::Completed), (TaskState::Failed, UpdateState::Paused)]
     {
-        let mut world = World::new(1);
-        for spec in [version(1, 2), version(2, 2), version(2, 0)] {
-            world.deploy(spec);
-        }
-        world.report(TaskState::Shutdown, |task| !task.is_wanted() && !task.status.state.is_ended());
+        let mut world = stopped_during_update();
         world.deploy(version(2, 2));
         world.wait(std::time::Duration::from_secs(60));
         assert_eq!(world.update().state, UpdateState::Updating);
@@ -180,6 +186,24 @@ fn a_stop_and_a_start_complete_no_update_of_a_service_that_has_never_run() {
         world.wait(std::time::Duration::from_secs(60));
         assert_eq!(world.update().state, state);
     }
+}
+
+#[test]
+fn a_start_under_a_leader_with_a_slower_clock_proves_no_release() {
+    let mut world = stopped_during_update();
+    world.now = Timestamp::from_nanos(world.update().started_at.as_nanos() - 2_000_000_000);
+    world.deploy(version(2, 2));
+    assert_eq!((world.update().state, world.service().proven), (UpdateState::Updating, 0));
+    world.report(TaskState::Failed, is_to_run);
+    assert_eq!((world.update().state, world.service().proven), (UpdateState::Paused, 0));
+}
+
+/// The orchestrator may have used up its share of a round for other services.
+#[test]
+fn an_update_does_not_complete_before_a_started_service_has_tasks() {
+    let mut world = stopped_during_update();
+    world.write(Transition::to(&world.view(), &world.service(), version(2, 2), world.now).changes());
+    assert_eq!(Updater::default().plan(&world.view(), world.now).groups, Vec::<Vec<Change>>::new());
 }
 
 #[test]

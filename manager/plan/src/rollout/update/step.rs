@@ -60,9 +60,14 @@ pub(super) fn plan_service(
         }
         return;
     }
-    // A stop proves nothing, so the update goes on at the start.
-    let is_stopped = service.spec.mode.replicas() == Some(0) && !status.state.is_rollback();
-    if stale == 0 && !is_stopped && all_slots_have_lasted(view, &results, watch_time(&config), now, plan) {
+    // A stop proves nothing, so the update goes on when the service has tasks again.
+    let is_stopped = match service.spec.mode.replicas() {
+        Some(0) => true,
+        Some(_) => slots.is_empty() && !service.is_finished(),
+        None => false,
+    };
+    let awaits_start = is_stopped && !status.state.is_rollback();
+    if stale == 0 && !awaits_start && all_slots_have_lasted(view, &results, watch_time(&config), now, plan) {
         complete(&mut status, now);
     }
     if service.update.as_deref() != Some(&status) {
@@ -117,8 +122,8 @@ fn results<'a>(
         slot.newest().filter(|task| slot.readiness != Readiness::Paused || task.is_assigned())
     });
     let awaited = awaited_owners(view, service);
-    let result = |task: &'a Arc<Task>, added_since| {
-        let result = SlotResult::of(view, service, staleness, task, monitor, added_since)?;
+    let result = |task: &'a Arc<Task>, with_added| {
+        let result = SlotResult::of(view, service, staleness, task, monitor, with_added)?;
         let waits = task
             .restarts
             .as_deref()
@@ -126,13 +131,11 @@ fn results<'a>(
             .is_some_and(|old| awaited.contains(&old));
         Some(if waits { SlotResult { settled_at: None, ..result } } else { result })
     };
-    let replaced: Vec<_> = newest.clone().filter_map(|task| result(task, None)).collect();
+    let replaced: Vec<_> = newest.clone().filter_map(|task| result(task, false)).collect();
     // Without a task to replace, as after a stop, the release has to prove itself in the slots that were added.
     let is_unjudged = replaced.is_empty() && slots.iter().all(|slot| slot.stale.is_empty());
-    match service.update.as_ref().filter(|update| is_unjudged && update.state == UpdateState::Updating) {
-        Some(update) => newest.filter_map(|task| result(task, Some(update.started_at))).collect(),
-        None => replaced,
-    }
+    let is_updating = service.update.as_ref().is_some_and(|update| update.state == UpdateState::Updating);
+    if is_unjudged && is_updating { newest.filter_map(|task| result(task, true)).collect() } else { replaced }
 }
 
 /// The settings of an update, and how far it has come.

@@ -35,7 +35,8 @@ impl<'a> SlotResult<'a> {
     }
 
     /// Examines the slot of this task, which has the new spec. None if the task did not come from an update, unless
-    /// the slot was added since `added_since`.
+    /// `with_added` is set and the slot began with a release that is newer than the proven one. Versions tell that, not times: the
+    /// leader may have changed, and its clock with it.
     ///
     /// A task has failed if it ended before it ran, or within `monitor` after it started to run. Tasks of
     /// earlier updates that already match the current spec also count, but not their failures. An update can
@@ -46,7 +47,7 @@ impl<'a> SlotResult<'a> {
         staleness: &Staleness<'_>,
         newest: &'a Arc<Task>,
         monitor: Duration,
-        added_since: Option<Timestamp>,
+        with_added: bool,
     ) -> Option<Self> {
         let mut result = Self { newest, failure: None, settled_at: None, holds_up: true, before: None };
         let mut task = newest;
@@ -68,7 +69,7 @@ impl<'a> SlotResult<'a> {
                 result.failure = Some(task);
             }
             let Some(replaced) = task.restarts.as_ref().and_then(|history| history.replaces) else {
-                return added_since.is_some_and(|since| task.meta.created_at >= since).then_some(result);
+                return (with_added && task.spec_version > service.proven).then_some(result);
             };
             match view.task(replaced) {
                 Some(before) if !staleness.is_stale(before) => task = before,
