@@ -114,6 +114,11 @@ pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<Se
             sessions.table_sent(node, sent, current);
         }
         let view = writer.view();
+        // The node was marked while its agent connected. It gets its tasks back only with its next session, and must not
+        // hear before then that they were to stop.
+        if view.node(node).is_some_and(|known| skep_plan::is_only_silent(known)) {
+            return;
+        }
         let update = delivered.update(
             &view,
             &delta,

@@ -251,13 +251,22 @@ async fn an_agent_that_comes_while_its_node_is_marked_as_down_is_not_down_for_go
         (updates, session)
     };
     let _silent = open().await;
+    let spec = Arc::new(ServiceSpec { name: "web".into(), ..ServiceSpec::default() });
+    let release = ServiceRelease { service: ServiceId::new(1), spec_version: 1, meta: Meta::default(), spec };
+    write(&writer, vec![Change::Create(release.into()), Change::Create(task(1).into())]).await;
     held.set(true);
     env.sleep(Duration::from_secs(8)).await;
-    let (_updates, session) = open().await;
+    let (mut updates, session) = open().await;
     held.set(false);
     env.sleep(Duration::from_millis(100)).await;
     let state = || writer.view().node(NODE).unwrap().status.state;
     assert_eq!(state(), NodeState::Down, "it was decided before the agent came");
+    let known = writer.view().task(TaskId::new(1)).unwrap().clone();
+    let dismissed = Task { desired: TaskState::Shutdown, ..Task::clone(&known) };
+    write(&writer, vec![Change::Update(dismissed.into())]).await;
+    while let Some(update) = updates.next().await {
+        assert_eq!(update.assign, [], "its next session may take the task back");
+    }
     for _ in 0..4 {
         env.sleep(Duration::from_secs(1)).await;
         drop(dispatcher.heartbeat(NODE, session, 0));

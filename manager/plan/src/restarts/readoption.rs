@@ -1,14 +1,15 @@
 //! Lets a node that was out of contact keep the tasks that nobody has replaced.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use skep_model::{
-    Availability, Change, Node, Service, StopReason, Task, TaskError, TaskId, TaskState, Timestamp, limits,
+    Availability, Change, Node, Object, ObjectKey, Service, StopReason, Task, TaskError, TaskId, TaskState,
+    Timestamp, Transaction, limits,
 };
 use skep_store::View;
 
-use crate::restarts::comeback::is_on_standby;
+use crate::restarts::comeback::{is_on_standby, is_only_silent};
 use crate::restarts::supervisor::is_server;
 use crate::rollout::update::Staleness;
 use crate::tasks::new_task::{dismiss, running_state};
@@ -63,6 +64,32 @@ pub fn readopt_tasks(view: &View, node: &Node, running: &[TaskId], now: Timestam
         }
     }
     changes
+}
+
+/// Makes a plan that gives up tasks of silent nodes depend on these nodes, by writing them as they are.
+///
+/// The store lets a write pass that has missed a node's return, since that is a report. But [`readopt_tasks`] runs only at the
+/// return, so nothing would take back the tasks that such a plan dismisses just after it.
+pub(crate) fn require_nodes_still_silent(view: &View, transaction: &mut Transaction) {
+    let mut nodes = BTreeMap::new();
+    for change in &transaction.changes {
+        if let Change::Update(Object::Task(task)) = change
+            && !task.is_wanted()
+            && let Some(node) = task.node.and_then(|id| view.node(id)).filter(|node| is_only_silent(node))
+            && view.task(task.id).is_some_and(|before| before.is_wanted())
+        {
+            nodes.insert(node.id, node);
+        }
+    }
+    for change in &transaction.changes {
+        if let ObjectKey::Node(id) = change.key() {
+            nodes.remove(&id);
+        }
+    }
+    let unchanged = nodes.into_values().map(|node| Change::Update(Object::Node(Arc::clone(node))));
+    // A round leaves room for one node per task, unless a single group of changes is larger than a round.
+    let room = limits::TRANSACTION_CHANGES_MAX.saturating_sub(transaction.changes.len());
+    transaction.changes.extend(unchanged.take(room));
 }
 
 /// Whether a successor gives its slot back to the old task. One that has a node does so only if the old task still serves

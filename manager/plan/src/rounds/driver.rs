@@ -8,7 +8,7 @@ use skep_store::{ProposeError, StoreWriter, WriteError};
 
 use crate::rounds::delays::Delays;
 use crate::rounds::reconciler::{ROUND_OBJECTS_MAX, Reconciler};
-use crate::rounds::round::Round;
+use crate::rounds::round::{Round, transaction_of};
 
 /// Delay before the first retry after a failed write. Conflicts are retried at once.
 const RETRY_FIRST: Duration = Duration::from_millis(50);
@@ -54,7 +54,7 @@ impl Driver {
             let round = Round::plan(&self.planners, draft.view(), self.env.now(), room, &settled);
             let seen = draft.view().version();
             let wake_at = round.wake_at;
-            let transaction = round.scratch.into_transaction();
+            let transaction = transaction_of(round.scratch, draft.view());
             if transaction.changes.is_empty() {
                 drop(draft);
                 settled = round.settled;

@@ -3,6 +3,7 @@
 use skep_model::{Change, Timestamp, Transaction, limits};
 use skep_store::{Scratch, View};
 
+use crate::restarts::readoption::require_nodes_still_silent;
 use crate::rounds::reconciler::{ROUND_OBJECTS_MAX, Reconciler};
 
 /// The decisions of one round.
@@ -57,10 +58,17 @@ impl Round {
     }
 }
 
+/// What to write for the decisions of a round that was planned on this view.
+pub(crate) fn transaction_of(decisions: Scratch, view: &View) -> Transaction {
+    let mut transaction = decisions.into_transaction();
+    require_nodes_still_silent(view, &mut transaction);
+    transaction
+}
+
 /// One round of all planners, for tests that keep the time themselves. Returns what to write, and when to plan again.
 pub fn plan_once(view: &View, now: Timestamp) -> (Transaction, Option<Timestamp>) {
     let round = Round::plan(&crate::planners(Timestamp::NEVER), view, now, ROUND_OBJECTS_MAX, &[]);
-    (round.scratch.into_transaction(), round.wake_at)
+    (transaction_of(round.scratch, view), round.wake_at)
 }
 
 #[cfg(test)]

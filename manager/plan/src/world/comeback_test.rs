@@ -278,6 +278,26 @@ fn a_dependency_that_was_stopped_holds_back_no_attempt() {
 }
 
 #[test]
+fn a_plan_that_gives_up_the_tasks_of_a_silent_node_is_refused_if_that_has_returned() {
+    for has_returned in [false, true] {
+        let mut world = World::with_shop();
+        let set_status = |world: &mut World, state, message| {
+            let mut node = skep_model::Node::clone(world.view().node(NodeId::new(1)).unwrap());
+            (node.status.state, node.status.message) = (state, message);
+            world.write(vec![Change::Update(node.into())]);
+        };
+        set_status(&mut world, NodeState::Down, NodeMessage::Silent);
+        let (plan, _) = crate::plan_once(&world.view(), world.now);
+        if has_returned {
+            set_status(&mut world, NodeState::Ready, NodeMessage::None);
+        }
+        let is_written = world.store.apply(world.view().version() + 1, world.now, plan).is_ok();
+        let is_kept = world.view().node_wanted(NodeId::new(1)).next().is_some();
+        assert_eq!((is_written, is_kept), (!has_returned, has_returned));
+    }
+}
+
+#[test]
 fn a_node_that_returns_keeps_a_server_whose_successor_is_not_ready() {
     let mut world = World::with_shop();
     world.write(vec![Change::Create(crate::placement::scheduler::fixture::node(2).into())]);

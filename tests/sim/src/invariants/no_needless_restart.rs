@@ -1,4 +1,4 @@
-//! Invariant: a container of an unchanged service is stopped only if its node was drained or another task took its place.
+//! Invariant: a container of an unchanged service is stopped only if its node was drained or a task on another node took its place.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,7 +41,7 @@ impl Restarts {
                 .is_some_and(|it| !it.is_wanted() && it.status.state < skep_model::TaskState::Starting);
             let mut wanted = view.wanted_in_slot(task.service, task.slot);
             let is_replaced =
-                task.slot != 0 && wanted.any(|other| other.id != task.id && other.is_assigned());
+                task.slot != 0 && wanted.any(|other| other.is_assigned() && other.node != Some(task.node));
             if is_drained || is_replaced || is_unknown {
                 self.excused.insert(task.id);
             }
