@@ -50,6 +50,26 @@ fn a_pruned_service_goes_after_the_release_or_when_its_volume_is_needed() {
 }
 
 #[test]
+fn a_pruned_service_goes_when_a_volume_is_needed_that_only_its_old_task_has() {
+    let with_data = |mut spec: ServiceSpec| {
+        spec.task.container.mounts = db("data", 1).task.container.mounts;
+        spec
+    };
+    let mut world = World::new(1);
+    deploy(&mut world, vec![service(1, 1), with_data(service(2, 1))], ReleasePolicy::default());
+    world.finish();
+    // The next release has no volume, and fails before it replaces a task.
+    deploy(&mut world, vec![service(1, 1), with_step(service(2, 2))], ReleasePolicy::default());
+    world.report(TaskState::Failed, |task| task.desired == TaskState::Complete);
+    let old = |world: &World| world.view().service(ServiceId::new(2)).cloned();
+    let pruned = Service { pruned: Some(world.view().version()), ..Service::clone(&old(&world).unwrap()) };
+    world.write(vec![Change::Update(pruned.into())]);
+    assert_eq!(world.view().task_counts(ServiceId::new(2)).running, 2);
+    deploy(&mut world, vec![with_data(service(1, 2))], ReleasePolicy::default());
+    assert_eq!(old(&world), None);
+}
+
+#[test]
 fn a_pruned_service_stays_while_a_successor_has_crashed_since_its_update() {
     let mut world = World::new(1);
     deploy(&mut world, vec![service(1, 1), service(2, 1), service(3, 1)], ReleasePolicy::default());

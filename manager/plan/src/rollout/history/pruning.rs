@@ -148,7 +148,9 @@ fn must_go(view: &View, pruned: &Service, now: Timestamp) -> bool {
         let is_shared =
             |place| running().filter_map(|task| view.task_spec(task)).any(|spec| writes_to(spec, place));
         let needs_data = !new.spec.mode.is_job()
-            && writable_places(old).any(|place| writes_to(&new.spec, place) && !is_shared(place));
+            && specs_in_use(view, pruned)
+                .flat_map(writable_places)
+                .any(|place| writes_to(&new.spec, place) && !is_shared(place));
         let needs_address = has_same_address(old, &new.spec);
         let needs_room = || {
             old.task.resources.reservations != Default::default()
@@ -163,6 +165,13 @@ fn must_go(view: &View, pruned: &Service, now: Timestamp) -> bool {
     taken_port(view, Some(pruned.id), old).is_some()
         || (old.endpoint.ports.iter().any(is_web_port) && proxies_have_web_ports(view))
         || changed_since_pruning(view, pruned).any(needs_its_place)
+}
+
+/// The specs that its tasks have or may get. During an update, and after one that has failed, that is not only the wanted one.
+fn specs_in_use<'v>(view: &'v View, service: &'v Service) -> impl Iterator<Item = &'v ServiceSpec> {
+    let versions = view.wanted_versions(service.id).map(|(version, _)| version).chain([service.proven]);
+    let releases = versions.filter_map(|version| view.release(service.id, version));
+    releases.map(|release| &*release.spec).chain([&*service.spec])
 }
 
 fn has_same_port(old: &ServiceSpec, new: &ServiceSpec) -> bool {
