@@ -115,8 +115,8 @@ pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<Se
         }
         let view = writer.view();
         // The node was marked while its agent connected. It gets its tasks back only with its next session, and must not
-        // hear before then that they were to stop.
-        if view.node(node).is_some_and(|known| skep_plan::is_only_silent(known)) {
+        // hear before then that they were to stop. A host that shuts down gets none back.
+        if !leaving && view.node(node).is_some_and(|known| skep_plan::is_only_silent(known)) {
             return;
         }
         let update = delivered.update(

@@ -182,6 +182,19 @@ async fn a_silent_node_goes_down_and_comes_back() {
     assert_eq!(state(), NodeState::Ready);
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_silent_node_that_comes_to_shut_down_hears_of_its_tasks() {
+    let env = env();
+    let writer = writer(&env).await;
+    write(&writer, vec![Change::Create(task(1).into())]).await;
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
+    let _silent = dispatcher.session(NODE, arrival(&env)).await.unwrap();
+    env.sleep(Duration::from_secs(20)).await;
+    assert_eq!(writer.view().node(NODE).unwrap().status.state, NodeState::Down);
+    let mut updates = dispatcher.session(NODE, Arrival { leaving: true, ..arrival(&env) }).await.unwrap();
+    assert_eq!(updates.next().await.unwrap().assign.len(), 1);
+}
+
 /// A clock that can be set, as an operator or NTP would do.
 #[derive(Debug, Default)]
 struct SetClock(AtomicU64);
