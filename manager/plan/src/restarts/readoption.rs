@@ -87,7 +87,7 @@ pub(crate) fn require_nodes_still_silent(view: &View, transaction: &mut Transact
         }
     }
     let unchanged = nodes.into_values().map(|node| Change::Update(Object::Node(Arc::clone(node))));
-    // A round leaves room for one node per task, unless a single group of changes is larger than a round.
+    // A round leaves room for one node per task, unless a planner's first group has made it overrun its size.
     let room = limits::TRANSACTION_CHANGES_MAX.saturating_sub(transaction.changes.len());
     transaction.changes.extend(unchanged.take(room));
 }
