@@ -25,6 +25,7 @@
 //! | `container` | capabilities, detach keys, and what a caller can wait for |
 //! | `doctor` | the checks of `skep doctor`, and their findings |
 //! | [`protocol`] | names and numbers that clients and nodes must agree on |
+//! | [`version`] | which versions of Skep work together |
 //!
 //! What both build on:
 //!
@@ -54,6 +55,7 @@ mod task;
 mod text;
 pub mod units;
 mod validate;
+pub mod version;
 
 pub use base::{
     AttachmentId, AuditId, BackupTargetId, Budget, CallId, CertificateId, ClusterId, ConfigId, CredentialId,

@@ -1,0 +1,46 @@
+//! Which versions of Skep work together: this one and the last release.
+//!
+//! Nodes and clients check each other once, when they connect. No other code asks for a peer's version. What older versions
+//! have stored is another matter: it always opens.
+
+use semver::Version;
+
+/// The version of this program.
+pub const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// The oldest version of a node or client that this one works with.
+pub const LAST_RELEASE: Version = Version::new(0, 6, 0);
+
+/// Whether a node or client of this version works with this program. One that states no version is older than all that do.
+#[must_use]
+pub fn is_supported(version: &str) -> bool {
+    Version::parse(version).is_ok_and(|version| version >= LAST_RELEASE)
+}
+
+/// The refusal of a node or client that is older than the last release.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum TooOld {
+    /// A daemon, named as in "node a" or "the daemon".
+    #[error(
+        "{0} runs a version of Skep before {LAST_RELEASE}, which {VERSION} does not work with. Upgrade the swarm to {LAST_RELEASE} \
+         first, or install {VERSION} on every host and restart all daemons"
+    )]
+    Daemon(String),
+    /// The client that has called this daemon.
+    #[error("this client is older than Skep {LAST_RELEASE}, and the daemon has {VERSION}: install {VERSION} on this computer")]
+    Client,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_versions_since_the_last_release_are_supported() {
+        for version in [VERSION, "0.6.0", "0.6.1", "0.10.0", "1.0.0-rc1"] {
+            assert!(is_supported(version), "{version}");
+        }
+        for version in ["", "0.1.0", "0.5.0", "0.5.12"] {
+            assert!(!is_supported(version), "{version}");
+        }
+    }
+}
