@@ -14,10 +14,11 @@ use crate::consensus::leader_calls::LeaderCalls;
 use crate::consensus::proposer::{ForwardingProposer, RaftProposer};
 use crate::consensus::quorum::Quorum;
 use crate::consensus::replica::Replica;
-use crate::consensus::{compaction, format};
+use crate::consensus::{compaction, format, migration};
 use crate::controlapi::ControlApi;
 use crate::dispatcher::Dispatcher;
 use crate::leader::{Leader, LeaderSlot};
+use crate::peer_versions::{CheckedTransport, ManagerVersions};
 
 /// Time limit for the first member of a new swarm to become its leader.
 const BOOTSTRAP_TIMEOUT: Duration = Duration::from_secs(20);
@@ -25,6 +26,8 @@ const BOOTSTRAP_TIMEOUT: Duration = Duration::from_secs(20);
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
 /// Delay before a new leader tries again to catch up.
 const CATCH_UP_RETRY: Duration = Duration::from_millis(100);
+/// Delay before a new leader tries again to migrate the state.
+const MIGRATION_RETRY: Duration = Duration::from_secs(1);
 /// Time limit for handing over leadership when a leader stops.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Time limit for a background task to end after it was asked to.
@@ -55,6 +58,7 @@ pub struct Core {
     /// not forward writes to other managers.
     writer: StoreWriter,
     quorum: Quorum,
+    versions: ManagerVersions,
     slot: LeaderSlot,
     following: Task<()>,
     _fence: Task<()>,
@@ -76,6 +80,8 @@ impl Core {
         let store = Arc::new(Store::default());
         let replica = Arc::new(Replica::new(Arc::clone(&store)));
         let lease = Duration::from_millis(options.timings.election_max_ms);
+        let versions = ManagerVersions::new(Arc::clone(&store), Arc::clone(&calls));
+        let transport = Arc::new(CheckedTransport { versions: versions.clone(), transport });
         let raft = RaftNode::open(options, replica, transport).await?;
         let own = StoreWriter::new(
             Arc::clone(&store),
@@ -103,6 +109,7 @@ impl Core {
             raft,
             writer,
             quorum,
+            versions,
             slot,
             following,
             _fence: fence,
@@ -162,6 +169,10 @@ impl Core {
             self.slot.clone(),
             courier,
         ))
+    }
+
+    pub(crate) fn manager_versions(&self) -> &ManagerVersions {
+        &self.versions
     }
 
     pub(crate) fn slot(&self) -> &LeaderSlot {
@@ -255,6 +266,11 @@ async fn follow_leadership(
             continue;
         }
         while caught_up(&env, &raft, &leadership).await {
+            if let Err(error) = migration::run(&writer).await {
+                tracing::warn!(%error, "the state of an earlier version could not be migrated yet; trying again");
+                env.sleep(MIGRATION_RETRY).await;
+                continue;
+            }
             tracing::info!(term = leadership.term, "leading the swarm");
             slot.set(Some(Leader::start(&env, &writer, &raft, &calls)));
             tokio::select! {

@@ -142,7 +142,7 @@ impl Manager {
                 vault: vault.clone(),
             },
             dispatcher: DispatcherServer::new(core.slot().clone(), authorizer.clone(), core.quorum()),
-            raft: RaftServer::new(core.raft().clone(), core.writer().clone(), authorizer.clone()),
+            raft: RaftServer::new(&core, authorizer.clone()),
             raft_runtime,
             ca: CaServer::new(Ca::new(env.clone(), core.writer().clone(), core.quorum()), authorizer.clone()),
             relay: RelayServer::new(env.clone(), core.slot().clone(), authorizer.clone()),

@@ -73,6 +73,7 @@ pub(crate) fn service(id: u128, networks: &[u128], port: u16) -> Service {
     };
     let ports = Some(port).filter(|port| port.published != 0).into_iter().collect();
     Service {
+        releases: Box::new(skep_model::Releases::first(&spec)),
         id: ServiceId::new(id),
         meta: Meta::default(),
         spec: Arc::new(spec),
@@ -83,7 +84,6 @@ pub(crate) fn service(id: u128, networks: &[u128], port: u16) -> Service {
         runs: None,
         pre_start: None,
         paused_routes: Vec::new(),
-        releases: None,
         proven: 0,
         pruned: None,
         rebalance: Vec::new(),

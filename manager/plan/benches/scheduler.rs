@@ -172,6 +172,7 @@ fn service(id: u128, spec: &Arc<ServiceSpec>) -> Service {
     Service {
         id: ServiceId::new(id),
         meta: Meta::default(),
+        releases: Box::new(skep_model::Releases::first(spec)),
         spec: Arc::new(ServiceSpec { name: format!("service{id}"), ..ServiceSpec::clone(spec) }),
         spec_version: 1,
         previous_spec: None,
@@ -180,7 +181,6 @@ fn service(id: u128, spec: &Arc<ServiceSpec>) -> Service {
         runs: None,
         pre_start: None,
         paused_routes: Vec::new(),
-        releases: None,
         proven: 0,
         pruned: None,
         rebalance: Vec::new(),

@@ -29,6 +29,7 @@
 //! ```
 
 mod eviction;
+pub mod migration;
 mod orchestration;
 mod placement;
 mod restarts;
@@ -73,8 +74,7 @@ pub use rollout::release::{
     DeployKind, NoRollback, PreStartSteps, Recovery, ReleaseStates, RollbackOptions, RollbackTarget,
     Transition, defer_taken_routes, depends_on, describe_kept_restriction, follows_rollback,
     inherited_pauses, is_migration_among, is_same_release, is_unproven, monitor_time, reached_spec,
-    records_proof, release_state, releases_of, rollback_advice, rollback_target, runs_once, serving_release,
-    stores_releases, waits_for_health, way_back,
+    rollback_advice, rollback_target, runs_once, serving_release, waits_for_health, way_back,
 };
 pub use rollout::update::{Staleness, Updater, judge_canary};
 pub use rounds::delays::Delays;

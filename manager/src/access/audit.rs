@@ -17,11 +17,6 @@ use super::join_tokens::known_join_token;
 /// Time between two entries for refused joins with one token.
 const REFUSED_JOIN_PAUSE: Duration = Duration::from_secs(600);
 
-/// Whether all managers can store it.
-pub(super) fn is_kept(view: &View) -> bool {
-    view.cluster().is_some_and(|cluster| cluster.format >= Cluster::FORMAT_ACCESS)
-}
-
 pub(super) fn entry(
     call: &Call,
     result: AuditResult,
@@ -100,12 +95,12 @@ pub(crate) fn of_change(
     entry
 }
 
-/// The change that records a new node; none while there is no audit log.
-pub(crate) fn joined(view: &View, node: &Node, token: &str, source: &str, at: Timestamp) -> Option<Change> {
+/// The change that records a new node.
+pub(crate) fn joined(node: &Node, token: &str, source: &str, at: Timestamp) -> Change {
     let call = join_call(token, source, &node.description.hostname);
     let detail = format!("created node {} ({})", node.id, node.role);
     let entry = entry(&call, AuditResult::Changed, &detail, at, node.id.value() as u64);
-    is_kept(view).then(|| Change::Create(entry.into()))
+    Change::Create(entry.into())
 }
 
 /// The change that records a join with a token that is not valid; none if this token has had one lately. Anybody can
@@ -126,7 +121,7 @@ pub(crate) fn refused_join(
     let call = join_call(token, source, hostname);
     let refusals = view.audit(AuditClass::Refusal).rev();
     let mut recent = refusals.take_while(|entry| at.since(entry.meta.created_at) < REFUSED_JOIN_PAUSE);
-    let is_due = is_kept(view) && !recent.any(|entry| entry.action == call.action && entry.user == token);
+    let is_due = !recent.any(|entry| entry.action == call.action && entry.user == token);
     is_due.then(|| Change::Create(entry(&call, AuditResult::Denied, reason, at, random).into()))
 }
 

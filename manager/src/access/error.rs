@@ -72,9 +72,11 @@ impl From<WriteError> for ControlError {
     fn from(error: WriteError) -> Self {
         match error {
             WriteError::TooMany { .. }
-            | WriteError::Propose(ProposeError::TooLarge { .. } | ProposeError::OlderManagers { .. }) => {
-                Self::Precondition(error.to_string())
-            }
+            | WriteError::Propose(
+                ProposeError::TooLarge { .. }
+                | ProposeError::OlderManagers { .. }
+                | ProposeError::NotMigrated,
+            ) => Self::Precondition(error.to_string()),
             WriteError::Propose(ProposeError::Refused(refused)) => match refused {
                 Refused::Outdated => Self::Unavailable(refused.into()),
                 Refused::NameTaken { kind, name } => Self::NameTaken { kind, name },

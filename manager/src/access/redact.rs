@@ -30,7 +30,7 @@ pub fn redacted(object: Object, role: Role) -> Object {
                 previous_spec: own.previous_spec.as_ref().map(spec),
                 ..Service::clone(&own)
             };
-            if let Some(deferred) = own.releases.as_mut().and_then(|releases| releases.deferred.as_mut()) {
+            if let Some(deferred) = &mut own.releases.deferred {
                 deferred.before = deferred.before.as_ref().map(spec);
                 let routes = std::mem::take(&mut deferred.routes);
                 deferred.routes = ServiceSpec { routes, ..ServiceSpec::default() }.redacted().routes;
@@ -71,10 +71,9 @@ pub fn redacted(object: Object, role: Role) -> Object {
 }
 
 fn without_output(service: &mut Service) {
-    if let Some(releases) = &mut service.releases {
-        for release in releases.earlier.iter_mut().chain([&mut releases.wanted]) {
-            release.error.replace_output(HIDDEN);
-        }
+    let releases = &mut *service.releases;
+    for release in releases.earlier.iter_mut().chain([&mut releases.wanted]) {
+        release.error.replace_output(HIDDEN);
     }
     service.update.iter_mut().for_each(|update| update.message.replace_output(HIDDEN));
     service

@@ -195,9 +195,7 @@ pub(super) fn of_forward_auth(before: &View, after: &View, access: &mut StackAcc
                 "forward_auth cannot ask {host}{target}: it must be the URL of a public route, or belong to an internal route of stack {stack}"
             ));
         }
-        if let Some((service, _)) = found
-            && before.has_format(Cluster::FORMAT_AUTH_HOSTS)
-        {
+        if let Some((service, _)) = found {
             access.auth_hosts.insert(host.clone(), service.spec.stack().unwrap_or_default().to_owned());
         }
     }

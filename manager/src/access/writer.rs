@@ -40,8 +40,7 @@ impl UserWriter {
         let admitted = |view: &View| {
             let (mut transaction, outcome) = decide(view)?;
             let claims = self.check(view, &transaction)?;
-            let is_recorded = !transaction.changes.is_empty() && audit::is_kept(view);
-            if is_recorded {
+            if !transaction.changes.is_empty() {
                 let entry = audit::of_change(view, call, &transaction.changes, now, random);
                 audit::sign_revisions(&mut transaction.changes, &call.caller.name);
                 // A claim includes what the transaction changes in the same object.
@@ -79,7 +78,7 @@ impl UserWriter {
         };
         takeover::check(view, &transaction.changes).map_err(ControlError::Precondition)?;
         // The store refuses this too, but a plan never gets there. One more change is the audit entry.
-        let count = transaction.changes.len() + claims.len() + usize::from(audit::is_kept(view));
+        let count = transaction.changes.len() + claims.len() + 1;
         if count > limits::TRANSACTION_CHANGES_MAX {
             return Err(WriteError::TooMany { count }.into());
         }
@@ -88,7 +87,7 @@ impl UserWriter {
 
     /// Writes an audit entry for a request that changes nothing in the store.
     pub(crate) async fn note(&self, result: AuditResult, detail: &str) -> Result<(), ControlError> {
-        let Some(call) = self.call.as_ref().filter(|_| audit::is_kept(&self.unchecked.view())) else {
+        let Some(call) = &self.call else {
             return Ok(());
         };
         let entry = audit::entry(call, result, detail, self.env.now(), self.env.random().number());

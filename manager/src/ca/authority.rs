@@ -99,14 +99,13 @@ impl Ca {
                     return Ok((Transaction::default(), Node::clone(known)));
                 }
                 let mut node = new_node(id, role, raft_id, digest.clone(), &joiner);
-                node.description.ranges =
-                    crate::dispatcher::storable(view, joiner.description.ranges.as_ref());
+                node.description.ranges = joiner.description.ranges.as_ref().map(crate::dispatcher::bounded);
                 let limited = limited_join_token(view, &joiner.token, now);
                 let token =
                     limited.map_or_else(|| format!("({role} join token)"), |token| token.name.clone());
                 let mut changes = vec![Change::Create(node.clone().into())];
                 changes.extend(limited.map(|token| used(view, token, now)).transpose()?.flatten());
-                changes.extend(joined(view, &node, &token, source, now));
+                changes.push(joined(&node, &token, source, now));
                 Ok((Transaction { changes }, node))
             })
             .await
@@ -244,7 +243,7 @@ fn used(view: &View, token: &Credential, now: Timestamp) -> Result<Option<Change
     let uses_left = token.uses_left.map(|left| left.checked_sub(1).ok_or(CaError::Token)).transpose()?;
     // Nodes that join at the same time should not all compete for this object.
     let recent = token.used_at.filter(|at| now.since(*at).as_secs() < 60);
-    let used_at = view.has_format(Cluster::FORMAT_IDENTITY).then_some(recent.unwrap_or(now));
+    let used_at = Some(recent.unwrap_or(now));
     let next = Credential { uses_left, used_at, ..token.clone() };
     Ok((next != *token).then(|| Change::Update(next.into())))
 }

@@ -12,6 +12,7 @@ use tonic::{Request, Status};
 
 use crate::consensus::status::unknown_node;
 use crate::dispatcher::{DispatchError, is_clone};
+use crate::peer_versions::admit;
 
 /// How long a manager counts as informed after it has heard from a known manager. A leader sends messages ten
 /// times a second.
@@ -47,6 +48,12 @@ impl Authorizer {
             return Err(Status::unauthenticated("the node's certificate has expired"));
         }
         Ok(peer)
+    }
+
+    /// Fails unless the caller is certified, and the version that it has last stated works with this one.
+    pub(crate) fn admitted<T>(&self, request: &Request<T>) -> Result<(), Status> {
+        let caller = self.certified(request)?.node;
+        self.store.view().node(caller).map_or(Ok(()), |node| admit(&node.description))
     }
 
     /// The caller, if it is a node of this swarm. A demoted manager counts as a worker even if its

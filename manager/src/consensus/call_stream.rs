@@ -46,7 +46,7 @@ struct StreamState {
 }
 
 impl CallStream {
-    /// Begins to open a stream. With an older manager it never opens.
+    /// Begins to open a stream.
     pub(crate) fn start(env: &Env, client: RaftClient<Channel>) -> Self {
         let (calls, outgoing) = mpsc::unbounded_channel();
         let state = Arc::<Mutex<StreamState>>::default();

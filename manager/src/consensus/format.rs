@@ -9,7 +9,7 @@ use skep_model::{Change, Cluster, Node, Transaction};
 use skep_raft::RaftNode;
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
-use skep_wire::{FORMAT, received_format};
+use skep_wire::FORMAT;
 
 use crate::consensus::leader_calls::LeaderCalls;
 
@@ -69,7 +69,7 @@ async fn write(
         .change(|view| {
             let raised = view
                 .cluster()
-                .filter(|known| received_format(known.format) < format && others(view, own) == *asked)
+                .filter(|known| known.format < format && others(view, own) == *asked)
                 .filter(|_| !is_held(view));
             let raised =
                 raised.map(|known| Change::Update(Cluster { format, ..Cluster::clone(known) }.into()));
@@ -138,13 +138,13 @@ mod tests {
             env.sleep(PERIOD * 3).await;
             assert_eq!(writer.view().cluster().unwrap().format, expected, "the other one reads {answers}");
         }
-        other.0.store(1, Ordering::Relaxed);
+        other.0.store(0, Ordering::Relaxed);
         let released = writer.change(|view| -> Result<_, WriteError> {
             let node = Node { spec: NodeSpec::default(), ..Node::clone(view.node(NodeId::new(9)).unwrap()) };
             Ok((Transaction { changes: vec![Change::Update(node.into())] }, ()))
         });
         released.await.unwrap();
-        for (answers, expected) in [(1, 0), (0, 0), (FORMAT, FORMAT)] {
+        for (answers, expected) in [(0, 0), (FORMAT, FORMAT)] {
             other.0.store(answers, Ordering::Relaxed);
             env.sleep(PERIOD * 3).await;
             assert_eq!(writer.view().cluster().unwrap().format, expected, "the other one reads {answers}");

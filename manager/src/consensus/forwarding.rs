@@ -110,18 +110,8 @@ async fn call(link: &RaftLink, writes: &[Write]) -> Vec<Result<Proposed, Status>
             results.resize(writes.len(), None);
             results.into_iter().map(result).collect()
         }
-        // An older leader.
-        Err(status) if status.code() == Code::Unimplemented => {
-            join_all(writes.iter().map(|write| single(link, write))).await
-        }
         Err(status) => writes.iter().map(|_| Err(status.clone())).collect(),
     }
-}
-
-async fn single(link: &RaftLink, write: &Write) -> Result<Proposed, Status> {
-    let mut request = Request::new(ProposeRequest { command: write.command.clone() });
-    request.set_timeout(write.limit);
-    Ok(proposed(link.client().propose(request).await?.into_inner()))
 }
 
 fn result(result: Option<skep_wire::v1::ProposeResult>) -> Result<Proposed, Status> {

@@ -20,8 +20,8 @@ pub trait LeaderCalls: Send + Sync {
     /// `limit`.
     async fn format(&self, address: &str, limit: Duration) -> Option<u32>;
 
-    /// Whether the manager at `address` answers within `limit`.
+    /// Whether the manager at `address` answers within `limit`, and has a version that this one works with.
     async fn is_there(&self, address: &str, limit: Duration) -> bool {
-        self.format(address, limit).await.is_some()
+        self.format(address, limit).await.is_some_and(|format| format >= skep_wire::OLDEST_LIVE_FORMAT)
     }
 }

@@ -18,6 +18,7 @@ mod full_disk;
 pub(crate) mod leader_calls;
 pub(crate) mod link;
 pub(crate) mod members;
+pub(crate) mod migration;
 pub(crate) mod proposer;
 pub(crate) mod quorum;
 pub(crate) mod replica;

@@ -5,17 +5,19 @@
 //! leader's own tasks use a proposer that never forwards.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use skep_model::{Timestamp, deadlines};
 use skep_raft::{Proposed, RaftNode, ReadError};
 use skep_runtime::Env;
-use skep_store::{Command, ProposeError, Proposer, Reads, Refused, Store};
+use skep_store::{Command, ProposeError, Proposer, Refused, Store};
 use skep_wire::too_new;
 
 use crate::consensus::full_disk::keep_reserve;
 use crate::consensus::leader_calls::LeaderCalls;
+use crate::consensus::migration;
 use crate::consensus::quorum::Quorum;
 use crate::consensus::replica::{decode_outcome, encode_command};
 
@@ -39,12 +41,8 @@ impl RaftProposer {
 }
 
 /// The encoded command, if every manager can read it.
-pub(crate) fn encoded(store: &Store, mut command: Command) -> Result<Vec<u8>, ProposeError> {
+pub(crate) fn encoded(store: &Store, command: Command) -> Result<Vec<u8>, ProposeError> {
     let view = store.view();
-    // Older managers would apply what the others refuse.
-    if !view.cluster().is_some_and(|cluster| cluster.records_volumes()) {
-        command.reads = Reads::default();
-    }
     let newer = view.cluster().and_then(|cluster| too_new(&command.transaction, cluster.format));
     if let Some(what) = newer {
         return Err(ProposeError::OlderManagers { what: what.to_owned() });
@@ -86,6 +84,8 @@ pub(crate) struct ForwardingProposer {
     store: Arc<Store>,
     calls: Arc<dyn LeaderCalls>,
     quorum: Quorum,
+    /// Whether the state is known to need no migration. It never needs one again.
+    is_migrated: Arc<AtomicBool>,
 }
 
 impl ForwardingProposer {
@@ -96,7 +96,23 @@ impl ForwardingProposer {
         calls: Arc<dyn LeaderCalls>,
         quorum: Quorum,
     ) -> Self {
-        Self { env, raft, store, calls, quorum }
+        Self { env, raft, store, calls, quorum, is_migrated: Arc::default() }
+    }
+
+    /// Refuses a command that was decided on the state of an older format, after a wait for the leader to migrate that.
+    async fn expect_migrated(&self) -> Result<(), ProposeError> {
+        let view = self.store.view();
+        if !migration::is_due(&view) {
+            self.is_migrated.store(view.cluster().is_some(), Ordering::Relaxed);
+            return Ok(());
+        }
+        drop(view);
+        self.confirm().await?;
+        let migrated = self.store.version().wait_for(|_| !migration::is_due(&self.store.view()));
+        match self.env.timeout(deadlines::LEADER_WAIT, migrated).await {
+            Ok(_) => Err(Refused::Outdated.into()),
+            Err(_) => Err(ProposeError::NotMigrated),
+        }
     }
 
     async fn attempt(&self, command: &[u8], limit: Duration) -> Result<Proposed, skep_raft::ProposeError> {
@@ -145,6 +161,9 @@ impl Proposer for ForwardingProposer {
             if self.store.view().cluster().is_some() {
                 return Err(Refused::Outdated.into());
             }
+        }
+        if !self.is_migrated.load(Ordering::Relaxed) {
+            Box::pin(self.expect_migrated()).await?;
         }
         keep_reserve(&self.raft, &self.store, &command.transaction)?;
         let bytes = encoded(&self.store, command)?;

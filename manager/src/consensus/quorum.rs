@@ -16,6 +16,7 @@ use skep_store::{ProposeError, Store, View};
 
 use crate::consensus::leader_calls::LeaderCalls;
 use crate::consensus::proposer::read_error;
+use crate::peer_versions::too_old;
 
 /// Time limit for a manager to answer a ping.
 const PING_TIMEOUT: Duration = Duration::from_millis(800);
@@ -130,9 +131,8 @@ impl Quorum {
                 return loss;
             }
             let (voters, missing) = self.missing().await;
-            let names: Vec<String> = missing.values().cloned().collect();
             let reason =
-                reason_to_give_up(voters, &names, Duration::ZERO).filter(|_| self.has_usable_state());
+                self.reason_to_give_up(voters, &missing, Duration::ZERO).filter(|_| self.has_usable_state());
             if std::mem::replace(&mut was_lost, reason.is_some())
                 && let Some(reason) = reason
             {
@@ -141,6 +141,22 @@ impl Quorum {
                 return loss;
             }
         }
+    }
+
+    /// A manager that is too old counts as missing. If that may be the cause, it comes before the advice to recover.
+    fn reason_to_give_up(
+        &self,
+        voters: usize,
+        missing: &BTreeMap<u64, String>,
+        waited: Duration,
+    ) -> Option<String> {
+        let names: Vec<String> = missing.values().cloned().collect();
+        let reason = reason_to_give_up(voters, &names, waited)?;
+        let view = self.store.view();
+        Some(match missing.keys().find_map(|id| too_old(&view.member(*id)?.description)) {
+            Some(refusal) => format!("{refusal}. {reason}"),
+            None => reason,
+        })
     }
 
     fn has_usable_state(&self) -> bool {
@@ -194,8 +210,7 @@ impl Quorum {
             return Err(ProposeError::NoQuorum { reason: LEFT_BEHIND.to_owned() });
         }
         let (voters, missing) = self.missing().await;
-        let missing: Vec<String> = missing.into_values().collect();
-        if let Some(reason) = reason_to_give_up(voters, &missing, self.env.uptime() - began) {
+        if let Some(reason) = self.reason_to_give_up(voters, &missing, self.env.uptime() - began) {
             return Err(ProposeError::NoQuorum { reason });
         }
         self.env.sleep(RETRY_WAIT).await;

@@ -82,7 +82,6 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
             names.iter().map(|(kind, name)| v1::reads::Name { kind: *kind as u32, name: name.clone() });
         v1::Reads { kinds: *kinds, objects: objects.to_wire(), names: names.collect(), digest: *digest }
     });
-    let format = if reads.is_some() { format.max(Cluster::FORMAT_VOLUMES) } else { format };
     v1::Command { at: command.at.to_wire(), changes, format, reads }.encode_to_vec()
 }
 

@@ -21,8 +21,7 @@ pub(crate) async fn keep(env: Env, writer: StoreWriter, raft: RaftNode) {
         let view = writer.view();
         let changes = |view: &View| -> Vec<Change> {
             let changed = view.managers().filter_map(|node| marked(node, &silences, leads_for));
-            let is_storable = view.has_format(Cluster::FORMAT_IDENTITY);
-            changed.filter(|_| is_storable).map(|node| Change::Update(node.into())).collect()
+            changed.map(|node| Change::Update(node.into())).collect()
         };
         if !changes(&view).is_empty() {
             let written =

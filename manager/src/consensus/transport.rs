@@ -119,6 +119,6 @@ impl LeaderCalls for GrpcTransport {
         let mut request = Request::new(PingRequest {});
         request.set_timeout(limit);
         let answer = self.link(address).client().ping(request).await.ok()?;
-        Some(skep_wire::received_format(answer.into_inner().format))
+        Some(answer.into_inner().format)
     }
 }

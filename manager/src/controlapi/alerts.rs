@@ -111,11 +111,8 @@ impl ControlApi {
         change: impl Fn(&View, &mut Alerting) -> Result<T, ControlError> + Send + Sync,
     ) -> Result<T, ControlError> {
         let decide = |view: &View| {
-            let cluster = view.cluster().filter(|cluster| cluster.format >= Cluster::FORMAT_ALERTS);
-            let Some(cluster) = cluster else {
-                let text = "alerts need a newer version of Skep on all managers";
-                return Err(ControlError::Precondition(text.into()));
-            };
+            let missing = || ControlError::NotFound("the swarm's settings are not available yet".into());
+            let cluster = view.cluster().ok_or_else(missing)?;
             let known = view.alerting();
             let mut next = match known {
                 Some(known) => Alerting::clone(known),

@@ -152,18 +152,6 @@ pub fn find_backup_target<'v>(
 /// If it could not be added.
 pub fn check_backup_target(view: &View, target: &BackupTarget) -> Result<(), ControlError> {
     validate_name("name", &target.name)?;
-    if !view.cluster().is_some_and(|cluster| cluster.protects_volumes()) {
-        return Err(ControlError::Precondition(
-            "backups need a newer version of Skep on all managers".into(),
-        ));
-    }
-    if let Some(what) = target.newer_setting()
-        && !view.cluster().is_some_and(|cluster| cluster.has_identities())
-    {
-        return Err(ControlError::Precondition(format!(
-            "{what} needs a newer version of Skep on all managers"
-        )));
-    }
     match view.backup_targets().find(|other| other.url == target.url && other.name != target.name) {
         Some(other) => Err(ControlError::Precondition(format!(
             "{} is the backup target {} already",

@@ -14,7 +14,7 @@ use skep_model::{
     Change, ConfigId, Content, ContentKey, ContentObject, ContentSpec, ContentVersion, Invalid, Kind, Meta,
     SecretId, Service, ServiceSpec, Timestamp, Transaction, limits, validate_content_spec,
 };
-use skep_plan::{PreStartSteps, Transition, records_proof};
+use skep_plan::{PreStartSteps, Transition};
 use skep_store::{FindError, Scratch, View};
 
 use super::content_kind::ContentKind;
@@ -166,7 +166,7 @@ fn plan_rotation<I: ContentKind>(
     let is_new = held.content(held.latest()) != Some(content);
     let mut next = if is_new { with_new_version(view, held, content.clone(), now) } else { held.clone() };
     if let Some(latest) = next.versions.last_mut() {
-        latest.rotated = records_proof(view);
+        latest.rotated = true;
     }
     let mut done = ContentRotated { version: next.latest(), ..ContentRotated::default() };
     done.warnings.extend(stack_file_warning(view, held));

@@ -140,9 +140,6 @@ impl ControlApi {
     pub async fn record_use(&self, id: CredentialId) -> Result<(), ControlError> {
         let now = self.env.now();
         let change = |view: &View| {
-            if !view.has_format(Cluster::FORMAT_IDENTITY) {
-                return None;
-            }
             let known = view.credential(id)?;
             if known.used_at.is_some_and(|at| now.since(at) < USE_RECORDED_EVERY) {
                 return None;

@@ -43,8 +43,7 @@ impl ControlApi {
                 if spec.role != node.spec.role {
                     next.spec.labels.remove(Node::PROMOTABLE_LABEL);
                 }
-                next.status.given_up = drains_down_node(&node.status, &node.spec, &spec)
-                    && view.cluster().is_some_and(|cluster| cluster.records_volumes());
+                next.status.given_up = drains_down_node(&node.status, &node.spec, &spec);
                 Ok((Transaction { changes: vec![Change::Update(next.into())] }, ()))
             })
             .await

@@ -17,11 +17,6 @@ impl ControlApi {
         let now = self.env.now();
         let create = |view: &View| {
             let service = view.find_service(service)?;
-            // An older leader would take the task for one of a removed service.
-            if !view.cluster().is_some_and(|cluster| cluster.has_identities()) {
-                let text = "one-off commands need this version of Skep on all managers: upgrade them first";
-                return Err(ControlError::Precondition(text.into()));
-            }
             let (changes, task) = one_offs::created(view, service, one_off, now)?;
             Ok((Transaction { changes }, task))
         };

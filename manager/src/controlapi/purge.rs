@@ -7,7 +7,6 @@ use sha2::{Digest, Sha256};
 use skep_model::{
     Change, Content, ContentObject, Kind, Service, ServiceSpec, StackContent, Transaction, limits,
 };
-use skep_plan::stores_releases;
 use skep_store::{Hold, Reference, View};
 
 use super::content_kind::ContentKind;
@@ -28,7 +27,7 @@ impl ControlApi {
                     held.versions.iter().cloned().partition(|version| version.number == held.latest());
                 if !purged.is_empty() {
                     let mut next = ContentObject { versions, ..ContentObject::clone(held) };
-                    if I::KIND == Kind::Secret && stores_releases(view) {
+                    if I::KIND == Kind::Secret {
                         next.purged
                             .extend(purged.iter().map(|version| digest(&held.spec.name, &version.content)));
                         next.purged.drain(..next.purged.len().saturating_sub(limits::PURGED_DIGESTS_MAX));

@@ -262,9 +262,9 @@ fn rollback_warnings(
     let name = &service.spec.name;
     let mut warnings = Vec::new();
     // No rollback returns to a release that has failed.
-    let left = service.releases.as_ref().and_then(|releases| releases.earlier.last());
+    let left = service.releases.earlier.last();
     let has_left_failure = left.is_some_and(|release| release.state == skep_model::ReleaseState::Failed);
-    if skep_plan::follows_rollback(view, service) && !has_left_failure {
+    if skep_plan::follows_rollback(service) && !has_left_failure {
         let mut text = format!(
             "the last change of {name} was a rollback, so this one returns to the release that it left ({})",
             target.task.container.image
@@ -362,7 +362,7 @@ fn create_with_login(
     now: Timestamp,
 ) -> Vec<Change> {
     let registry_login = logins.stored_for_new(&spec);
-    let (service, release) = Transition::create(view, id, spec, now);
+    let (service, release) = Service::new(id, spec.into(), now);
     let service = Service { registry_login, ..service };
     vec![Change::Create(service.into()), Change::Create(release.into())]
 }

@@ -10,8 +10,8 @@ use skep_model::{
 };
 use skep_plan::{
     DeployKind, NewRevision, Transition, current_revision, defer_taken_routes, failed_for_good,
-    inherited_pauses, is_pruned_at_once, is_same_release, is_unproven, keeps_history, record, records_proof,
-    release_state, service_changes, stores_releases,
+    inherited_pauses, is_pruned_at_once, is_same_release, is_unproven, keeps_history, record,
+    service_changes,
 };
 use skep_store::{Scratch, View};
 
@@ -177,7 +177,7 @@ impl<'a> Deploy<'a> {
     /// Removes the pruned services that cannot wait. The leader removes the others when the release has succeeded.
     fn remove_pruned(&mut self) {
         let view = self.scratch.view();
-        let can_wait = records_proof(&view) && keeps_history(&view, &self.spec.name);
+        let can_wait = keeps_history(&view, &self.spec.name);
         let pruned = self.done.removed.iter().filter_map(|name| view.service_named(name));
         let due = pruned.filter(|service| !can_wait || is_pruned_at_once(&view, service, self.now));
         self.scratch.apply(due.map(|service| removal(service)));
@@ -191,8 +191,7 @@ impl<'a> Deploy<'a> {
         let Some(service) = view.service_named(&spec.name) else { return Ok(spec) };
         check_mode(service, &spec)?;
         // Only a forced update changes this counter. A deployment keeps it, but tries a failed step again.
-        let is_unfinished =
-            release_state(self.view, service) == ReleaseState::Failed && spec.schedule.is_none();
+        let is_unfinished = service.releases.wanted.state == ReleaseState::Failed && spec.schedule.is_none();
         let is_retried = (is_unfinished || self.is_started_again(&spec)) && has_failed(self.view, service);
         let is_forced = is_retried || self.recreate.contains(&spec.name);
         spec.task.force_update = service.spec.task.force_update.wrapping_add(is_forced.into());
@@ -222,7 +221,7 @@ impl<'a> Deploy<'a> {
         let Some(known) = view.service_named(&name) else {
             self.done.created.push(name);
             let registry_login = logins.stored_for_new(&spec);
-            let (mut service, version) = Transition::create(&view, id, spec, self.now);
+            let (mut service, version) = Service::new(id, spec.into(), self.now);
             service.registry_login = registry_login;
             defer_taken_routes(self.view, &mut service);
             return self.scratch.apply([Change::Create(service.into()), Change::Create(version.into())]);
@@ -270,11 +269,7 @@ impl<'a> Deploy<'a> {
         if keeps_history(&self.scratch.view(), name) {
             self.add_to_history(revision);
         }
-        let began_at = if self.view.has_format(skep_model::Cluster::FORMAT_IDENTITY) {
-            Some(self.revision.ticket.map_or(self.now, |ticket| ticket.at))
-        } else {
-            None
-        };
+        let began_at = Some(self.revision.ticket.map_or(self.now, |ticket| ticket.at));
         let Some(stack) = known else {
             let stack = Stack { id, meta: Meta::default(), spec, revision, previous: Vec::new(), began_at };
             return self.scratch.apply([Change::Create(stack.into())]);
@@ -296,7 +291,7 @@ impl<'a> Deploy<'a> {
     /// because it may be meant to revert what that one is building.
     fn note_ticket(&mut self, stack: &Stack) {
         let began_at = self.revision.ticket.map(|ticket| ticket.at);
-        if records_proof(self.view) && began_at > stack.began_at {
+        if began_at > stack.began_at {
             self.scratch.apply([Change::Update(Stack { began_at, ..stack.clone() }.into())]);
         }
     }
@@ -313,7 +308,7 @@ impl<'a> Deploy<'a> {
             left_out: self.done.kept.clone(),
             ..NewRevision::default()
         };
-        self.done.is_recorded = stores_releases(self.view);
+        self.done.is_recorded = true;
         self.scratch.apply(record(&self.scratch.view(), name, revision, new));
     }
 }

@@ -77,11 +77,10 @@ impl ControlApi {
         began: Timestamp,
         found: &VerifiedRepository,
     ) -> Result<(), ControlError> {
-        let is_storable = self.view().has_format(Cluster::FORMAT_RELEASE_STATES);
         let note = |state: &mut BackupState| {
             let is_newer = state.failures == 0 && state.tried_at >= began;
             let is_in_doubt = !found.error.is_empty() || state.intact_at.is_some();
-            if is_storable && is_in_doubt && !is_newer {
+            if is_in_doubt && !is_newer {
                 let known = state.intact_at;
                 state.note_intact(&found.intact);
                 // A verification that has broken off may not have come to the damage.

@@ -19,10 +19,10 @@ use super::admission::{Admission, SessionPermit};
 use super::arrival::Arrival;
 use super::endpoints::SentEndpoints;
 use super::error::DispatchError;
-use super::host_notes::{HostNotes, storable};
+use super::host_notes::{HostNotes, bounded};
 use super::session::Sessions;
 use super::status::StatusWriter;
-use super::{announce, assignments, clock, liveness, needed};
+use super::{announce, assignments, clock, identities, liveness, needed};
 use crate::doctor::Checkups;
 use crate::images::ImageCatalogue;
 use crate::relay::CallQueue;
@@ -129,7 +129,7 @@ impl Dispatcher {
             leaving: arrival.leaving,
             running_tasks: arrival.running_tasks.into_iter().collect(),
         };
-        let updates = assignments::run(feed, SentEndpoints::new(arrival.takes_backend_changes), sender);
+        let updates = assignments::run(feed, SentEndpoints::default(), sender);
         self.keep(self.env.spawn("assignments", updates));
         Ok(ReceiverStream::new(receiver).boxed())
     }
@@ -272,15 +272,12 @@ impl Dispatcher {
                 self.check_host(known, arrival)?;
                 let mut next = skep_model::Node::clone(known);
                 next.description = arrival.description.clone();
-                self.notes.identities.greeted(view, &mut next);
-                // Managers of the first release do not know it.
-                next.description.disk_full &= view.cluster().is_some_and(|cluster| cluster.format >= 2);
-                next.description.ranges = storable(view, arrival.description.ranges.as_ref());
-                self.notes.greeted(view, node, arrival.description.ranges.as_ref());
+                identities::greeted(&mut next);
+                next.description.ranges = arrival.description.ranges.as_ref().map(bounded);
+                self.notes.greeted(node);
                 let clock_ahead_ms = ahead_ms.unwrap_or(known.status.clock_ahead_ms.min(0));
                 let address = reachable(&arrival.address, known);
-                // Older nodes do not wait for successors, and older managers cannot store that one does.
-                let shutting_down = arrival.leaving && next.description.data.is_some() && known.may_be_up();
+                let shutting_down = arrival.leaving && known.may_be_up();
                 let state =
                     if arrival.leaving && !shutting_down { NodeState::Down } else { NodeState::Ready };
                 let message = if arrival.leaving { NodeMessage::ShuttingDown } else { NodeMessage::None };
@@ -301,7 +298,7 @@ impl Dispatcher {
                 } else {
                     Vec::new()
                 };
-                changes.extend(super::identities::paused_targets(view, known, arrival.description.host_id));
+                changes.extend(identities::paused_targets(view, known, arrival.description.host_id));
                 changes.extend(skep_plan::groups::reported_copies(view, &next));
                 changes.extend((next != **known).then(|| Change::Update(next.into())));
                 let changes = skep_plan::groups::without_tasks_on_old_disk(

@@ -13,8 +13,6 @@ pub struct Arrival {
     pub clock: Timestamp,
     /// Whether the node is about to stop.
     pub leaving: bool,
-    /// The tasks that it has kept running since an earlier session. Older nodes name none.
+    /// The tasks that it has kept running since an earlier session.
     pub running_tasks: Vec<TaskId>,
-    /// Whether it understands changes to single backends. Older nodes are sent the whole service.
-    pub takes_backend_changes: bool,
 }

@@ -70,16 +70,9 @@ impl Dispatcher {
 
     /// Like [`Self::doctor`], with a routine checkup.
     pub(crate) async fn survey(&self) -> Survey {
-        let (view, connected) = (self.writer.view(), self.sessions.nodes());
-        let (asked, older) =
-            connected.iter().partition(|id| view.node(**id).is_some_and(|it| it.knows_routine_checkups()));
-        drop(view);
+        let connected = self.sessions.nodes();
         let checkup = Checkup { routine: true, ..Checkup::default() };
-        let mut answers = self.checkups.ask(&self.env, &asked, checkup).await;
-        // An older node would make a full checkup each time, so its session has to do as an answer.
-        let unasked =
-            Arc::new(Answer { certificate_ends: Timestamp::from_nanos(u64::MAX), ..Answer::default() });
-        answers.extend(BTreeSet::into_iter(older).map(|id| (id, Arc::clone(&unasked))));
+        let mut answers = self.checkups.ask(&self.env, &connected, checkup).await;
         self.checkups.add_notable_paths(&mut answers);
         surveyed(&self.evidence(&self.writer.view(), connected, answers))
     }

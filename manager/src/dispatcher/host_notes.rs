@@ -8,9 +8,8 @@ use parking_lot::Mutex;
 use skep_model::{Change, HostRanges, Node, NodeId, NodeState, SessionId, Transaction};
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
-use skep_wire::FORMAT_RANGES;
 
-use super::identities::Identities;
+use super::identities::confirm_clones;
 use super::session::Sessions;
 use super::{DispatchError, Dispatcher};
 use crate::doctor::Checkups;
@@ -27,7 +26,6 @@ const UNREACHED_FOR: Duration = Duration::from_secs(10);
 #[derive(Debug, Default)]
 pub(super) struct HostNotes {
     ranges: Mutex<BTreeMap<NodeId, HostRanges>>,
-    pub(super) identities: Identities,
 }
 
 impl Dispatcher {
@@ -39,28 +37,20 @@ impl Dispatcher {
         if !self.sessions.is_open(node, session) {
             return Err(DispatchError::NoSession(session));
         }
-        self.notes.ranges.lock().insert(node, HostRanges::new(ranges.addresses, ranges.routes));
+        self.notes.ranges.lock().insert(node, bounded(&ranges));
         Ok(())
     }
 }
 
-/// The reported ranges as they can be stored: bounded, and none while a manager does not know them.
-pub(crate) fn storable(view: &View, ranges: Option<&HostRanges>) -> Option<HostRanges> {
-    let ranges = ranges.filter(|_| knows_ranges(view))?;
-    Some(HostRanges::new(ranges.addresses.iter().copied(), ranges.routes.iter().copied()))
-}
-
-fn knows_ranges(view: &View) -> bool {
-    view.cluster().is_some_and(|cluster| cluster.format >= FORMAT_RANGES)
+/// The reported ranges, within the limits of the store.
+pub(crate) fn bounded(ranges: &HostRanges) -> HostRanges {
+    HostRanges::new(ranges.addresses.iter().copied(), ranges.routes.iter().copied())
 }
 
 impl HostNotes {
-    /// Replaces the node's entry with the ranges of its greeting, if they cannot be stored yet.
-    pub(super) fn greeted(&self, view: &View, node: NodeId, ranges: Option<&HostRanges>) {
-        match ranges.filter(|_| !knows_ranges(view)).cloned() {
-            Some(ranges) => self.ranges.lock().insert(node, HostRanges::new(ranges.addresses, ranges.routes)),
-            None => self.ranges.lock().remove(&node),
-        };
+    /// Forgets what the node has reported before its greeting.
+    pub(super) fn greeted(&self, node: NodeId) {
+        self.ranges.lock().remove(&node);
     }
 
     /// Runs until it is dropped.
@@ -73,11 +63,8 @@ impl HostNotes {
         let (began, mut suspects) = (env.uptime(), BTreeMap::new());
         loop {
             env.sleep(PERIOD).await;
-            if !knows_ranges(&writer.view()) {
-                continue;
-            }
-            if let Err(error) = self.identities.write(&writer, &sessions).await {
-                tracing::warn!(%error, "the identities of hosts could not be stored; trying again");
+            if let Err(error) = confirm_clones(&writer, &sessions).await {
+                tracing::warn!(%error, "the clones of hosts could not be stored; trying again");
             }
             let (now, connected) = (env.uptime(), sessions.nodes());
             let unreached = checkups.unreached(&connected);

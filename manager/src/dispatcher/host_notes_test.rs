@@ -10,7 +10,6 @@ use skep_model::{
 use skep_runtime::Env;
 use skep_store::StoreWriter;
 use skep_store::testing::DirectProposer;
-use skep_wire::FORMAT;
 
 use super::Dispatcher;
 use super::dispatcher_test::{arrival, node};
@@ -67,11 +66,6 @@ impl Swarm {
         }
     }
 
-    async fn set_format(&self, format: u32) {
-        let cluster = Cluster { format, ..Cluster::clone(self.writer.view().cluster().unwrap()) };
-        self.writer.write(Transaction { changes: vec![Change::Update(cluster.into())] }).await.unwrap();
-    }
-
     /// Lets every node report working paths, except those to and from `cut`.
     fn probe(&self, cut: Option<NodeId>) {
         for &(from, session) in &self.sessions {
@@ -99,15 +93,10 @@ impl Swarm {
 }
 
 #[tokio::test(start_paused = true)]
-async fn routes_are_stored_when_all_managers_know_them_and_then_follow_the_host() {
+async fn routes_are_stored_and_then_follow_the_host() {
     let mut swarm = Swarm::new(0).await;
     let (id, ranges) = (swarm.manager, |route: &str| HostRanges::new([], route.parse()));
-    swarm.set_format(2).await;
     let _session = swarm.connect(id, Some(ranges("10.1.0.0/16"))).await;
-    swarm.wait(5).await;
-    assert_eq!(swarm.node(id).description.ranges, None);
-    swarm.set_format(FORMAT).await;
-    swarm.wait(5).await;
     assert_eq!(swarm.node(id).description.ranges, Some(ranges("10.1.0.0/16")));
     swarm.dispatcher.ranges(id, swarm.sessions[0].1, ranges("10.2.0.0/16")).unwrap();
     swarm.wait(5).await;
@@ -165,18 +154,13 @@ async fn a_clone_is_refused_for_good_and_a_moved_host_until_its_node_is_down() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn ids_are_stored_when_all_managers_know_them_and_never_lock_the_leader_out() {
+async fn ids_are_stored_and_never_lock_the_leader_out() {
     let mut swarm = Swarm::new(0).await;
     let id = swarm.manager;
-    swarm.set_format(8).await;
     let _session = swarm.claim(id, 1, "127.0.0.1").await.unwrap();
-    for (format, wanted) in [(8, (0, false)), (FORMAT, (1, true))] {
-        swarm.set_format(format).await;
-        swarm.wait(5).await;
-        let stored = swarm.node(id);
-        assert_eq!((stored.description.host_id, stored.description.data.is_some()), wanted);
-        assert_eq!(stored.description.vxlan_in_wireguard, wanted.1);
-    }
+    let stored = swarm.node(id);
+    assert_eq!((stored.description.host_id, stored.description.data.is_some()), (1, true));
+    assert!(stored.description.vxlan_in_wireguard);
     assert!(swarm.claim(id, 2, "192.0.2.12").await.is_none());
     assert!(swarm.claim(id, 2, "127.0.0.1").await.is_some());
 }

@@ -20,13 +20,6 @@ const NOTED_EVERY: Duration = Duration::from_secs(60);
 /// Maximum number of clones that are stored for a node.
 const CLONES_MAX: usize = 8;
 
-/// The id of a host, its data, and whether it reads VXLAN inside WireGuard.
-type Waiting = BTreeMap<NodeId, (u64, Option<NodeData>, bool)>;
-
-/// The parts of descriptions that wait until all managers can store them.
-#[derive(Debug, Default)]
-pub(super) struct Identities(Mutex<Waiting>);
-
 /// Whether a caller with the node's key is another host. Without a host id, its address has to tell.
 pub(crate) fn is_clone(node: &Node, host_id: u64, address: &str) -> bool {
     match host_id {
@@ -45,18 +38,6 @@ pub(super) fn paused_targets(view: &View, known: &Node, host_id: u64) -> Vec<Cha
     active
         .map(|target| Change::Update(BackupTarget { paused: true, ..BackupTarget::clone(target) }.into()))
         .collect()
-}
-
-fn are_storable(view: &View) -> bool {
-    view.cluster().is_some_and(|cluster| cluster.has_identities())
-}
-
-fn stores_generations(view: &View) -> bool {
-    view.has_format(Cluster::FORMAT_RELEASE_STATES)
-}
-
-fn storable_data(view: &View, data: Option<NodeData>) -> Option<NodeData> {
-    data.map(|data| if stores_generations(view) { data } else { data.for_format_9() })
 }
 
 impl Dispatcher {
@@ -113,67 +94,32 @@ impl Dispatcher {
     }
 }
 
-impl Identities {
-    /// Prepares a node for the store when its host has opened a session.
-    pub(super) fn greeted(&self, view: &View, node: &mut Node) {
-        let own = &mut node.description;
-        node.status.clones.retain(|clone| clone.host_id != own.host_id);
-        node.status.clones.iter_mut().for_each(|clone| clone.confirmed = true);
-        if stores_generations(view) {
-            self.0.lock().remove(&node.id);
-            return;
-        }
-        self.0.lock().insert(node.id, (own.host_id, own.data.clone(), own.vxlan_in_wireguard));
-        own.data = storable_data(view, own.data.take());
-        if !are_storable(view) {
-            (own.host_id, own.data, own.vxlan_in_wireguard) = Default::default();
-        }
+/// Prepares a node for the store when its host has opened a session.
+pub(super) fn greeted(node: &mut Node) {
+    let host_id = node.description.host_id;
+    node.status.clones.retain(|clone| clone.host_id != host_id);
+    for clone in &mut node.status.clones {
+        clone.confirmed = true;
     }
+}
 
-    /// Stores the ids that have waited, and confirms the clones of nodes that were heard.
-    pub(super) async fn write(&self, writer: &StoreWriter, sessions: &Sessions) -> Result<(), WriteError> {
-        let due = self.due(&writer.view(), sessions);
-        if due.is_empty() {
-            return Ok(());
-        }
-        let noted = |view: &View, id: &NodeId| {
-            let mut next = Node::clone(view.node(*id)?);
-            if let Some(waiting) = self.0.lock().get(id).cloned() {
-                let own = &mut next.description;
-                (own.host_id, own.data, own.vxlan_in_wireguard) = waiting;
-                own.data = storable_data(view, own.data.take());
-            }
-            next.status
-                .clones
-                .iter_mut()
-                .for_each(|own| own.confirmed |= sessions.has_answered_challenge(*id));
-            Some(Change::Update(next.into()))
-        };
-        let changes = |view: &View| due.iter().filter_map(|id| noted(view, id)).collect();
-        writer.change(|view| Ok((Transaction { changes: changes(view) }, ()))).await
+/// Confirms the clones of nodes that were heard.
+pub(super) async fn confirm_clones(writer: &StoreWriter, sessions: &Sessions) -> Result<(), WriteError> {
+    let is_due = |node: &Node| {
+        node.status.clones.iter().any(|own| !own.confirmed) && sessions.has_answered_challenge(node.id)
+    };
+    let due: Vec<NodeId> =
+        writer.view().nodes().filter(|node| is_due(node)).map(|node| node.id).take(WRITTEN_AT_ONCE).collect();
+    if due.is_empty() {
+        return Ok(());
     }
-
-    /// The nodes to write next. Forgets the ids that are stored.
-    fn due(&self, view: &View, sessions: &Sessions) -> Vec<NodeId> {
-        if !are_storable(view) {
-            return Vec::new();
+    let confirmed = |view: &View, id: &NodeId| {
+        let mut next = Node::clone(view.node(*id).filter(|node| is_due(node))?);
+        for clone in &mut next.status.clones {
+            clone.confirmed = true;
         }
-        let mut waiting = self.0.lock();
-        let is_behind = |node: &Node, (host_id, data, vxlan): &(u64, Option<NodeData>, bool)| {
-            let stored = &node.description;
-            let knows_generations =
-                stores_generations(view) && data.as_ref().is_some_and(|it| it.knows_generations);
-            (stored.host_id, stored.data.is_some(), stored.vxlan_in_wireguard, node.knows_generations())
-                != (*host_id, data.is_some(), *vxlan, knows_generations)
-        };
-        waiting.retain(|id, new| {
-            view.node(*id).is_some_and(|node| !stores_generations(view) || is_behind(node, new))
-        });
-        let due = view.nodes().filter(|node| {
-            let has_doubt = node.status.clones.iter().any(|own| !own.confirmed);
-            waiting.get(&node.id).is_some_and(|new| is_behind(node, new))
-                || (has_doubt && sessions.has_answered_challenge(node.id))
-        });
-        due.map(|node| node.id).take(WRITTEN_AT_ONCE).collect()
-    }
+        Some(Change::Update(next.into()))
+    };
+    let changes = |view: &View| due.iter().filter_map(|id| confirmed(view, id)).collect();
+    writer.change(|view| Ok((Transaction { changes: changes(view) }, ()))).await
 }

@@ -56,7 +56,7 @@ mod volume_orders;
 pub use api::Dispatcher;
 pub use arrival::Arrival;
 pub use error::DispatchError;
-pub(crate) use host_notes::storable;
+pub(crate) use host_notes::bounded;
 pub(crate) use identities::is_clone;
 pub(crate) use needed::images as needed_images;
 pub use needed::{Needed, needed};

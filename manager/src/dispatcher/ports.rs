@@ -55,11 +55,6 @@ pub(super) fn merge(view: &View, known: &TaskStatus, reported: &mut TaskStatus) 
         new.open_ports.sort_unstable();
         new.open_ports.dedup();
     }
-    if !new.open_ports.is_empty()
-        && view.cluster().is_none_or(|cluster| cluster.format < Cluster::FORMAT_IDENTITY)
-    {
-        new.open_ports.clear();
-    }
 }
 
 /// A task whose release has no route without a port does not look for one. While such a route from before is kept, that leads to
@@ -206,7 +201,7 @@ mod tests {
         let store = Store::default();
         let (mut service, release) =
             Service::new(ServiceId::new(1), spec("new", &[]).into(), Timestamp::from_nanos(1));
-        let deferred = service.releases.get_or_insert_default().deferred.get_or_insert_default();
+        let deferred = service.releases.deferred.get_or_insert_default();
         deferred.before = Some(spec("old", &[0]).into());
         let old = Task { status: listening(&[3000]), ..task(1, 1, 1, &[]) };
         write(&store, [service.into(), release.into(), old.into()].map(Change::Create).into());

@@ -98,9 +98,6 @@ fn change(view: &View, task: TaskId, node: NodeId, status: &TaskStatus, now: Tim
     if same_state {
         merge_start(&known.status, &mut status);
     }
-    if let Some(container) = &mut status.container {
-        container.fills_new_data &= skep_plan::stores_releases(view);
-    }
     super::ports::merge(view, &known.status, &mut status);
     super::ports::inherit_http_port(view, known, &mut status);
     merge_running_time(view, &known.status, &mut status);
@@ -129,11 +126,7 @@ fn merge_running_time(view: &View, known: &TaskStatus, reported: &mut TaskStatus
     let before = known.container.as_ref().and_then(|it| it.monitored_ms);
     let has_stopped_monitoring =
         before == Some(0) && container.monitored_ms.is_none() && !reported.state.is_ended();
-    container.monitored_ms = if has_stopped_monitoring || !skep_plan::stores_releases(view) {
-        None
-    } else {
-        container.monitored_ms.max(before)
-    };
+    container.monitored_ms = if has_stopped_monitoring { None } else { container.monitored_ms.max(before) };
     container.may_take_over &= container.monitored_ms.is_some();
 }
 

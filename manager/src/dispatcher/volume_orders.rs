@@ -35,8 +35,7 @@ impl Dispatcher {
                 else {
                     return Ok(Default::default());
                 };
-                let is_storable = view.has_format(Cluster::FORMAT_RELEASE_STATES);
-                open.report = if is_storable { report.clone() } else { report.clone().for_format_9() };
+                open.report = report.clone();
                 open.report.generations.truncate(open.volumes.len());
                 open.report.empty =
                     open.volumes.iter().filter(|name| open.report.empty.contains(name)).cloned().collect();

@@ -7,6 +7,7 @@ use skep_model::{Check, Finding, Node, NodeId, NodeState, TaskState, limits};
 use skep_plan::groups::usable_copies;
 
 use super::{Answer, Evidence};
+use crate::peer_versions::too_old;
 
 /// Clock difference from which it is a fault. A certificate issued now may then not be valid yet on another
 /// host.
@@ -52,6 +53,10 @@ pub(super) fn silent(evidence: &Evidence<'_>, node: &Node) -> Finding {
         finding.cause(format!("its daemon was stopped or restarted {seconds} s ago ({seen})")).fix(format!(
             "wait for it, or start the daemon on {name}; to replace its tasks now: skep node drain {name}"
         ))
+    } else if reached > 0
+        && let Some(refusal) = too_old(&node.description)
+    {
+        finding.cause(refusal.to_string()).fix(format!("upgrade Skep on {name}, and restart its daemon"))
     } else if reached > 0 {
         let cause = format!(
             "{new_leader}its daemon hangs or does not run, or it cannot reach the managers' port ({seen})"

@@ -84,7 +84,7 @@ impl v1::volume_access_server::VolumeAccess for AccessServer {
     ) -> Result<Response<v1::RepositoryAccess>, Status> {
         let (granted, vault) = self.grant(self.authorizer.member(&request)?.node, request.into_inner())?;
         let key = vault.key(&granted.target, &granted.repository).map_err(Status::failed_precondition)?;
-        Ok(Response::new(v1::RepositoryAccess { url: granted.target.plain_url(), key }))
+        Ok(Response::new(v1::RepositoryAccess { url: granted.target.url.clone(), key }))
     }
 
     async fn sign(&self, request: Request<v1::SignRequest>) -> Result<Response<v1::SignResponse>, Status> {

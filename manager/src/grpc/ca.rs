@@ -1,7 +1,7 @@
 //! Serves the certificate authority over gRPC: checks the caller and converts messages.
 
 use skep_model::{Availability, NodeCertificate, NodeDescription, NodeId};
-use skep_wire::{Wire, received_format, v1};
+use skep_wire::{Wire, v1};
 use tonic::{Request, Response, Status};
 
 use crate::ca::Ca;
@@ -9,6 +9,7 @@ use crate::ca::CaError;
 use crate::ca::Joiner;
 use crate::ca::Renewal;
 use crate::ca::authorize::{Authorizer, caller_address};
+use crate::peer_versions::admit;
 
 /// Serves joining nodes and members.
 #[derive(Debug)]
@@ -40,8 +41,8 @@ impl v1::ca_server::Ca for CaServer {
             availability: Availability::from_wire(request.availability)?,
             address: request.address,
         };
-        let format = received_format(request.format);
-        let joined = self.ca.join(joiner.clone(), &source, format).await;
+        admit(&joiner.description)?;
+        let joined = self.ca.join(joiner.clone(), &source, request.format).await;
         if matches!(joined, Err(CaError::Token)) {
             self.ca.note_refusal(&joiner, &source).await;
         }
@@ -91,9 +92,5 @@ impl v1::ca_server::Ca for CaServer {
 }
 
 fn renewal(address: String, lost_raft_id: u64, format: u32) -> Renewal {
-    Renewal {
-        address,
-        lost_raft_id: Some(lost_raft_id).filter(|id| *id != 0),
-        format: received_format(format),
-    }
+    Renewal { address, lost_raft_id: Some(lost_raft_id).filter(|id| *id != 0), format }
 }

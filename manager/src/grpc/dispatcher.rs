@@ -3,7 +3,7 @@
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use skep_model::{AttachmentRequest, NodeDescription, NodeReport, NodeRole, SessionId, Timestamp};
-use skep_wire::{Wire, v1, with_leader};
+use skep_wire::{SessionUpdate, Wire, v1, with_leader};
 use tonic::{Request, Response, Status};
 
 use crate::ca::authorize::{Authorizer, caller_address};
@@ -11,6 +11,7 @@ use crate::consensus::quorum::Quorum;
 use crate::consensus::status::not_leading;
 use crate::dispatcher::{Arrival, Dispatcher};
 use crate::leader::LeaderSlot;
+use crate::peer_versions::admit;
 
 /// Serves agents while this manager leads.
 #[derive(Debug)]
@@ -48,18 +49,12 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
     ) -> Result<Response<Self::SessionStream>, Status> {
         let peer = self.authorizer.member(&request)?;
         let address = caller_address(&request);
-        let v1::SessionRequest {
-            description,
-            clock,
-            leaving,
-            takes_backend_changes,
-            takes_packed_peers,
-            running_tasks,
-        } = request.into_inner();
+        let v1::SessionRequest { description, clock, leaving, running_tasks, .. } = request.into_inner();
         let description = NodeDescription::from_wire(description.unwrap_or_default())?;
+        admit(&description)?;
         let clock = Timestamp::from_wire(clock)?;
         let running_tasks = Wire::from_wire(running_tasks)?;
-        let arrival = Arrival { address, description, clock, leaving, running_tasks, takes_backend_changes };
+        let arrival = Arrival { address, description, clock, leaving, running_tasks };
         // During an election, agents wait here. Otherwise they would be sent to the dead leader and come back,
         // each time with a new handshake, when the managers can least afford it.
         tokio::select! {
@@ -68,10 +63,7 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
             () = self.quorum.until_led() => {}
         }
         let updates = self.dispatcher()?.session(peer.node, arrival).await?;
-        let messages =
-            updates.map(
-                move |update| if takes_packed_peers { update.into_packed() } else { vec![update.to_wire()] },
-            );
+        let messages = updates.map(SessionUpdate::into_packed);
         Ok(Response::new(messages.flat_map(futures::stream::iter).map(Ok).boxed()))
     }
 

@@ -96,13 +96,15 @@ pub(crate) async fn serve(
     let ready = ConnectionQueues { usual, raft, clients: services.clients, throttle: Throttle::default() };
     let _accepting = env.spawn("accept", accept(env.clone(), listener, identity, ready));
     // Check the caller before reading a message, because messages on these services may be large.
+    let of_versions = authorizer.clone();
     let members = move |request: Request<()>| authorizer.certified(&request).map(|_| request);
-    let relay = InterceptedService::new(RelayService::new(services.relay), members.clone());
+    let admitted = move |request: Request<()>| of_versions.admitted(&request).map(|()| request);
+    let relay = InterceptedService::new(RelayService::new(services.relay), admitted.clone());
     let images = ImageDirectoryService::new(services.images).max_decoding_message_size(MESSAGE_BYTES_MAX);
-    let images = InterceptedService::new(images, members.clone());
+    let images = InterceptedService::new(images, admitted.clone());
     let proxies = ProxiesService::new(services.proxies).max_decoding_message_size(MESSAGE_BYTES_MAX);
-    let proxies = InterceptedService::new(proxies, members.clone());
-    let access = InterceptedService::new(AccessService::new(services.access), members.clone());
+    let proxies = InterceptedService::new(proxies, admitted.clone());
+    let access = InterceptedService::new(AccessService::new(services.access), admitted);
     let routes = routes(services.dispatcher, services.raft, members)
         .add_service(CaService::new(services.ca).max_decoding_message_size(JOINER_BYTES_MAX))
         .add_service(relay)

@@ -1,7 +1,7 @@
 //! Receives the messages of other managers over gRPC.
 
 use futures::future::join_all;
-use skep_model::{NodeRole, deadlines};
+use skep_model::{NodeId, NodeRole, deadlines};
 use skep_raft::{Proposed, RaftMessage, RaftNode};
 use skep_store::StoreWriter;
 use skep_wire::v1::raft_server::Raft;
@@ -11,9 +11,11 @@ use skep_wire::v1::{
 };
 use tonic::{Request, Response, Status, Streaming};
 
+use crate::Core;
 use crate::ca::authorize::Authorizer;
 use crate::consensus::call_stream::{Replies, answer_calls};
 use crate::consensus::status::{of_propose, of_read};
+use crate::peer_versions::ManagerVersions;
 
 /// Serves the gRPC calls of other managers.
 #[derive(Clone, Debug)]
@@ -21,28 +23,31 @@ pub(crate) struct RaftServer {
     raft: RaftNode,
     writer: StoreWriter,
     authorizer: Authorizer,
+    versions: ManagerVersions,
 }
 
 impl RaftServer {
-    pub(crate) fn new(raft: RaftNode, writer: StoreWriter, authorizer: Authorizer) -> Self {
-        Self { raft, writer, authorizer }
+    pub(crate) fn new(core: &Core, authorizer: Authorizer) -> Self {
+        let (raft, writer, versions) =
+            (core.raft().clone(), core.writer().clone(), core.manager_versions().clone());
+        Self { raft, writer, authorizer, versions }
     }
 
     /// Checks a call that a follower makes for a user, who then waits for that follower's state.
-    fn for_user<T>(&self, request: &Request<T>) -> Result<(), Status> {
-        self.only_managers(request)?;
+    async fn for_user<T: Sync>(&self, request: &Request<T>) -> Result<(), Status> {
+        self.versions.admit_caller(self.only_managers(request)?).await?;
         self.authorizer.raft_id(request).into_iter().for_each(|id| self.raft.awaited_at(id));
         Ok(())
     }
 
-    fn only_managers<T>(&self, request: &Request<T>) -> Result<(), Status> {
+    fn only_managers<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
         // The leader knows which managers were removed or demoted.
         let peer = match self.raft.is_leader() {
             true => self.authorizer.member(request)?,
             false => self.authorizer.manager(request)?,
         };
         match peer.role {
-            NodeRole::Manager => self.authorizer.refuse_clone(request, peer),
+            NodeRole::Manager => self.authorizer.refuse_clone(request, peer).map(|()| peer.node),
             NodeRole::Worker => Err(Status::permission_denied("only managers take part in Raft")),
         }
     }
@@ -65,14 +70,14 @@ impl Raft for RaftServer {
         if let Some(message) = message.as_ref().and_then(|message| self.raft.refuse_earlier(message)) {
             return Ok(Response::new(RaftReply { message }));
         }
-        self.only_managers(&request)?;
+        self.versions.admit_caller(self.only_managers(&request)?).await?;
         self.authorizer.note_raft_message(&request);
         let message = message.ok_or_else(|| Status::invalid_argument("not a message of Raft"))?;
         Ok(Response::new(RaftReply { message: self.raft.receive(&message).await }))
     }
 
     async fn propose(&self, request: Request<ProposeRequest>) -> Result<Response<ProposeResponse>, Status> {
-        self.for_user(&request)?;
+        self.for_user(&request).await?;
         let _turn = self.writer.turn().await;
         let proposed = self.raft.propose(&request.into_inner().command, deadlines::FORWARDED_WRITE).await;
         let proposed = proposed.map_err(|error| of_propose(&error))?;
@@ -83,7 +88,7 @@ impl Raft for RaftServer {
         &self,
         request: Request<ProposeAllRequest>,
     ) -> Result<Response<ProposeAllResponse>, Status> {
-        self.for_user(&request)?;
+        self.for_user(&request).await?;
         let _turn = self.writer.turn().await;
         let commands = request.into_inner().commands;
         let all = commands.iter().map(|command| self.raft.propose(command, deadlines::FORWARDED_WRITE));
@@ -105,7 +110,7 @@ impl Raft for RaftServer {
         &self,
         request: Request<ReadIndexRequest>,
     ) -> Result<Response<ReadIndexResponse>, Status> {
-        self.for_user(&request)?;
+        self.for_user(&request).await?;
         self.raft.linearizable(deadlines::LEADER_CONFIRMED).await.map_err(|error| of_read(&error))?;
         // The applied state of this leader now includes everything that was acknowledged before the call.
         let index = self.raft.metrics().applied.unwrap_or_default();

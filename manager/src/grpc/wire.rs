@@ -26,7 +26,7 @@ pub fn transport(
 
 /// The service for messages from other managers. The connection's `TlsPeer` identifies the caller.
 pub fn raft(core: &Core, cluster: ClusterId) -> impl Raft + use<> {
-    RaftServer::new(core.raft().clone(), core.writer().clone(), core.authorizer(cluster))
+    RaftServer::new(core, core.authorizer(cluster))
 }
 
 /// The service for calls from agents. The connection's `TlsPeer` identifies the caller.

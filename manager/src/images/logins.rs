@@ -1,8 +1,8 @@
 //! The registry logins of a service. A login belongs to one registry, and a node gets only the one for the image that it
 //! has to pull.
 //!
-//! They are stored as a JSON object whose key `registries` has the logins by registry. Beside that key are the fields of
-//! the login for the service's own image, which is all that older versions store and read.
+//! They are stored as a JSON object whose key `registries` has the logins by registry. Versions before 0.6 stored only the
+//! login for the service's own image.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -49,7 +49,7 @@ impl RegistryLogins {
 
     /// What a new service stores of these logins.
     pub(crate) fn stored_for_new(&self, spec: &ServiceSpec) -> Content {
-        self.clone().used_by([spec]).stored(spec)
+        self.clone().used_by([spec]).stored()
     }
 
     /// What a service stores when it gets `spec` and these logins. It keeps its other logins while a rollback may need them.
@@ -62,7 +62,7 @@ impl RegistryLogins {
         }
         let releases = view.service_releases(service.id).map(|release| &*release.spec);
         let specs = releases.chain(service.previous_spec.as_deref()).chain([&*service.spec, spec]);
-        all.used_by(specs).stored(spec)
+        all.used_by(specs).stored()
     }
 
     fn used_by<'s>(mut self, specs: impl IntoIterator<Item = &'s ServiceSpec>) -> Self {
@@ -72,14 +72,11 @@ impl RegistryLogins {
         self
     }
 
-    fn stored(self, spec: &ServiceSpec) -> Content {
+    fn stored(self) -> Content {
         if self.0.is_empty() {
             return Content::default();
         }
-        let own = self.0.get(&ImageName::registry_of(&spec.task.container.image));
-        let mut stored = own.and_then(Value::as_object).cloned().unwrap_or_default();
-        stored.insert(BY_REGISTRY.to_owned(), Value::Object(self.0.into_iter().collect()));
-        Content(Value::Object(stored).to_string().into_bytes())
+        Content(serde_json::json!({ BY_REGISTRY: self.0 }).to_string().into_bytes())
     }
 }
 

@@ -83,6 +83,11 @@ pub enum ProposeError {
         /// What needs a newer version.
         what: String,
     },
+    /// The state has an older format, and the leader has not migrated it.
+    #[error(
+        "the swarm's state still has the format of an earlier version of Skep. Upgrade all managers, then try again"
+    )]
+    NotMigrated,
     /// The manager is shutting down or its disk failed.
     #[error("this manager cannot write: {reason}")]
     Stopped { reason: String },

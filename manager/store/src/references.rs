@@ -94,6 +94,6 @@ impl View {
 }
 
 fn may_run_proven_release(service: &Service) -> bool {
-    let is_waiting = service.releases.as_ref().is_some_and(|it| it.wanted.state == ReleaseState::Waiting);
+    let is_waiting = service.releases.wanted.state == ReleaseState::Waiting;
     is_waiting || service.has_open_update() || service.awaited_steps().is_some()
 }

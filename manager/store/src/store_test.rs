@@ -15,6 +15,7 @@ use crate::{Command, ProposeError, Proposer, Refused, Store, StoreWriter, View, 
 
 fn service(id: u128, name: &str) -> Service {
     Service {
+        releases: Box::default(),
         id: ServiceId::new(id),
         meta: Meta::default(),
         spec: Arc::new(ServiceSpec { name: name.into(), ..ServiceSpec::default() }),
@@ -25,7 +26,6 @@ fn service(id: u128, name: &str) -> Service {
         runs: None,
         pre_start: None,
         paused_routes: Vec::new(),
-        releases: None,
         proven: 0,
         pruned: None,
         rebalance: Vec::new(),

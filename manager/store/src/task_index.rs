@@ -190,8 +190,8 @@ impl TaskIndexes {
 
 fn waiting_key(task: &Task) -> Option<(ServiceId, u64, u32, u32, TaskId)> {
     let waits = task.is_wanted() && task.status.state <= TaskState::Pending;
-    // A task with a fixed node has its own reason for waiting. The same is true for a task that got addresses
-    // from an older manager.
+    // A task with a fixed node has its own reason for waiting. The same is true for a task that has addresses
+    // already.
     let alike = task.node.is_none() && task.networks.is_empty();
     let mark = if alike { task.status.error.as_deref().map_or(0, waiting_mark) } else { 0 };
     waits.then_some((task.service, task.spec_version, mark, task.slot, task.id))

@@ -51,11 +51,6 @@ impl View {
         self.cluster()?.quota_of(stack)
     }
 
-    /// Whether all managers can read this data format.
-    pub fn has_format(&self, format: u32) -> bool {
-        self.cluster().is_some_and(|cluster| cluster.format >= format)
-    }
-
     pub fn all_stack_access(&self) -> impl Iterator<Item = &Arc<StackAccess>> {
         self.reading(&[Kind::StackAccess]).stack_access.values()
     }

@@ -99,8 +99,8 @@ pub use proxy::{
     RouteTraffic, RouteUser, ServedCertificate, ServedRoute, Traffic, route_users,
 };
 pub use reason::{
-    FromLegacyText, NodeMessage, NodeMessageKind, Reason, Redactable, StopReason, StopReasonKind, TaskError,
-    TaskErrorKind, TaskMessage, TaskMessageKind,
+    NodeMessage, NodeMessageKind, Reason, Redactable, StopReason, StopReasonKind, TaskError, TaskErrorKind,
+    TaskMessage, TaskMessageKind,
 };
 pub use spec::Ticks;
 pub use spec::{

@@ -7,6 +7,7 @@
 mod convert;
 mod error;
 mod format;
+mod migration;
 mod packed_peers;
 mod status;
 
@@ -23,6 +24,6 @@ pub mod v1 {
 
 pub use convert::{Certified, Session, SessionUpdate, Wire, decode, encode};
 pub use error::WireError;
-pub use format::{FORMAT, FORMAT_RANGES, needed, received_format, too_new};
+pub use format::{FORMAT, OLDEST_LIVE_FORMAT, needed, too_new};
 pub use packed_peers::UpdateReader;
 pub use status::{Reason, leader_of, with_leader};

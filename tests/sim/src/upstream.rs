@@ -101,7 +101,7 @@ impl Manager for Upstream {
             let Greeting { description, clock, leaving, running_tasks } = greeting;
             let address = birth::agent_host(agent);
             let arrival =
-                Arrival { address, description, clock, leaving, running_tasks, takes_backend_changes: true };
+                Arrival { address, description, clock, leaving, running_tasks };
             let updates = dispatcher.session(node, arrival).await;
             let updates = updates.map_err(session_error)?;
             let number = world.sessions.number();

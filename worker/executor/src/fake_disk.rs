@@ -92,7 +92,6 @@ impl Disk {
                 .filter_map(|id| self.lineages.get(id))
                 .flat_map(|it| it.runs.clone())
                 .collect(),
-            knows_generations: true,
             copies: self.reported_copies.clone(),
         })
     }

@@ -26,10 +26,9 @@ pub(crate) fn routes_await_web_ports(view: &View, service: &Service, state: Rele
     let others = || stack.iter().map(|other| &***other).filter(|other| other.id != service.id);
     let is_published = others().chain([service]).any(|holder| holder.endpoint.ports.iter().any(is_web_port));
     let is_awaited = |other: &Service| {
-        let state = other.releases.as_ref().map(|releases| releases.wanted.state);
         other.pruned.is_none()
             && other.has_routes()
-            && !matches!(state, None | Some(ReleaseState::Proven | ReleaseState::Idle))
+            && !matches!(other.releases.wanted.state, ReleaseState::Proven | ReleaseState::Idle)
     };
     is_published && (state != ReleaseState::Proven || others().any(is_awaited))
 }

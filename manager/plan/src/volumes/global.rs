@@ -37,8 +37,7 @@ fn written_volumes(node: &Node) -> impl Iterator<Item = &NodeVolume> {
     node.description.data.iter().flat_map(|data| &data.volumes).filter(|volume| !volume.dispensable)
 }
 
-/// Whether a global service keeps an anonymous volume on this node that has been written. This needs no record, so it also holds
-/// while older managers keep the swarm from storing one.
+/// Whether a global service keeps an anonymous volume on this node that has been written. This holds before it has a record.
 pub(crate) fn has_written_anonymous(service: &Service, node: &Node) -> bool {
     let mut owners = written_volumes(node).filter_map(|volume| volume.owner.as_ref());
     owners.any(|owner| {

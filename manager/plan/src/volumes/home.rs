@@ -20,7 +20,7 @@ pub(crate) fn home_of(view: &View, bindings: &[Volume]) -> Result<Option<NodeId>
                 name: name.clone(),
             });
         }
-        let Some(node) = view.node(record.node).filter(|node| still_holds_data(view, node)) else {
+        let Some(node) = view.node(record.node).filter(|node| still_holds_data(node)) else {
             return Err(TaskError::VolumeBeingRecovered { volume: name.clone() });
         };
         if is_missing(node, record) {
@@ -69,7 +69,7 @@ pub(super) fn outdated(view: &View, node: &Node, name: &str) -> Option<TaskError
 
 /// Whether the record's data is on a node that counts, or can be recovered.
 pub fn is_kept(view: &View, record: &Volume) -> bool {
-    view.node(record.node).is_some_and(|node| still_holds_data(view, node))
+    view.node(record.node).is_some_and(|node| still_holds_data(node))
         || view.group_of(record.node, &record.name).is_some_and(|group| {
             group.active().is_some()
                 || group.volume(&record.name).is_some_and(|volume| is_recoverable(view, group, volume))
@@ -77,7 +77,7 @@ pub fn is_kept(view: &View, record: &Volume) -> bool {
 }
 
 /// Whether volumes on the node hold tasks there. A node that was drained for maintenance and then shut down still does.
-pub(crate) fn still_holds_data(view: &View, node: &Node) -> bool {
+pub(crate) fn still_holds_data(node: &Node) -> bool {
     let is_out = node.spec.availability == Availability::Drain && node.status.state == NodeState::Down;
-    !is_out || (!node.status.given_up && view.cluster().is_some_and(|cluster| cluster.records_volumes()))
+    !is_out || !node.status.given_up
 }

@@ -66,7 +66,7 @@ pub(super) fn follow_tasks(view: &View, service: &Service, now: Timestamp) -> Ve
         started.into_iter().map(|task| (task.slot, task)).collect();
     let mut changes = Vec::new();
     for task in newest_of_slots.into_values() {
-        let node = task.node.and_then(|id| view.node(id)).filter(|node| still_holds_data(view, node));
+        let node = task.node.and_then(|id| view.node(id)).filter(|node| still_holds_data(node));
         if let (Some(node), Some(slot)) = (node, Slot::of_task(view, task)) {
             changes.extend(slot.host_paths.iter().filter_map(|name| follow(&slot, name, task, node, now)));
         }

@@ -36,7 +36,7 @@ impl LastSeen<'_> {
         if view.group_of(self.node, self.name).is_some_and(|group| group.active().is_some()) {
             return VolumeLocator::AsBefore;
         }
-        let Some(node) = present_node(view, self.node).filter(|node| still_holds_data(view, node)) else {
+        let Some(node) = present_node(view, self.node).filter(|node| still_holds_data(node)) else {
             return self.elsewhere(view, true).unwrap_or(VolumeLocator::AsBefore);
         };
         let named = node.volume(self.name).filter(|volume| {

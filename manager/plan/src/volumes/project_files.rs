@@ -35,8 +35,7 @@ fn deployed_before<'v>(view: &'v View, task: &Task) -> Option<&'v ServiceSpec> {
 /// a deployment which found their originals edited.
 pub(crate) fn shows_undone_edit(view: &View, service: &Service, version: u64) -> bool {
     let container = &service.spec.task.container;
-    let is_rollback =
-        service.releases.as_ref().is_some_and(|releases| releases.wanted.cause == ReleaseCause::Rollback);
+    let is_rollback = service.releases.wanted.cause == ReleaseCause::Rollback;
     if !is_rollback || container.project_files.is_empty() || !container.only_reads_mounts() {
         return false;
     }

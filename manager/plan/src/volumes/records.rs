@@ -15,7 +15,7 @@ use super::home::{is_kept, still_holds_data};
 use super::host_paths::{follow_tasks, is_host_path};
 use super::locator::{LastSeen, VolumeLocator, is_aside};
 use super::slot::{Slot, may_run_beside, new_record, pins_slot, user_of};
-use crate::rollout::release::{stores_releases, version_in_slot};
+use crate::rollout::release::version_in_slot;
 use crate::rounds::reconciler::{Plan, Reconciler, services_to_check};
 
 /// Lets records follow their data, and deletes those that say nothing any more. Adds those that the scheduler could not
@@ -38,9 +38,6 @@ impl Reconciler for VolumeRecords {
 
     fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
-        if !view.cluster().is_some_and(|cluster| cluster.records_volumes()) {
-            return plan;
-        }
         for record in view.data_records() {
             let removal = Change::Remove { key: ObjectKey::Volume(record.id), version: record.meta.version };
             match revised(view, record, now, &mut plan)
@@ -75,17 +72,14 @@ impl Reconciler for VolumeRecords {
             Some(ids) => ids.into_iter().filter_map(|id| view.node(id)).collect(),
             None => view.nodes().collect(),
         };
-        if stores_releases(view) {
-            let of_nodes = nodes.iter().flat_map(|node| global::unrecorded_anonymous(view, node, now));
-            let of_services =
-                services.iter().flat_map(|service| global::unrecorded_places(view, service, now));
-            // A node may have two tasks of a service.
-            let missing = BTreeMap::from_iter(of_services.chain(of_nodes).map(|record| (record.id, record)));
-            for record in missing.into_values() {
-                plan.group([Change::Create(with_path_in_file(view, with_image(view, record)).into())]);
-            }
+        let of_nodes = nodes.iter().flat_map(|node| global::unrecorded_anonymous(view, node, now));
+        let of_services = services.iter().flat_map(|service| global::unrecorded_places(view, service, now));
+        // A node may have two tasks of a service.
+        let missing = BTreeMap::from_iter(of_services.chain(of_nodes).map(|record| (record.id, record)));
+        for record in missing.into_values() {
+            plan.group([Change::Create(with_path_in_file(view, with_image(view, record)).into())]);
         }
-        for node in nodes.into_iter().filter(|node| still_holds_data(view, node)) {
+        for node in nodes.into_iter().filter(|node| still_holds_data(node)) {
             let volumes = node.description.data.iter().flat_map(|data| &data.volumes);
             for volume in volumes {
                 plan.group(anonymous(view, node, volume, now).unwrap_or_default());
@@ -97,8 +91,7 @@ impl Reconciler for VolumeRecords {
 
 /// The record with the image of the release that has its data, once the service has a proven one.
 fn with_image(view: &View, record: Volume) -> Volume {
-    let service =
-        view.service_named(&record.service).filter(|service| service.proven != 0 && stores_releases(view));
+    let service = view.service_named(&record.service).filter(|service| service.proven != 0);
     let owner = service.and_then(|service| {
         view.release(service.id, version_in_slot(view, service, record.slot, service.proven))
     });
@@ -110,7 +103,7 @@ fn with_image(view: &View, record: Volume) -> Volume {
 
 /// The record with what its stack calls the directory. That outlasts the service, whose spec says it until then.
 fn with_path_in_file(view: &View, record: Volume) -> Volume {
-    if record.directory.is_empty() || !stores_releases(view) {
+    if record.directory.is_empty() {
         return record;
     }
     let Some(spec) = view.service_named(&record.service).map(|service| &service.spec) else { return record };
@@ -134,7 +127,7 @@ fn is_name_taken(view: &View, renamed: &Volume) -> bool {
 fn unrecorded(view: &View, task: &Task, now: Timestamp) -> Option<Vec<Change>> {
     let node = view
         .node(task.node?)
-        .filter(|node| task.slot != 0 && task.is_assigned() && still_holds_data(view, node))?;
+        .filter(|node| task.slot != 0 && task.is_assigned() && still_holds_data(node))?;
     let slot = Slot::of_task(view, task)?;
     let new = slot.mounts.iter().filter(|mount| slot.record(&mount.name).is_none() && pins_slot(mount, node));
     // Once a task has ended, its volume may have been moved or removed.

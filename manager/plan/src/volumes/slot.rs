@@ -188,9 +188,7 @@ impl<'v> Slot<'v> {
     /// The changes that go with the assignment of a task.
     pub(crate) fn bind(&self, bindings: &[Volume], task: TaskId, node: &Node, now: Timestamp) -> Vec<Change> {
         let mut changes = Vec::new();
-        let is_recorded =
-            self.number != 0 && self.view.cluster().is_some_and(|cluster| cluster.records_volumes());
-        if !is_recorded {
+        if self.number == 0 {
             return changes;
         }
         for mount in &self.mounts {
@@ -332,8 +330,7 @@ pub fn user_of<'v>(view: &'v View, record: &Volume) -> Option<&'v Arc<Service>> 
 
 /// What the task's node is told about its data.
 pub fn task_data(view: &View, task: &Task) -> TaskData {
-    let has_identities = view.cluster().is_some_and(|cluster| cluster.has_identities());
-    let slot = if has_identities { Slot::of_task(view, task) } else { None };
+    let slot = Slot::of_task(view, task);
     let copies = super::copied_files(view, task).into_iter().map(|file| file.target.clone()).collect();
     let Some((slot, spec)) = slot.zip(view.task_spec(task)) else {
         return TaskData { copies, ..TaskData::default() };

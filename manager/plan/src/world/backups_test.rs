@@ -209,8 +209,6 @@ fn the_command_of_a_volume_may_run_in_a_global_service_of_its_stack() {
 #[test]
 fn damage_that_a_restore_into_a_new_volume_finds_counts_against_the_original() {
     let mut world = World::protected(Some(hourly()));
-    let cluster = Cluster::clone(world.view().cluster().unwrap());
-    world.write(vec![Change::Update(Cluster { format: Cluster::FORMAT_RELEASE_STATES, ..cluster }.into())]);
     world.request(Request::Backup(String::new())).unwrap();
     let saved = world.group().order.clone().unwrap().backups.remove(0);
     world.go_to(None);

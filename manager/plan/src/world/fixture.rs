@@ -51,7 +51,7 @@ impl World {
             unlock_key: skep_model::UnlockKey::default(),
             http_keys: None,
             quotas: Vec::new(),
-            format: Cluster::FORMAT_RELEASE_STATES,
+            format: 10,
         };
         // Large enough for many tasks, as in a real swarm.
         let subnet = "10.255.0.0/16".parse().ok();
@@ -124,7 +124,7 @@ impl World {
         let changes = match self.view().service(id) {
             Some(old) => Transition::to(&self.view(), old, spec, self.now).changes(),
             None => {
-                let (service, revision) = Transition::create(&self.view(), id, spec, self.now);
+                let (service, revision) = Service::new(id, spec.into(), self.now);
                 vec![Change::Create(service.into()), Change::Create(revision.into())]
             }
         };
@@ -225,4 +225,14 @@ pub(super) fn spec(replicas: u64) -> ServiceSpec {
     }];
     spec.mode = ServiceMode::Replicated { replicas };
     spec
+}
+
+impl World {
+    /// Stores the service as a format before 10 did, and migrates it.
+    pub(super) fn migrate(&mut self, service: Service) {
+        self.write(vec![Change::Update(Service { releases: Box::default(), ..service }.into())]);
+        let changes = crate::migration::changes(&self.view()).collect();
+        self.write(changes);
+        assert!(!crate::migration::is_due(&self.view()));
+    }
 }

@@ -22,14 +22,6 @@ impl World {
     /// The service runs on the first node, in the first run of its volumes.
     pub(super) fn with_generations(volumes: &[&str], policy: VolumePolicy) -> Self {
         let mut world = Self::running_on(volumes, Some(policy));
-        let cluster = Cluster {
-            format: Cluster::FORMAT_RELEASE_STATES,
-            ..Cluster::clone(world.view().cluster().unwrap())
-        };
-        world.write(vec![Change::Update(cluster.into())]);
-        for id in 1..=3 {
-            world.change_node(id, |node| node.description.data.as_mut().unwrap().knows_generations = true);
-        }
         world.set_lineage(Lineage::default().with_open_run(DATA, 1));
         world
     }

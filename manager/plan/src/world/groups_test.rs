@@ -27,12 +27,7 @@ impl World {
     /// Three nodes. The service runs on the last one with its volume `data`, which has this policy.
     pub(super) fn protected(policy: Option<VolumePolicy>) -> Self {
         let mut world = Self::with_data();
-        let cluster =
-            Cluster { format: Cluster::FORMAT_DATA, ..Cluster::clone(world.view().cluster().unwrap()) };
-        world.write(vec![
-            Change::Update(cluster.into()),
-            Change::Create(BackupTarget::new("s3", "/backups").into()),
-        ]);
+        world.write(vec![Change::Create(BackupTarget::new("s3", "/backups").into())]);
         world.deploy(ServiceSpec { volume_policies: policy.into_iter().collect(), ..db("data", 1) });
         world.work();
         world
@@ -221,18 +216,6 @@ fn a_drain_that_is_taken_back_stops_nothing() {
         world.change_node(3, |node| node.spec.availability = availability);
     }
     assert_eq!((world.step(), world.count(|task| !task.is_wanted())), (None, 0));
-}
-
-#[test]
-fn nothing_is_asked_of_a_node_with_an_older_version() {
-    let mut world = World::protected(None);
-    world.change_node(2, |node| node.description.engine_version = "0.3.0".into());
-    assert!(world.request(Request::Move(Some(NodeId::new(2)))).unwrap_err().contains("upgrade it"));
-    world.change_node(3, |node| node.description.engine_version = "0.3.0".into());
-    world.deploy(ServiceSpec { volume_policies: vec![copies(1, false)], ..db("data", 1) });
-    assert!(world.step().is_none() && world.volume_problems().contains("runs Skep 0.3.0"));
-    world.change_node(3, |node| node.spec.availability = Availability::Drain);
-    assert!(world.waits_for("volume data is on host3, which is drained"));
 }
 
 #[test]

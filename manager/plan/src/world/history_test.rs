@@ -44,7 +44,7 @@ pub(super) fn record_deployment(world: &mut World, specs: Vec<ServiceSpec>, poli
         if let Some(old) = view.service(id) {
             scratch.apply(Transition::to(&view, old, spec, at).changes());
         } else {
-            let (service, revision) = Transition::create(&view, id, spec, at);
+            let (service, revision) = Service::new(id, spec.into(), at);
             scratch.apply([Change::Create(service.into()), Change::Create(revision.into())]);
         }
     }

@@ -33,12 +33,7 @@ impl World {
     /// Three nodes that report identities.
     fn identified() -> Self {
         let mut world = Self::new(3);
-        let cluster =
-            Cluster { format: Cluster::FORMAT_IDENTITY, ..Cluster::clone(world.view().cluster().unwrap()) };
-        world.write(vec![
-            Change::Update(cluster.into()),
-            Change::Create(BackupTarget::new("s3", "/backups").into()),
-        ]);
+        world.write(vec![Change::Create(BackupTarget::new("s3", "/backups").into())]);
         for id in 1..=3 {
             world.change_node(id.into(), |it| {
                 (it.description.data, it.description.host_id) = (Some(NodeData::default()), id)

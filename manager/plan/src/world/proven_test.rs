@@ -86,9 +86,7 @@ fn after_a_failed_release_all_commands_act_on_the_proven_one() {
 #[test]
 fn a_failure_that_an_earlier_version_has_stored_is_understood() {
     let mut world = failed(migrating(2));
-    world.write(vec![Change::Update(
-        Service { proven: 0, releases: None, ..Service::clone(&world.service()) }.into(),
-    )]);
+    world.migrate(Service { proven: 0, ..Service::clone(&world.service()) });
     operate(&mut world, 77);
 }
 
@@ -285,7 +283,7 @@ fn the_proven_spec_is_judged_again_if_it_is_down_after_a_failed_release() {
             world.wait(std::time::Duration::from_secs(10));
             world.report(if works { TaskState::Running } else { TaskState::Failed }, is_to_run);
         }
-        assert_eq!(world.service().releases.as_ref().unwrap().wanted.state, wanted);
+        assert_eq!(world.service().releases.wanted.state, wanted);
     }
 }
 

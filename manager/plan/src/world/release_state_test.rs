@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use skep_model::{
     Change, Cluster, ContainerStatus, PortConfig, PortMode, Protocol, ReleaseState, RevisionOutcome, Route,
-    STACK_LABEL, ServiceId, ServiceSpec, Task, TaskState, UpdateConfig, UpdateOrder,
+    STACK_LABEL, Service, ServiceId, ServiceSpec, Task, TaskState, UpdateConfig, UpdateOrder,
 };
 
 use super::fixture::{World, is_to_run, spec};
-use crate::{NoRollback, RollbackOptions, monitor_time, release_state, rollback_target};
+use crate::{NoRollback, RollbackOptions, monitor_time, rollback_target};
 
 fn version(tag: u32) -> ServiceSpec {
     let mut spec = ServiceSpec { labels: [(STACK_LABEL.into(), "shop".into())].into(), ..spec(1) };
@@ -25,7 +25,7 @@ fn proven(spec: ServiceSpec) -> World {
 }
 
 fn state(world: &World) -> ReleaseState {
-    release_state(&world.view(), &world.service())
+    world.service().releases.wanted.state
 }
 
 fn runs(task: &Task) -> bool {
@@ -79,36 +79,27 @@ fn a_first_release_fails_with_its_third_crash_and_may_still_recover() {
 
 #[test]
 fn a_release_that_began_in_an_older_format_ends_in_the_new_one() {
-    let set_format = |world: &mut World, format| {
-        world.write(vec![Change::Update(
-            Cluster { format, ..Cluster::clone(world.view().cluster().unwrap()) }.into(),
-        )]);
-        world.settle();
-    };
     let tasks = |world: &World| BTreeSet::from_iter(world.view().tasks().map(|task| (task.id, task.desired)));
-    for format in [Cluster::FORMAT_ACCESS, Cluster::FORMAT_PROVEN] {
+    // Format 9 stored which release is proven.
+    for format in [8, 9] {
         for (end, wanted) in [
             (TaskState::Running, (ReleaseState::Proven, RevisionOutcome::Succeeded)),
             (TaskState::Failed, (ReleaseState::Failed, RevisionOutcome::Failed)),
         ] {
             let mut world = World::new(1);
-            set_format(&mut world, format);
             world.deploy(version(1));
             world.finish();
             world.deploy(version(2));
             world.report(TaskState::Shutdown, |task| !task.is_wanted());
             world.report(end, is_to_run);
             let before = tasks(&world);
-            assert_eq!(world.service().releases, None);
-            set_format(&mut world, Cluster::FORMAT_RELEASE_STATES);
+            let proven = if format == 9 { world.service().proven } else { 0 };
+            world.migrate(Service { proven, ..Service::clone(&world.service()) });
+            world.settle();
             assert_eq!(tasks(&world), before);
             world.finish();
             let outcome = world.view().stack_revisions("shop").last().unwrap().outcome;
-            assert_eq!(
-                (world.service().releases.as_ref().unwrap().wanted.state, outcome),
-                wanted,
-                "format {format}"
-            );
+            assert_eq!((world.service().releases.wanted.state, outcome), wanted, "format {format}");
             assert_eq!(world.rollback_target(), Some(version(1)));
         }
     }

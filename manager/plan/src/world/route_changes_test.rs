@@ -136,7 +136,7 @@ fn a_pruned_web_server_stays_until_all_services_with_routes_are_proven() {
     let mut changes = vec![Change::Update(pruned.into())];
     for (number, url) in [(2, "shop.test"), (3, "api.test!")] {
         let (mut new, release) =
-            Transition::create(&view, ServiceId::new(number), routed(number, 1, &[url]), world.now);
+            Service::new(ServiceId::new(number), routed(number, 1, &[url]).into(), world.now);
         defer_taken_routes(&view, &mut new);
         changes.extend([Change::Create(new.into()), Change::Create(release.into())]);
     }
@@ -176,7 +176,7 @@ fn a_service_keeps_its_version_until_its_dependency_has_taken_over_a_path() {
     let mut world = after_releases([vec![routed(1, 1, &["shop.test"])]]);
     let view = world.view();
     let (mut api, release) =
-        Transition::create(&view, ServiceId::new(2), routed(2, 1, &["shop.test/api"]), world.now);
+        Service::new(ServiceId::new(2), routed(2, 1, &["shop.test/api"]).into(), world.now);
     defer_taken_routes(&view, &mut api);
     world.write(vec![Change::Create(api.into()), Change::Create(release.into())]);
     let mut web = routed(1, 2, &["shop.test"]);
@@ -215,8 +215,8 @@ fn tasks_stay_whose_port_an_earlier_version_of_skep_has_changed() {
     let mut world = after_releases([vec![spec.clone()]]);
     spec.routes[0].port = 8000;
     let (service, release) = world.service().with_spec(spec.into(), world.now);
-    let service = Service { proven: service.spec_version, releases: None, update: None, ..service };
-    world.write(vec![Change::Update(service.into()), Change::Create(release.into())]);
+    world.write(vec![Change::Create(release.into())]);
+    world.migrate(Service { proven: service.spec_version, update: None, ..service });
     world.finish();
     assert_eq!(world.count(|task| task.spec_version == 2), 0);
 }

@@ -123,15 +123,14 @@ fn tasks_that_publish_nothing_leave_the_last_ingress_addresses_to_those_that_do(
     let mut ingress = Network::clone(world.view().ingress().unwrap());
     ingress.subnet = "10.255.0.0/26".parse().ok();
     world.write(vec![Change::Update(ingress.into())]);
-    let mut deploy = |id: u128, replicas, ports, version: &str| {
-        world.change_node(1, |node| node.description.engine_version = version.into());
+    let mut deploy = |id: u128, replicas, ports| {
         let mut spec = ServiceSpec { name: format!("s{id}"), ..spec(replicas) };
         (spec.task.networks, spec.endpoint.ports) = (Vec::new(), ports);
         let id = world.deploy_as(id, spec);
         assert_eq!(world.count(|task| !task.is_assigned()), 0);
         world.count(|task| task.service == id && !task.networks.is_empty())
     };
-    assert!((45..=47).contains(&deploy(1, 500, Vec::new(), "0.2.0")));
+    assert!((45..=47).contains(&deploy(1, 500, Vec::new())));
     let port = PortConfig {
         protocol: Protocol::Tcp,
         target: 80,
@@ -139,6 +138,5 @@ fn tasks_that_publish_nothing_leave_the_last_ingress_addresses_to_those_that_do(
         mode: PortMode::Ingress,
         address: None,
     };
-    assert_eq!(deploy(2, 10, vec![port], "0.2.0"), 10);
-    assert_eq!(deploy(3, 2, Vec::new(), "0.1.0"), 2, "such a node has no addresses of its own for tasks");
+    assert_eq!(deploy(2, 10, vec![port]), 10);
 }

@@ -21,10 +21,6 @@ impl World {
     /// Three nodes. The service runs on the last one, which has reported its volume `data`.
     pub(super) fn with_data() -> Self {
         let mut world = Self::new(3);
-        // In this format, volumes stay where they are.
-        let cluster =
-            Cluster { format: Cluster::FORMAT_RELEASES, ..Cluster::clone(world.view().cluster().unwrap()) };
-        world.write(vec![Change::Update(cluster.into())]);
         (1..=2).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Pause));
         world.deploy(db("data", 1));
         world.work();

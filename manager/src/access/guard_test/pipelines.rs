@@ -180,22 +180,6 @@ async fn a_quota_counts_the_proven_release_while_a_smaller_one_is_wanted() {
 }
 
 #[tokio::test]
-async fn nothing_is_stored_that_older_managers_cannot_read() {
-    let Swarm { admin, writer } = Swarm::new().await;
-    admin.remove_stack("blog").await.unwrap();
-    let mut cluster = skep_model::Cluster::clone(admin.view().cluster().unwrap());
-    cluster.format = skep_model::Cluster::FORMAT_ACCESS;
-    writer.write(Transaction { changes: vec![Change::Update(cluster.into())] }).await.unwrap();
-    let (token, _) = admin.create_credential(request("ci", Role::View, &[])).await.unwrap();
-    admin.record_use(token.id).await.unwrap();
-    assert_eq!(admin.view().credential(token.id).unwrap().used_at, None);
-    admin.deploy_stack(version(1), false).await.unwrap();
-    assert_eq!(admin.view().stack_named("shop").unwrap().began_at, None);
-    admin.remove_stack("shop").await.unwrap();
-    assert_eq!(admin.view().removed_revision("shop"), 0);
-}
-
-#[tokio::test]
 async fn only_the_anonymous_volumes_of_a_disposable_stack_go_with_it() {
     use skep_model::{Node, NodeData, NodeVolume, SlotPath};
 

@@ -10,9 +10,9 @@ use crate::objects_test::{node, service, task, write};
 const NODE: NodeId = NodeId::new(1);
 
 /// A published service with this many tasks, of which the node was told.
-fn knowing(tasks: u128, takes_changes: bool) -> (Store, EndpointIndex, SentEndpoints) {
+fn knowing(tasks: u128) -> (Store, EndpointIndex, SentEndpoints) {
     let (store, index, mut delivered) =
-        (Store::default(), EndpointIndex::default(), SentEndpoints::new(takes_changes));
+        (Store::default(), EndpointIndex::default(), SentEndpoints::default());
     let first = [node(1, 1, "192.0.2.1", NodeState::Ready).into(), service(1, &[], 80).into()];
     write(
         &store,
@@ -37,7 +37,7 @@ fn remove(store: &Store, tasks: u128) {
 #[test]
 fn one_more_task_costs_the_same_in_a_service_of_any_size() {
     let [small, large] = [3, 900].map(|tasks| {
-        let (store, index, mut delivered) = knowing(tasks, true);
+        let (store, index, mut delivered) = knowing(tasks);
         let before = visits();
         add_one(&store);
         let delta = index.delta(&store, NODE, &mut delivered).0.unwrap();
@@ -49,19 +49,17 @@ fn one_more_task_costs_the_same_in_a_service_of_any_size() {
 }
 
 #[test]
-fn an_older_node_and_one_that_is_far_behind_get_the_whole_service() {
-    for (takes_changes, removed, left) in [(false, 1, 899), (true, 890, 10)] {
-        let (store, index, mut delivered) = knowing(900, takes_changes);
-        remove(&store, removed);
-        let delta = index.delta(&store, NODE, &mut delivered).0.unwrap();
-        assert_eq!((delta.table.services[0].backends.len(), delta.backends.len()), (left, 0));
-    }
+fn a_node_that_is_far_behind_gets_the_whole_service() {
+    let (store, index, mut delivered) = knowing(900);
+    remove(&store, 890);
+    let delta = index.delta(&store, NODE, &mut delivered).0.unwrap();
+    assert_eq!((delta.table.services[0].backends.len(), delta.backends.len()), (10, 0));
 }
 
 #[test]
 fn only_further_backends_can_wait() {
     for (tasks, urgent) in [(0, true), (1, false)] {
-        let (store, index, _) = knowing(tasks, true);
+        let (store, index, _) = knowing(tasks);
         add_one(&store);
         let delta = index.concerned(&store).0.everybody;
         assert_eq!((delta.is_empty(), delta.urgent), (false, urgent));

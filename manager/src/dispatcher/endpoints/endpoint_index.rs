@@ -265,8 +265,7 @@ impl Pages {
             None => self.whole(to, &networks, &mut table),
             Some(revision) => {
                 self.difference(to, revision, (&delivered.networks, &networks), &mut table);
-                backends =
-                    self.backend_changes(to, (revision, delivered.takes_changes), &networks, &mut table);
+                backends = self.backend_changes(to, revision, &networks, &mut table);
             }
         }
         let delta = since.is_none() || !same || says_anything(&table) || !backends.is_empty();
@@ -286,12 +285,12 @@ impl Pages {
         Some(EndpointService { backends: self.backends.all(id, to), ..self.services.get(id)?.clone() })
     }
 
-    /// The changed backends of the services that are not in the table. If the node cannot use such changes, the
+    /// The changed backends of the services that are not in the table. If the node is too far behind for such changes, the
     /// service is added to the table instead.
     fn backend_changes(
         &self,
         to: Receiver,
-        (revision, takes_changes): (u64, bool),
+        revision: u64,
         networks: &BTreeSet<NetworkId>,
         table: &mut EndpointTable,
     ) -> Vec<BackendChanges> {
@@ -300,7 +299,7 @@ impl Pages {
         for id in
             self.backends.since(revision).filter(|id| self.is_sent(*id, networks) && !whole.contains(id))
         {
-            match self.backends.changes(id, to, revision).filter(|_| takes_changes) {
+            match self.backends.changes(id, to, revision) {
                 Some(changes) => all.push(changes),
                 None => table.services.extend(self.service(id, to)),
             }

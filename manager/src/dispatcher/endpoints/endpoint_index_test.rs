@@ -341,9 +341,7 @@ fn whatever_happens_nodes_know_what_a_look_at_the_whole_would_say() {
     for seed in 0..60 {
         let (store, endpoint_index) = (Store::default(), EndpointIndex::default());
         let mut world = World { random: Random::seeded(seed), next: 0 };
-        let agent =
-            |takes_changes| Agent { delivered: SentEndpoints::new(takes_changes), ..Agent::default() };
-        let mut agents = [true, true, true, false].map(agent);
+        let mut agents: [Agent; 4] = Default::default();
         let mut woken = [true; 4];
         for _ in 0..150 {
             let changes = world.step(&store.view());

@@ -19,16 +19,9 @@ pub(in crate::dispatcher) struct SentEndpoints {
     pub(super) tunnel_port: u16,
     /// The version of the last table with services. The others need no answer.
     pub(super) sent: u64,
-    /// Whether the node understands changes to single backends.
-    pub(super) takes_changes: bool,
 }
 
 impl SentEndpoints {
-    /// For a node that was told nothing yet.
-    pub(in crate::dispatcher) fn new(takes_changes: bool) -> Self {
-        Self { takes_changes, ..Self::default() }
-    }
-
     /// The version of the last table that the node has to confirm; none before the first.
     pub(in crate::dispatcher) fn sent(&self) -> Option<u64> {
         self.revision.map(|_| self.sent)

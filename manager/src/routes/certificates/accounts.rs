@@ -131,13 +131,12 @@ impl<'a> Accounts<'a> {
         error
     }
 
-    /// Replaces the account at this server. Those at others are kept, if all managers can store them.
+    /// Replaces the account at this server. Those at others are kept.
     async fn store(&self, spec: &ClusterSpec, account: Option<&EarlierAccount>) -> Result<(), AcmeError> {
-        let kept = if self.writer.view().has_format(Cluster::FORMAT_IDENTITY) { EARLIER_MAX } else { 0 };
         let replace = |keys: &mut HttpKeys| {
             let mut others = all(keys);
             others.retain(|it| part(it, 0) != spec.acme_server());
-            keys.earlier_accounts = others.split_off(others.len().saturating_sub(kept));
+            keys.earlier_accounts = others.split_off(others.len().saturating_sub(EARLIER_MAX));
             EarlierAccount { account: keys.account, account_of: keys.account_of } =
                 account.cloned().unwrap_or_default();
         };

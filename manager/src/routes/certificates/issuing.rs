@@ -325,9 +325,6 @@ impl<'a> Issuing<'a> {
             let known = view.certificate(name);
             let mut next = known.map_or_else(|| Certificate::new(name), |known| Certificate::clone(known));
             change(&mut next);
-            if !view.has_format(Cluster::FORMAT_IDENTITY) {
-                (next.request.outages, next.request.settings) = (0, 0);
-            }
             let changes = match known {
                 Some(known) if **known == next => Vec::new(),
                 Some(_) => vec![Change::Update(next.into())],

@@ -158,7 +158,7 @@ impl Swarm {
         let secret =
             Secret { id: SecretId::new(1), meta: Meta::default(), spec, versions, purged: Vec::new() };
         let spec = ClusterSpec { acme_directory: FIRST.into(), ..ClusterSpec::default() };
-        let cluster = Cluster { spec, format: Cluster::FORMAT_IDENTITY, ..cluster() };
+        let cluster = Cluster { spec, ..cluster() };
         let mut swarm =
             Self { fake, writer: DirectProposer::writer(env), proxies: Arc::default(), leader: None };
         for object in [cluster.into(), secret.into(), service(1, &[], 0).into()] {

@@ -26,8 +26,6 @@ pub struct NodeData {
     pub removed: Vec<DataId>,
     /// The runs of that data. A copy with anything else has writes that nobody has removed.
     pub removed_runs: Vec<Generation>,
-    /// Whether the node and all managers know generations and dumps. Otherwise it reports no copies, whatever it has.
-    pub knows_generations: bool,
     /// Its copies of other nodes' volumes. They may have been renewed since.
     pub copies: Vec<HeldCopy>,
 }
@@ -144,16 +142,6 @@ impl DataId {
 }
 
 impl NodeData {
-    /// The report without what format 10 has added.
-    #[must_use]
-    pub fn for_format_9(mut self) -> Self {
-        for volume in &mut self.volumes {
-            volume.lineage = Lineage::default();
-            volume.is_file = false;
-        }
-        Self { knows_generations: false, copies: Vec::new(), removed_runs: Vec::new(), ..self }
-    }
-
     pub fn volume(&self, name: &str) -> Option<&NodeVolume> {
         let index = self.volumes.binary_search_by(|volume| volume.name.as_str().cmp(name)).ok()?;
         self.volumes.get(index)

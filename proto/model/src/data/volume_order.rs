@@ -243,12 +243,6 @@ impl OrderReport {
         Self { done: true, error: error.into(), ..Self::default() }
     }
 
-    /// The report without what format 10 has added.
-    #[must_use]
-    pub fn for_format_9(self) -> Self {
-        Self { generations: Vec::new(), empty: Vec::new(), cost: None, ..self }
-    }
-
     /// Why this part failed; empty if it did not.
     pub fn error_of(&self, part: &str) -> &str {
         self.failures.get(part).unwrap_or(&self.error)

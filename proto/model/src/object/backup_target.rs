@@ -82,24 +82,6 @@ impl BackupTarget {
         }
     }
 
-    /// The URL for nodes, in a form that version 0.4.0 reads. They only follow the addresses that the leader signs.
-    pub fn plain_url(&self) -> String {
-        self.url.replacen("s3+virtual://", "s3://", 1)
-    }
-
-    /// The setting that needs [`crate::Cluster::FORMAT_IDENTITY`], if any.
-    pub fn newer_setting(&self) -> Option<&'static str> {
-        if !self.session_token.0.is_empty() {
-            Some("a session token")
-        } else if self.plain_url() != self.url {
-            Some("a virtual-hosted bucket")
-        } else if self.verify_days != 0 || self.verified != BackupState::default() {
-            Some("scheduled verification")
-        } else {
-            None
-        }
-    }
-
     /// The path of the repository for the volume of one slot. Stored backups depend on the result.
     pub fn repository(volume: &str, slot: u32) -> String {
         format!("volumes/{volume}/{slot}")

@@ -27,8 +27,7 @@ pub struct Cluster {
     pub epoch: u64,
     /// Encrypts the keys that managers keep on disk while [`ClusterSpec::autolock`] is set.
     pub unlock_key: UnlockKey,
-    /// The newest data format that every manager can read. Changes that need a newer one are refused. 0 is
-    /// the format of the first release.
+    /// The format of the swarm's state, which every manager can read. Changes that need a newer one are refused.
     pub format: u32,
     pub http_keys: Option<Box<HttpKeys>>,
     /// Sorted by their stacks.
@@ -47,49 +46,6 @@ impl fmt::Debug for UnlockKey {
 }
 
 impl Cluster {
-    /// The first format with records of volumes, and in which a write says what it has read.
-    pub const FORMAT_VOLUMES: u32 = 4;
-
-    /// The first format with the history of stacks, schedules, `pre_start` steps and routes.
-    pub const FORMAT_RELEASES: u32 = 6;
-
-    /// The first format with backups, copies and moves of volumes, and with leases.
-    pub const FORMAT_DATA: u32 = 7;
-
-    /// The first format with users, tokens, grants and the audit log.
-    pub const FORMAT_ACCESS: u32 = 8;
-
-    /// The first format with the identities of data and hosts.
-    pub const FORMAT_IDENTITY: u32 = 9;
-
-    /// The first format with proven releases, rotations, services that wait to be pruned, and hosts that shut down.
-    pub const FORMAT_PROVEN: u32 = 9;
-
-    /// The first format with [`crate::Alerting`].
-    pub const FORMAT_ALERTS: u32 = 9;
-    /// The first format with [`crate::StackAccess::auth_hosts`].
-    pub const FORMAT_AUTH_HOSTS: u32 = 10;
-    /// The first format with [`crate::Releases`], the running times of tasks, and the digests of purged secrets.
-    pub const FORMAT_RELEASE_STATES: u32 = 10;
-
-    /// Whether all managers know [`crate::DataId`].
-    #[must_use]
-    pub fn has_identities(&self) -> bool {
-        self.format >= Self::FORMAT_IDENTITY
-    }
-
-    /// Whether all managers know [`crate::VolumeGroup`] and [`crate::NodeStatus::lease_expired`].
-    #[must_use]
-    pub fn protects_volumes(&self) -> bool {
-        self.format >= Self::FORMAT_DATA
-    }
-
-    /// Whether all managers know [`crate::Volume`] and [`crate::NodeStatus::given_up`].
-    #[must_use]
-    pub fn records_volumes(&self) -> bool {
-        self.format >= Self::FORMAT_VOLUMES
-    }
-
     /// The root that signs new certificates. During a rotation this is the new root, although members trust
     /// the old one until the rotation ends.
     #[must_use]

@@ -109,18 +109,6 @@ impl Node {
         matches!(self.status.state, NodeState::Ready | NodeState::Unknown)
     }
 
-    /// Whether its version of Skep can copy, save and move volumes, and enforces leases.
-    #[must_use]
-    pub fn protects_volumes(&self) -> bool {
-        !["0.1.", "0.2.", "0.3."].iter().any(|old| self.description.engine_version.starts_with(old))
-    }
-
-    /// Whether its version of Skep knows [`crate::Checkup::routine`].
-    #[must_use]
-    pub fn knows_routine_checkups(&self) -> bool {
-        self.protects_volumes() && !self.description.engine_version.starts_with("0.4.")
-    }
-
     /// Whether it has reported a volume of this name.
     pub fn has_volume(&self, name: &str) -> bool {
         self.description.volumes.binary_search_by(|listed| listed.as_str().cmp(name)).is_ok()
@@ -129,11 +117,6 @@ impl Node {
     /// What it has reported about that volume.
     pub fn volume(&self, name: &str) -> Option<&crate::NodeVolume> {
         self.description.data.as_ref()?.volume(name)
-    }
-
-    /// See [`NodeData::knows_generations`].
-    pub fn knows_generations(&self) -> bool {
-        self.description.data.as_ref().is_some_and(|data| data.knows_generations)
     }
 
     /// See [`NodeData::copies`].

@@ -156,7 +156,14 @@ pub enum ScaleReset {
 }
 
 impl Releases {
-    /// The release that was the wanted one at this spec version. None if that was before releases were stored.
+    /// The record of a new service.
+    pub fn first(spec: &ServiceSpec) -> Self {
+        let mut settings = OperatorSettings::of(spec);
+        let replicas = settings.replicas.take();
+        Self { wanted: Release { number: 1, ..Release::default() }, replicas, settings, ..Self::default() }
+    }
+
+    /// The release that was the wanted one at this spec version. None if its record is not kept.
     pub fn at(&self, spec_version: u64) -> Option<&Release> {
         self.earlier.iter().chain([&self.wanted]).rfind(|release| release.number <= spec_version)
     }

@@ -107,11 +107,6 @@ impl Certificate {
         }
     }
 
-    /// Whether it has a field that came with [`crate::Cluster::FORMAT_IDENTITY`].
-    pub fn has_newer_fields(&self) -> bool {
-        !self.records.is_empty() || self.request.outages != 0 || self.request.settings != 0
-    }
-
     pub fn id_of(name: &str) -> CertificateId {
         CertificateId::new(crate::base::hashed(name.bytes()))
     }

@@ -23,8 +23,7 @@ pub struct Service {
     pub previous_spec: Option<Arc<ServiceSpec>>,
     /// The last spec version that is known to have served; 0 if none is.
     pub proven: u64,
-    /// None in data of format 9 and earlier, until the leader has added it.
-    pub releases: Option<Box<Releases>>,
+    pub releases: Box<Releases>,
     /// The store's version before the deployment that has pruned it. It runs until that release has succeeded.
     pub pruned: Option<u64>,
     /// The allocated ports and virtual addresses.
@@ -68,7 +67,7 @@ impl Service {
             runs: spec.schedule.as_ref().map(|_| Box::default()),
             pre_start: steps_of(&spec, 1, true),
             paused_routes: Vec::new(),
-            releases: None,
+            releases: Box::new(Releases::first(&spec)),
             proven: 0,
             pruned: None,
             rebalance: Vec::new(),
@@ -79,24 +78,23 @@ impl Service {
 
     /// The spec whose routes, ports and schedule stay in force until the wanted release has succeeded, if they differ.
     pub fn spec_before(&self) -> Option<&Arc<ServiceSpec>> {
-        self.releases.as_ref()?.deferred.as_ref()?.before.as_ref()
+        self.releases.deferred.as_ref()?.before.as_ref()
     }
 
     /// Its spec as it will be when the deployment that is under way has succeeded.
     pub fn spec_after_success(&self) -> ServiceSpec {
         let spec = ServiceSpec::clone(&self.spec);
-        match self.releases.as_deref() {
-            Some(releases) if releases.scale_reset() == ScaleReset::Pending => {
-                OperatorSettings { replicas: releases.replicas, stopped: None, ..releases.settings.clone() }
-                    .apply(spec)
-            }
-            _ => spec,
+        let releases = &self.releases;
+        if releases.scale_reset() != ScaleReset::Pending {
+            return spec;
         }
+        OperatorSettings { replicas: releases.replicas, stopped: None, ..releases.settings.clone() }
+            .apply(spec)
     }
 
     /// The routes that proxies serve.
     pub fn served_routes(&self) -> &[Route] {
-        match self.releases.as_ref().and_then(|releases| releases.deferred.as_ref()) {
+        match &self.releases.deferred {
             Some(deferred) if deferred.before.is_some() => &deferred.routes,
             _ => &self.spec.routes,
         }
@@ -128,17 +126,17 @@ impl Service {
 
     /// Whether its wanted release may take over a route or port that another service still serves.
     pub fn may_take_over(&self) -> bool {
-        self.releases.as_ref().is_none_or(|releases| releases.wanted.state == ReleaseState::Proven)
+        self.releases.wanted.state == ReleaseState::Proven
     }
 
     /// Whether it is a migration or seed that has run, and is not to run again.
     pub fn is_finished(&self) -> bool {
-        self.releases.as_ref().is_some_and(|releases| releases.wanted.run == OneTimeRun::Finished)
+        self.releases.wanted.run == OneTimeRun::Finished
     }
 
     /// Whether this spec version may take the place of the wanted one: it is proven, or a slot's data needs it.
     pub fn may_stand_in(&self, spec_version: u64) -> bool {
-        let mut interrupted = self.releases.iter().flat_map(|releases| &releases.interrupted);
+        let mut interrupted = self.releases.interrupted.iter();
         spec_version == self.proven || interrupted.any(|opened| opened.spec_version == spec_version)
     }
 

@@ -182,63 +182,11 @@ impl VolumeGroup {
         self.copied_at = Timestamp::NEVER;
     }
 
-    /// The group in a form that managers without [`DataId`] can store.
-    #[must_use]
-    pub fn without_identities(mut self) -> Self {
-        for copy in self.copies.iter_mut().filter(|copy| !copy.lacks.is_empty()) {
-            copy.taken_at = Timestamp::NEVER;
-            copy.lacks.clear();
-        }
-        for volume in &mut self.volumes {
-            volume.data = DataId::UNKNOWN;
-            volume.directory.clear();
-            volume.backup.history = 0;
-            volume.backup.repository.clear();
-        }
-        for order in self.order.iter_mut().chain(&mut self.leftovers) {
-            order.data.clear();
-            clear_newer_fields(&mut order.backups);
-        }
-        if let Some(operation) = &mut self.operation {
-            clear_newer_fields(&mut operation.backups);
-        }
-        Self { merged: Vec::new(), ..self }
-    }
-
-    /// Whether it has anything that format 10 has added.
-    pub fn needs_format_10(&self) -> bool {
-        let is_new = |order: &VolumeOrder| {
-            order.report != order.report.clone().for_format_9()
-                || !order.paths.is_empty()
-                || order.backups.iter().any(|place| place.is_dump() || !place.runs_in.is_empty())
-        };
-        self.extra_copy.is_some()
-            || !self.overruled.is_empty()
-            || self.cost != SnapshotCost::default()
-            || self.orders().any(is_new)
-            || self.all_copies().any(|copy| !copy.generations.is_empty())
-            || self.volumes.iter().any(|volume| {
-                volume.backup.is_dump || volume.backup.is_empty || volume.backup.intact_at.is_some()
-            })
-    }
-
     /// All nodes that have something to do with it. Some may be listed twice.
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
         let others =
             self.all_copies().map(|copy| copy.node).chain(self.leftovers.iter().map(|order| order.node));
         others.chain([self.node]).chain(self.active().map(|operation| operation.to))
-    }
-}
-
-/// Clears the fields that came with the same format as [`DataId`].
-fn clear_newer_fields(backups: &mut [BackupPlace]) {
-    for place in backups {
-        place.before.clear();
-        place.is_first = false;
-        place.history = 0;
-        place.until = Timestamp::NEVER;
-        place.lost = DataId::UNKNOWN;
-        place.path.clear();
     }
 }
 

@@ -1,10 +1,8 @@
 //! Why a task waits, has failed or was stopped, and why a node is not ready.
 //!
 //! Each reason is an enum with its facts. Its table also holds its stable code and its wording, which no other code knows.
-//! Only `legacy.rs` reads sentences: those of older versions, which stored and sent nothing else.
 
 mod fact;
-mod legacy;
 mod node_message;
 mod redactable;
 mod stop_reason;
@@ -15,7 +13,6 @@ mod task_message;
 #[cfg(test)]
 mod reason_test;
 
-pub use legacy::FromLegacyText;
 pub use node_message::{NodeMessage, NodeMessageKind};
 pub use redactable::Redactable;
 pub use stop_reason::{StopReason, StopReasonKind};

@@ -1,9 +1,8 @@
-//! Tests of codes, redaction, and the sentences of older versions.
+//! Tests of codes and redaction.
 
 use std::collections::BTreeSet;
 
 use super::*;
-use crate::TaskId;
 
 fn hidden(mut reason: impl Reason) -> String {
     reason.replace_output("(hidden)");
@@ -49,41 +48,4 @@ fn a_wrong_offset_hides_everything() {
     for at in [1, 99] {
         assert_eq!(Redactable::new("ä secret".into(), Some(at)).output_at(), Some(0));
     }
-}
-
-#[test]
-fn the_wording_of_older_errors_is_kept_and_understood() {
-    use TaskErrorKind::*;
-    let writer = format!("waiting for task {} of db to stop, which writes to volume data", TaskId::new(7));
-    for (text, kind) in [
-        ("task: non-zero exit (3)", NonZeroExit),
-        ("task: non-zero exit (137): out of memory", OutOfMemory),
-        ("task: non-zero exit (137): dockerexec: unhealthy container: secret", Unhealthy),
-        ("task: dockerexec: unhealthy container: secret", Unhealthy),
-        ("task: post-start hook failed: secret: bind source path does not exist", Other),
-        ("pre_start step 1 of 1 failed: task: dockerexec: unhealthy container: secret", Other),
-        ("waiting for service db to be healthy", WaitingForDependency),
-        (&writer, WaitingForWriter),
-        ("No such image: web is not on this node", Image),
-        ("invalid mount config for type \"bind\": bind source path does not exist: /x", BindSourceMissing),
-        ("task: non-zero exit (x)", Other),
-    ] {
-        let error = TaskError::from_legacy_text(text.into());
-        assert_eq!((error.kind(), error.to_string().as_str()), (kind, text));
-        assert!(!hidden(error).contains("secret"), "{text}");
-    }
-}
-
-#[test]
-fn older_messages_that_decide_something_are_recognised() {
-    let message = TaskMessage::from_legacy_text("waiting for its health check, which fails: secret".into());
-    assert!(message.kind() == TaskMessageKind::NeverHealthy && !hidden(message).contains("secret"));
-    assert_eq!(
-        StopReason::from_legacy_text("its node a is down".into()),
-        StopReason::NodeDown { host: "a".into() }
-    );
-    assert_eq!(
-        NodeMessage::from_legacy_text("the node's daemon is restarting".into()),
-        NodeMessage::Restarting
-    );
 }

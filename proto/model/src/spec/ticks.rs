@@ -68,11 +68,6 @@ impl Ticks {
         Ok(Self(Rule::Cron(Box::new(cron), zone)))
     }
 
-    /// Whether the line has a period in days, which managers before format 9 cannot read.
-    pub fn counts_days(cron: &str) -> bool {
-        cron.trim().strip_prefix("@every").is_some_and(|period| split_days(period.trim()).is_some())
-    }
-
     /// The names of all time zones.
     pub fn zones() -> Vec<String> {
         TimeZoneDatabase::bundled().available().map(|name| name.to_string()).collect()

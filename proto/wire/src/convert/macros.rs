@@ -1,7 +1,7 @@
 //! Macros that implement conversions field by field.
 
 /// Implements the conversion of a struct whose fields have the same names on both sides. Fields that are
-/// messages are listed after `nested`, or after `defaulted` if older versions leave them out.
+/// messages are listed after `nested`, or after `defaulted` if they are left out when they have their default.
 /// A text with its meaning in a second field is listed after `worded`. `as` names the message if its name differs from the type's.
 macro_rules! message {
     (

@@ -42,7 +42,7 @@ message!(ManagerStatus { raft_id, address });
 message!(Stack { id, revision, previous, began_at } nested { meta, spec });
 message!(PreviousStackSpec { revision, deployed_at } nested { spec });
 message!(Network { id, subnet, subnet6, address_cursor, removing } nested { meta, spec });
-message!(Service { id, spec_version, previous_spec, proven, releases, pruned, update, job, runs, pre_start, paused_routes, rebalance, registry_login } nested { meta, spec, endpoint });
+message!(Service { id, spec_version, previous_spec, proven, pruned, update, job, runs, pre_start, paused_routes, rebalance, registry_login } nested { meta, spec, endpoint } defaulted { releases });
 message!(ServiceEndpoint { spec_version, ports, vips, error });
 message!(ServiceRelease { service, spec_version } nested { meta, spec });
 message!(Task { id, service, spec_version, slot, node, desired, networks, restarts, generic, timeline, dismissed, network_of } nested { meta, status });

@@ -40,7 +40,6 @@ message!(InboundVolumes { group, from, volumes, paths, images });
 message!(NeededImage { name, pull, registry_login });
 message!(MergedGroup { id, volumes, copies });
 message!(DataId { history, branch });
-message!(NodeData { volumes, removed, removed_runs, knows_generations, copies });
 message!(Generation { run, number } defaulted { data });
 message!(Lineage { runs });
 message!(HeldCopy { group, taken_at, generations });
@@ -60,3 +59,27 @@ message!(TaskData {
     borrows_copies
 });
 message!(AdoptedTask { task, service, slot } defaulted { data });
+
+impl crate::Wire for skep_model::NodeData {
+    type Form = crate::v1::NodeData;
+
+    fn to_wire(&self) -> Self::Form {
+        let Self { volumes, removed, removed_runs, copies } = self;
+        Self::Form {
+            volumes: volumes.to_wire(),
+            removed: removed.to_wire(),
+            removed_runs: removed_runs.to_wire(),
+            knows_generations: true,
+            copies: copies.to_wire(),
+        }
+    }
+
+    fn from_wire(form: Self::Form) -> Result<Self, crate::WireError> {
+        Ok(Self {
+            volumes: Vec::from_wire(form.volumes)?,
+            removed: Vec::from_wire(form.removed)?,
+            removed_runs: Vec::from_wire(form.removed_runs)?,
+            copies: crate::migration::reported_copies(Vec::from_wire(form.copies)?, form.knows_generations),
+        })
+    }
+}

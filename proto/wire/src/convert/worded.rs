@@ -1,15 +1,19 @@
-//! Conversions of values that are written twice: as text, and with their meaning.
+//! Conversions of values that have a text field and a second one for their meaning.
 //!
-//! Older versions know only the text. If they drop the meaning, it is read from the text again, so it needs no new format.
+//! A reason is written as its code and facts. Its text field is only read: old data has nothing else, and a newer version
+//! fills it for a code that this one does not know.
 
-use skep_model::{FromLegacyText, NodeMessage, Reason, Redactable, StopReason, TaskError, TaskMessage};
+use skep_model::{NodeMessage, Reason, Redactable, StopReason, TaskError, TaskMessage};
 
+use crate::migration::FromSentence;
 use crate::v1;
 
 pub(crate) trait Worded {
     type Meaning;
 
-    fn text(&self) -> String;
+    fn text(&self) -> String {
+        String::new()
+    }
 
     fn meaning(&self) -> Option<Self::Meaning>;
 
@@ -21,16 +25,12 @@ macro_rules! reasons {
         impl Worded for $type {
             type Meaning = v1::Reason;
 
-            fn text(&self) -> String {
-                self.to_string()
-            }
-
             fn meaning(&self) -> Option<v1::Reason> {
                 (!self.code().is_empty()).then(|| v1::Reason { code: self.code().into(), facts: self.facts() })
             }
 
             fn read(text: String, meaning: Option<v1::Reason>) -> Self {
-                meaning.and_then(|it| Self::from_facts(&it.code, it.facts)).unwrap_or_else(|| Self::from_legacy_text(text))
+                meaning.and_then(|it| Self::from_facts(&it.code, it.facts)).unwrap_or_else(|| Self::from_sentence(text))
             }
         }
     )+};
@@ -39,10 +39,6 @@ reasons!(NodeMessage, StopReason, TaskError, TaskMessage);
 
 impl Worded for Option<Box<TaskError>> {
     type Meaning = v1::Reason;
-
-    fn text(&self) -> String {
-        self.as_deref().map(Worded::text).unwrap_or_default()
-    }
 
     fn meaning(&self) -> Option<v1::Reason> {
         self.as_deref()?.meaning()
@@ -67,7 +63,7 @@ impl Worded for Redactable {
     fn read(text: String, output_at: Option<u64>) -> Self {
         match output_at {
             Some(at) => Self::new(text, Some(usize::try_from(at).unwrap_or(0))),
-            None => Self::from_legacy_text(text),
+            None => Self::from_sentence(text),
         }
     }
 }
@@ -83,6 +79,7 @@ mod tests {
     fn a_reason_is_read_from_its_facts_and_only_otherwise_from_its_text() {
         let error = Some(Box::new(TaskError::NonZeroExit { code: 3 }));
         let form = TaskStatus { error: error.clone(), ..TaskStatus::default() }.to_wire();
+        assert_eq!(form.error, "");
         let read = |text: &str, error_reason| {
             TaskStatus::from_wire(v1::TaskStatus { error: text.into(), error_reason, ..form.clone() })
                 .unwrap()

@@ -131,7 +131,7 @@ async fn an_anonymous_volume_outlives_its_container_only_if_written() {
     for writes in [false, true] {
         let node = Node::new().await;
         let name = node.start_anonymous();
-        assert_eq!(node.reported(), NodeData { knows_generations: true, ..NodeData::default() });
+        assert_eq!(node.reported(), NodeData::default());
         node.data.adopt(&task(1)).await.unwrap();
         assert!(node.reported().volume(&name).unwrap().dispensable && node.contents().is_empty());
         if writes {
@@ -185,10 +185,7 @@ async fn a_written_directory_becomes_a_volume_even_after_a_restart() {
     task.data.directories.push(path.clone());
     node.data.adopt(&task).await.unwrap();
     node.data.volumes.look_at_all(&Default::default());
-    assert_eq!(
-        (node.reported(), node.data.volumes.users(&name).len()),
-        (NodeData { knows_generations: true, ..NodeData::default() }, 1)
-    );
+    assert_eq!((node.reported(), node.data.volumes.users(&name).len()), (NodeData::default(), 1));
     fs::write(directory.join("file"), "rows").unwrap();
     let node = node.restarted().await;
     node.data.volumes.start_watching().await;

@@ -194,7 +194,7 @@ impl VolumeStore {
         let names = named.map(|volume| volume.name.clone()).collect();
         self.report.set(VolumeReport {
             names,
-            data: NodeData { volumes, removed, removed_runs, knows_generations: true, copies: Vec::new() },
+            data: NodeData { volumes, removed, removed_runs, copies: Vec::new() },
         });
         self.has_unwritten
             .set(!notes.directories.is_empty() || known.values().any(|volume| volume.unwritten.is_some()));

@@ -119,6 +119,7 @@ impl World {
         let release =
             ServiceRelease { service: id, spec_version: 1, meta: Meta::default(), spec: Arc::clone(&spec) };
         let service = Service {
+            releases: Box::new(skep_model::Releases::first(&spec)),
             id,
             meta: Meta::default(),
             spec,
@@ -129,7 +130,6 @@ impl World {
             runs: None,
             pre_start: None,
             paused_routes: Vec::new(),
-            releases: None,
             proven: 0,
             pruned: None,
             rebalance: Vec::new(),

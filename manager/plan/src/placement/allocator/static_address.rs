@@ -10,7 +10,6 @@ use skep_model::{NetworkId, NodeId, Service, ServiceSpec, Task, TaskError, TaskN
 use skep_store::View;
 
 use crate::rollout::obstacles::competes;
-use crate::rollout::release::stores_releases;
 use crate::tasks::slots::{in_same_slot, may_be_running};
 
 /// The static addresses of all services.
@@ -45,11 +44,7 @@ pub(crate) fn address_conflict(view: &View, spec: &ServiceSpec) -> Option<String
 pub(crate) fn static_places(view: &View, task: &Task) -> Result<Vec<TaskNetwork>, TaskError> {
     let Some(spec) = view.task_spec(task) else { return Ok(Vec::new()) };
     let is_kept_by_predecessor = |address| view.wanted_tasks(task.service).any(|old| holds(old, address));
-    // An older leader would start it with the wrong address.
-    if task.desired == TaskState::Ready
-        && spec.static_addresses().any(is_kept_by_predecessor)
-        && stores_releases(view)
-    {
+    if task.desired == TaskState::Ready && spec.static_addresses().any(is_kept_by_predecessor) {
         return Ok(Vec::new());
     }
     let take = |address| {

@@ -10,7 +10,7 @@ use super::group::Group;
 use super::node_set::NodeSet;
 use super::partners::VolumeUsers;
 use super::unreported::UnreportedWrites;
-use super::volumes::{Home, from_history};
+use super::volumes::Home;
 use crate::volumes::groups::Holds;
 use crate::volumes::{HoldingPath, Slot, home_of};
 
@@ -42,15 +42,7 @@ impl<'v> BoundSlot<'v> {
     ///
     /// # Errors
     /// Why it has to wait.
-    pub(super) fn home(
-        &self,
-        view: &'v View,
-        task: &Task,
-        now: Timestamp,
-    ) -> Result<Option<Home>, TaskError> {
-        if task.slot != 0 && !view.cluster().is_some_and(|cluster| cluster.records_volumes()) {
-            return Ok(from_history(view, task, now));
-        }
+    pub(super) fn home(&self, view: &'v View, now: Timestamp) -> Result<Option<Home>, TaskError> {
         if let Some(path) = self.holding_path(view).filter(|path| path.holds_at(now)) {
             return Ok(Some((path.record.node, path.record.name.clone())));
         }
@@ -123,10 +115,10 @@ impl<'v> Binder<'v> {
     }
 
     /// Like [`BoundSlot::home`], but also waits for operations.
-    pub(super) fn home(&self, task: &Task, bound: &BoundSlot<'v>) -> Result<Option<Home>, TaskError> {
+    pub(super) fn home(&self, bound: &BoundSlot<'v>) -> Result<Option<Home>, TaskError> {
         match bound.data.iter().find_map(|record| self.holds().get(record.node, &record.name)) {
             Some(reason) => Err(reason.clone()),
-            None => bound.home(self.view, task, self.now),
+            None => bound.home(self.view, self.now),
         }
     }
 

@@ -11,9 +11,7 @@ use skep_model::{
 use skep_store::View;
 
 use crate::rollout::history::migrating_predecessor;
-use crate::rollout::release::{
-    awaited_successor, is_halted, is_same_release, is_taking_route, is_unproven, records_proof, release_state,
-};
+use crate::rollout::release::{awaited_successor, is_halted, is_same_release, is_taking_route, is_unproven};
 use crate::rollout::update::{Staleness, is_interchangeable, may_have_stale_tasks};
 
 /// The reason why tasks of this spec must not start yet; none if they may.
@@ -118,7 +116,7 @@ pub(crate) fn awaits_other_release(view: &View, service: &Service) -> bool {
     dependencies.any(|other| {
         let is_new = other.proven == 0 || is_unproven(view, other);
         let is_in_doubt = matches!(
-            release_state(view, other),
+            other.releases.wanted.state,
             ReleaseState::Waiting | ReleaseState::RollingOut | ReleaseState::Failed
         );
         (is_new && is_in_doubt)
@@ -156,18 +154,14 @@ fn is_left_behind(view: &View, dependant: ServiceId, dependency: &Service) -> Op
     Some(
         went_back(dependency)
             && !went_back(dependant)
-            && dependant.releases.as_ref()?.at(deployed(dependant)?.spec_version)?.state
-                != ReleaseState::Proven
+            && dependant.releases.at(deployed(dependant)?.spec_version)?.state != ReleaseState::Proven
             && dependant.spec.has_same_image(&deployed(dependant)?.spec)
             && !is_same_release(view, &dependency.spec, &deployed(dependency)?.spec),
     )
 }
 
 fn is_rollback(service: &Service) -> bool {
-    service
-        .releases
-        .as_ref()
-        .is_some_and(|releases| releases.wanted.cause == skep_model::ReleaseCause::Rollback)
+    service.releases.wanted.cause == skep_model::ReleaseCause::Rollback
 }
 
 /// Whether a task with this container has had a node.
@@ -183,7 +177,7 @@ fn was_let_in(view: &View, service: ServiceId, spec: &ServiceSpec) -> bool {
 fn updated_at(view: &View, service: ServiceId, spec: &ServiceSpec) -> Option<u64> {
     let dependant = view.owner(service).filter(|owner| match view.release(owner.id, owner.proven) {
         Some(proven) => !is_interchangeable(&proven.spec, spec) && !is_same_release(view, &proven.spec, spec),
-        None => records_proof(view) || owner.spec.mode.is_job() || may_have_stale_tasks(view, owner),
+        None => true,
     })?;
     let stack =
         dependant.spec.stack().and_then(|name| view.stack_named(name)).map(|stack| stack.meta.version);
@@ -232,7 +226,7 @@ fn unready_dependency(
     let mut current = view.service_tasks(service.id).filter(|task| updated_at.is_none() || is_current(task));
     let is_at_stake = updated_at.is_some()
         && view.owner(dependant).is_some_and(|owner| {
-            owner.proven != 0 && (is_unproven(view, service) || is_taking_route(view, service, owner))
+            owner.proven != 0 && (is_unproven(view, service) || is_taking_route(service, owner))
         });
     let (ready, what) = match dependency.condition {
         // No proven release is given up before the dependency's is proven. But a rollback is in a hurry, and the update

@@ -97,10 +97,7 @@ fn resources(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
 }
 
 fn driver(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
-    let is_too_old =
-        candidate.requirements.has_project_files && candidate.info.node.description.data.is_none();
-    let support = || is_too_old.then(|| "support for project files (upgrade it)".to_owned());
-    candidate.requirements.missing_driver.clone().or_else(support).map(Refusal::Driver)
+    candidate.requirements.missing_driver.clone().map(Refusal::Driver)
 }
 
 fn constraints(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {

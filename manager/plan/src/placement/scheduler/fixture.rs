@@ -138,6 +138,7 @@ impl Fixture {
 
 pub(crate) fn service(id: ServiceId, spec_version: u64, spec: Arc<ServiceSpec>) -> Service {
     Service {
+        releases: Box::new(skep_model::Releases::first(&spec)),
         id,
         meta: Meta::default(),
         spec,
@@ -148,7 +149,6 @@ pub(crate) fn service(id: ServiceId, spec_version: u64, spec: Arc<ServiceSpec>) 
         runs: None,
         pre_start: None,
         paused_routes: Vec::new(),
-        releases: None,
         proven: 0,
         pruned: None,
         rebalance: Vec::new(),

@@ -27,8 +27,6 @@ pub(crate) struct Requirements {
     pub(crate) volumes: Vec<String>,
     /// Whether others connect to its tasks, over a network or a published port.
     pub(crate) is_reached: bool,
-    /// Whether it has project files, which nodes of older versions would leave out.
-    pub(crate) has_project_files: bool,
 }
 
 impl Requirements {
@@ -46,7 +44,6 @@ impl Requirements {
             spread: labels.take(SPREAD_LEVELS_MAX).collect(),
             volumes: spec.binding_volumes(service, u32::MAX),
             is_reached: accepts_connections(spec),
-            has_project_files: !spec.task.container.project_files.is_empty(),
         }
     }
 

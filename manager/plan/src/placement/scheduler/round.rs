@@ -81,8 +81,7 @@ impl<'v> Round<'v> {
             // place. Each has its own reason for waiting.
             let (homed, new): (Vec<&Arc<Task>>, Vec<&Arc<Task>>) =
                 marks.flat_map(of_mark).partition(|task| {
-                    BoundSlot::of(view, task)
-                        .is_some_and(|bound| bound.home(view, task, self.now) != Ok(None))
+                    BoundSlot::of(view, task).is_some_and(|bound| bound.home(view, self.now) != Ok(None))
                 });
             return self.place_all(&mut group, &networks, None, homed.into_iter().chain(new));
         }
@@ -136,7 +135,7 @@ impl<'v> Round<'v> {
             return Err(error.clone());
         }
         let view = self.nodes.view;
-        let home = bound.map(|bound| self.binder.home(task, bound)).transpose()?.flatten();
+        let home = bound.map(|bound| self.binder.home(bound)).transpose()?.flatten();
         // With data on that node, it has a better reason to wait.
         if home.is_none()
             && let Some(error) = lost_run(view, task)
@@ -173,10 +172,10 @@ impl<'v> Round<'v> {
         if let Some(reason) = bound.and_then(|bound| self.binder.obstacle(bound, chosen).or_else(writer)) {
             return Err(reason);
         }
-        // Older managers allocated addresses before there was a node. Such a task keeps its addresses.
+        // The first release stored waiting tasks with their addresses, which they keep.
         let places = if !task.networks.is_empty() {
             task.networks.clone()
-        } else if self.stays_local(group, networks, position) {
+        } else if self.stays_local(group, networks) {
             Box::default()
         } else {
             self.allocate_addresses(group, networks, task)?
@@ -192,12 +191,9 @@ impl<'v> Round<'v> {
     }
 
     /// Whether the task goes without an address on the ingress network, whose last addresses are kept for
-    /// published ports. Its node then gives it one of its own. Nodes of the first release cannot do that.
-    fn stays_local(&self, group: &Group, networks: &[NetworkId], position: usize) -> bool {
-        let is_able = |info: &NodeInfo<'_>| !info.node.description.engine_version.starts_with("0.1.");
-        !group.requirements.is_reached
-            && networks.iter().all(|network| self.addresses.is_scarce(*network))
-            && self.nodes.all.get(position).is_some_and(is_able)
+    /// published ports. Its node then gives it one of its own.
+    fn stays_local(&self, group: &Group, networks: &[NetworkId]) -> bool {
+        !group.requirements.is_reached && networks.iter().all(|network| self.addresses.is_scarce(*network))
     }
 
     /// Chooses the node for a task that is bound to none, and returns its position.

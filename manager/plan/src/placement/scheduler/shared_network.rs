@@ -96,7 +96,7 @@ impl Group {
             let bound = BoundSlot::of(view, sharer)?;
             // A copy of which nothing is recorded belongs to the first slot.
             bound
-                .home(view, sharer, now)
+                .home(view, now)
                 .ok()?
                 .or_else(|| if task.slot == 1 { self.next_copy(nodes, &bound.slot.mounts) } else { None })
         })

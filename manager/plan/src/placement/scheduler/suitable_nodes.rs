@@ -54,8 +54,7 @@ impl<'v> SuitableNodes<'v> {
     /// Whether there is a suitable node for this task. The task need not exist yet.
     pub(crate) fn has_one_for(&self, task: &Task) -> bool {
         let view = self.nodes.view;
-        let Ok(home) = BoundSlot::of(view, task).map_or(Ok(None), |bound| bound.home(view, task, self.now))
-        else {
+        let Ok(home) = BoundSlot::of(view, task).map_or(Ok(None), |bound| bound.home(view, self.now)) else {
             return false;
         };
         let only = task.node.or(home.map(|home| home.0));

@@ -31,17 +31,6 @@ pub(super) struct NodesWithVolume {
     claimed: BTreeSet<usize>,
 }
 
-/// Where the slot's last task has left a volume. While some managers run a version without records, nothing else is known.
-pub(super) fn from_history(view: &View, task: &Task, now: Timestamp) -> Option<Home> {
-    let earlier = view.slot_tasks(task.service, task.slot);
-    let begun = earlier.filter(|other| other.id != task.id && other.status.state > TaskState::Accepted);
-    let last = begun.max_by_key(|other| (other.meta.created_at, other.id))?;
-    let node = view.node(last.node?).filter(|node| still_holds_data(view, node))?;
-    let is_recent = last.status.at.full_wait_end(limits::VOLUME_REPORT_WAIT, now).is_some();
-    let mut names = view.task_spec(task)?.binding_volumes(task.service, task.slot).into_iter();
-    Some((node.id, names.find(|name| is_recent || node.has_volume(name))?))
-}
-
 impl Group {
     /// Checks the node that has the task's volumes, and returns its position.
     pub(super) fn send_home(
@@ -96,8 +85,8 @@ impl Group {
             .iter()
             .any(|info| is_allowed(info) && mounts.iter().any(|mount| info.node.has_volume(&mount.name)));
         let all = nodes.all.iter().zip(&self.node_loads).enumerate().rev();
-        let all = all
-            .filter(|(_, (info, _))| still_holds_data(view, info.node) && (!has_other || is_allowed(info)));
+        let all =
+            all.filter(|(_, (info, _))| still_holds_data(info.node) && (!has_other || is_allowed(info)));
         let held = all.filter_map(|(position, (info, load))| {
             let there = mounts.iter().filter(|mount| Slot::is_unclaimed(view, mount, info.node));
             // Other slots do not take a node from one whose volume has a name of its own.

@@ -12,7 +12,6 @@ use skep_store::View;
 use super::dependencies::{dependencies_up_since, is_proven};
 use crate::placement::scheduler::has_run;
 use crate::restarts::supervisor::should_restart;
-use crate::rollout::release::stores_releases;
 use crate::rollout::update::is_left_unhealthy;
 use crate::rounds::reconciler::{Plan, Reconciler};
 use crate::tasks::handover::has_data;
@@ -43,7 +42,7 @@ impl Reconciler for UnhealthyTasks {
             let counts = view.task_counts(service.id);
             // An update judges its tasks by itself.
             let is_updating = service.update.as_ref().is_some_and(|update| update.state.is_running());
-            if counts.running + counts.unplaced >= counts.wanted || is_updating || !stores_releases(view) {
+            if counts.running + counts.unplaced >= counts.wanted || is_updating {
                 continue;
             }
             for task in view.wanted_tasks(service.id).filter(|task| is_left_unhealthy(task)).take(plan.room())

@@ -8,7 +8,7 @@ use skep_model::{
 };
 use skep_store::View;
 
-use crate::rollout::release::{follows_rollback, is_same_release, release_state, releases_of};
+use crate::rollout::release::{follows_rollback, is_same_release};
 
 /// How far a revision, or one of its services, has come. The largest one decides.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,7 +35,7 @@ pub(super) fn progress(view: &View, record: &StackRevision) -> Progress {
             .iter()
             .filter(|recorded| recorded.watched)
             .filter_map(|recorded| view.service(recorded.id));
-        changed.any(|service| follows_rollback(view, service))
+        changed.any(|service| follows_rollback(service))
     };
     if record.policy.rolls_back
         && is_latest
@@ -49,7 +49,7 @@ pub(super) fn progress(view: &View, record: &StackRevision) -> Progress {
 
 fn of_service(view: &View, record: &StackRevision, recorded: &RecordedService) -> Progress {
     let Some(service) = view.service(recorded.id) else { return Progress::Superseded };
-    let releases = releases_of(view, service);
+    let releases = &service.releases;
     let Some(release) = releases.at(recorded.spec_version) else { return Progress::Superseded };
     let is_wanted = release.number == releases.wanted.number;
     match release.state {
@@ -79,7 +79,7 @@ fn awaits_replicas(view: &View, service: &Service) -> bool {
 pub(super) fn is_in_effect(view: &View, record: &StackRevision) -> bool {
     let has_passed = |recorded: &RecordedService| {
         view.service(recorded.id)
-            .is_some_and(|service| is_success(release_state(view, service), record, recorded))
+            .is_some_and(|service| is_success(service.releases.wanted.state, record, recorded))
     };
     let is_deployed = |recorded: &RecordedService| {
         let specs = view.release(recorded.id, recorded.spec_version).zip(view.service(recorded.id));

@@ -12,7 +12,6 @@ use super::record::released_services;
 use crate::orchestration::runs::is_job_under_way;
 use crate::placement::scheduler::{SuitableNodes, unmet_dependency, written_at};
 use crate::rollout::obstacles::taken_port;
-use crate::rollout::release::release_state;
 use crate::rollout::web_ports::{brings_back_web_server, is_web_port, proxies_have_web_ports};
 use crate::rounds::reconciler::{Plan, Reconciler};
 use crate::tasks::slots::is_stopped;
@@ -101,7 +100,7 @@ pub(crate) fn migrating_predecessor<'v>(view: &'v View, new: &Service) -> Option
 fn has_nothing_to_keep(view: &View, service: &Service) -> bool {
     let has_started =
         |task: &Arc<Task>| matches!(task.status.state, TaskState::Starting | TaskState::Running);
-    let has_worked = service.proven != 0 || release_state(view, service) == ReleaseState::Proven;
+    let has_worked = service.proven != 0 || service.releases.wanted.state == ReleaseState::Proven;
     !service.spec.mode.is_job()
         && !has_worked
         && !is_stopped(service)
@@ -122,7 +121,7 @@ fn changed_since_pruning<'v>(
 fn is_replaced(view: &View, pruned: &Service) -> bool {
     let stack = pruned.spec.stack().unwrap_or_default();
     let deployment = view.stack_revisions(stack).rfind(|record| record.cause.sets_whole_stack());
-    let can_take_over = |service: &Arc<Service>| match release_state(view, service) {
+    let can_take_over = |service: &Arc<Service>| match service.releases.wanted.state {
         ReleaseState::Proven if service.spec.mode.is_job() || service.is_finished() => true,
         ReleaseState::Proven => {
             let counts = view.task_counts(service.id);

@@ -11,7 +11,6 @@ use skep_model::{
 use skep_store::{Scratch, View};
 
 use super::outcome::{Progress, end_revision, is_in_effect, progress};
-use crate::rollout::release::{releases_of, stores_releases};
 
 /// How far back in the audit log the user of a change is looked for. It is recorded at once.
 const ENTRIES_SEARCHED: usize = 256;
@@ -31,10 +30,9 @@ pub struct NewRevision {
     pub left_out: Vec<String>,
 }
 
-/// Whether all managers can store the history, and the stack is not too large for it.
+/// Whether the stack is small enough to have a history.
 pub fn keeps_history(view: &View, name: &str) -> bool {
-    view.cluster().is_none_or(|cluster| cluster.format >= Cluster::FORMAT_RELEASES)
-        && view.stack_services(name).len() <= limits::RECORDED_SERVICES_MAX
+    view.stack_services(name).len() <= limits::RECORDED_SERVICES_MAX
 }
 
 /// The number of the stack's revision, counting a change of services that has no record yet; 0 for a new stack.
@@ -54,7 +52,7 @@ pub fn current_revision(view: &View, name: &str) -> u64 {
 /// The change that keeps the number of a stack's last revision when the stack is removed, so that no number is used twice.
 pub fn kept_revision(view: &View, name: &str) -> Option<Change> {
     let revision = current_revision(view, name);
-    if revision <= view.removed_revision(name) || !view.has_format(Cluster::FORMAT_IDENTITY) {
+    if revision <= view.removed_revision(name) {
         return None;
     }
     let mut access = view.access_of(name);
@@ -88,7 +86,7 @@ pub fn record(view: &View, name: &str, revision: u64, new: NewRevision) -> Vec<C
             .and_then(|last| last.service(&recorded.name))
             .is_some_and(|before| numbers(before) == numbers(recorded));
         let is_open = view.service(recorded.id).is_some_and(|service| {
-            let releases = releases_of(view, service);
+            let releases = &service.releases;
             releases.wanted.state.is_open() || releases.deferred.is_some()
         });
         recorded.watched = (!is_same || is_open) && !left_out.contains(&recorded.name);
@@ -147,7 +145,7 @@ pub fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
         if recorded.replicas.is_some() && deployed_replicas.is_some() {
             recorded.replicas = deployed_replicas;
         }
-        let releases = view.service(recorded.id).and_then(|service| service.releases.as_ref());
+        let releases = view.service(recorded.id).map(|service| &service.releases);
         let has_same_release =
             releases.zip(last.service(&recorded.name)).is_some_and(|(releases, before)| {
                 before.id == recorded.id && releases.wanted.number <= before.spec_version
@@ -174,7 +172,7 @@ pub fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
 /// rollbacks would skip the version that serves.
 pub(super) fn successful_retry(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
     let Some(failed) = recovered(view, name) else { return Vec::new() };
-    if !stores_releases(view) || !keeps_history(view, name) {
+    if !keeps_history(view, name) {
         return Vec::new();
     }
     let StackRevision { cause, restores, accepts_unhealthy, .. } = **failed;
@@ -284,11 +282,7 @@ fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRe
         name: service.spec.name.clone(),
         id: service.id,
         spec_version: service.spec_version,
-        replicas: match &service.releases {
-            _ if service.spec.mode.is_job() => None,
-            Some(releases) => releases.replicas,
-            None => service.spec.mode.replicas(),
-        },
+        replicas: if service.spec.mode.is_job() { None } else { service.releases.replicas },
         registry_login: Default::default(),
         watched: false,
         rolled_back: false,
@@ -305,7 +299,7 @@ fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRe
         message,
         user: String::new(),
         policy,
-        accepts_unhealthy: accepts_unhealthy && stores_releases(view),
+        accepts_unhealthy,
         services: services.iter().map(recorded).collect(),
         networks: networks
             .map(|network| RecordedNetwork { id: network.id, spec: network.spec.clone() })

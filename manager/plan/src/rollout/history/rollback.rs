@@ -17,8 +17,7 @@ use crate::rollout::obstacles::taken_port;
 use crate::rollout::release::{
     NoRollback, RollbackOptions, Transition, bypassed_restriction, describe_kept_restriction, has_finished,
     inherited_pauses, is_migration_among, keep_restrictions, keep_rotations, keep_route_secrets,
-    lost_authentication, proven_restrictions, records_proof, reopened_ports, with_rotated_configs,
-    with_rotated_secrets,
+    lost_authentication, proven_restrictions, reopened_ports, with_rotated_configs, with_rotated_secrets,
 };
 use crate::rollout::web_ports::brings_back_web_server;
 use crate::tasks::new_task::derive_id_value;
@@ -206,7 +205,7 @@ impl Rollback<'_> {
         self.keeps_routes = brings_back_web_server(view, &specs);
         let mut awaiting_success = Vec::new();
         for service in added.filter(|service| is_undone(&service.spec.name)) {
-            if records_proof(view) && is_needed_during_rollback(view, service, &specs) {
+            if is_needed_during_rollback(view, service, &specs) {
                 awaiting_success.push(service);
             } else {
                 self.remove(service);
@@ -238,7 +237,7 @@ impl Rollback<'_> {
     /// Removes a service that was added since. One whose step is at work only stops serving, and is pruned afterwards.
     fn remove(&mut self, service: &Service) {
         let view = self.view;
-        if !runs_step(view, service) || !records_proof(view) {
+        if !runs_step(view, service) {
             let key = ObjectKey::Service(service.id);
             return self.scratch.apply([Change::Remove { key, version: service.meta.version }]);
         }
@@ -339,7 +338,7 @@ impl Rollback<'_> {
         let has_run = self.has_run_once(recorded, &spec);
         let id = ServiceId::new(derive_id_value(view, self.new.at, &[recorded.id.value()]));
         let (mut service, version) =
-            Transition::create(view, id, OperatorSettings::default().apply(spec), self.new.at);
+            Service::new(id, OperatorSettings::default().apply(spec).into(), self.new.at);
         let logins = view
             .stack_revisions(&target.name)
             .filter_map(|revision| Some(&revision.service(&recorded.name)?.registry_login));
@@ -372,7 +371,7 @@ impl Rollback<'_> {
         if service.proven != 0 && view.task_counts(service.id).running > 0 {
             return false;
         }
-        match service.releases.as_ref().and_then(|releases| releases.at(recorded.spec_version)) {
+        match service.releases.at(recorded.spec_version) {
             Some(release) => release.run == OneTimeRun::Finished,
             // An older version has recorded nothing. It may have been a server that now exits by mistake.
             None => {

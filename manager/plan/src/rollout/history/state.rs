@@ -6,7 +6,7 @@ use std::sync::Arc;
 use skep_model::{ReleaseState, RevisionCause, RevisionOutcome, STOPPED_LABEL, Service};
 use skep_store::View;
 
-use crate::rollout::release::{has_new_task, release_state, runs_once, stand_in};
+use crate::rollout::release::{has_new_task, runs_once, stand_in};
 
 /// How a stack stands with its last deployment.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,7 +84,7 @@ pub fn stack_state(view: &View, name: &str) -> StackState {
             StackState::RolledBack(failure(last.revision, &last.error))
         }
         (RevisionOutcome::Failed, _)
-            if services.iter().any(|service| release_state(view, service) == ReleaseState::Failed) =>
+            if services.iter().any(|service| service.releases.wanted.state == ReleaseState::Failed) =>
         {
             StackState::Failed(failure(last.revision, &last.error))
         }

@@ -67,7 +67,7 @@ fn may_have_worked(view: &View, record: &StackRevision) -> bool {
 }
 
 fn has_served(view: &View, service: &Service, recorded: &RecordedService) -> bool {
-    let release = service.releases.as_ref().and_then(|releases| releases.at(recorded.spec_version));
+    let release = service.releases.at(recorded.spec_version);
     let Some(stored) = view.release(recorded.id, recorded.spec_version) else { return false };
     let proven = view.release(service.id, service.proven).map(|release| &release.spec);
     release.is_none_or(|release| release.state == ReleaseState::Proven)
@@ -80,9 +80,8 @@ fn has_served(view: &View, service: &Service, recorded: &RecordedService) -> boo
 /// Whether all its services have worked. A change of one service says nothing about the others.
 pub(super) fn is_proven(view: &View, record: &StackRevision) -> bool {
     let has_worked = |recorded: &RecordedService| {
-        let release = view
-            .service(recorded.id)
-            .and_then(|service| service.releases.as_ref()?.at(recorded.spec_version));
+        let release =
+            view.service(recorded.id).and_then(|service| service.releases.at(recorded.spec_version));
         let is_doubtful = |release: &Release| {
             release.cause == ReleaseCause::Update
                 && !matches!(
@@ -166,7 +165,7 @@ fn is_current_release(view: &View, record: &StackRevision, options: RollbackOpti
         };
         let mut spec = if options.restore_secrets { spec } else { keep_rotations(view, service, spec) };
         // If a restriction was deployed on its own, nobody can tell whether a rollback means that or the release before.
-        if follows_rollback(view, service) && !options.lift_restrictions {
+        if follows_rollback(service) && !options.lift_restrictions {
             keep_restrictions(&[&service.spec], slice::from_mut(&mut spec));
         }
         let spec = spec.with_data_protection_of(&service.spec);

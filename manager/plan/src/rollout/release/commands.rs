@@ -11,7 +11,6 @@ use skep_store::View;
 
 use super::exposure::has_same_exposure;
 use super::fallback::stand_in;
-use super::legacy::{records_proof, stores_releases};
 use super::one_time::{has_finished, is_migration, runs_once};
 use super::restrictions::keep_restrictions;
 use super::rotations::is_same_release;
@@ -36,23 +35,6 @@ pub enum PreStartSteps {
 }
 
 impl<'v> Transition<'v> {
-    /// A new service with its first release.
-    pub fn create(
-        view: &View,
-        id: ServiceId,
-        spec: ServiceSpec,
-        now: Timestamp,
-    ) -> (Service, ServiceRelease) {
-        let mut settings = OperatorSettings::of(&spec);
-        let replicas = settings.replicas.take();
-        let (mut service, version) = Service::new(id, Arc::new(spec), now);
-        if stores_releases(view) {
-            let wanted = Release { number: service.spec_version, ..Release::default() };
-            service.releases = Some(Box::new(Releases { wanted, replicas, settings, ..Releases::default() }));
-        }
-        (service, version)
-    }
-
     /// Updates one service to a spec in Docker's form. Unless that only scales it, a release that has failed is tried again.
     pub fn to(view: &'v View, service: &'v Service, spec: ServiceSpec, now: Timestamp) -> Self {
         let mut change = Self::new(view, service, now);
@@ -181,7 +163,7 @@ impl<'v> Transition<'v> {
         now: Timestamp,
     ) -> Self {
         let mut change = Self::new(view, service, now);
-        if runs_once(view, service) && !service.spec.mode.is_global() && stores_releases(view) {
+        if runs_once(view, service) && !service.spec.mode.is_global() {
             let is_finished = has_finished(view, service);
             change.releases.wanted.run = if is_finished { OneTimeRun::Finished } else { OneTimeRun::Begun };
             change.next.proven = 0;
@@ -268,7 +250,7 @@ impl<'v> Transition<'v> {
     /// Keeps a rollback from running a migration or seed again.
     pub(crate) fn mark_finished(&mut self) {
         let old = self.before;
-        if !stores_releases(self.view) || old.spec.mode.is_global() {
+        if old.spec.mode.is_global() {
             return;
         }
         self.releases.wanted.run = OneTimeRun::Finished;
@@ -314,9 +296,7 @@ impl<'v> Transition<'v> {
                 || old.is_on_trial()
                 || !is_same_release(view, &proven.spec, &old.spec)
         };
-        if records_proof(view)
-            && let Some(proven) = view.release(old.id, self.next.proven).filter(is_apart)
-        {
+        if let Some(proven) = view.release(old.id, self.next.proven).filter(is_apart) {
             // Two releases are in play, and each gets the change.
             self.next.proven = self.add_version(Arc::new(edited(&proven.spec, edit)));
             self.edit_data_owners(edit);
@@ -365,7 +345,7 @@ impl<'v> Transition<'v> {
         let needs_fewer = file.replicas < self.before.spec.mode.replicas()
             && (file.replicas != self.releases.replicas || spec.static_addresses().next().is_some());
         self.releases.replicas = file.replicas;
-        let can_wait = kind == DeployKind::Release && stores_releases(self.view) && file.stopped.is_none();
+        let can_wait = kind == DeployKind::Release && file.stopped.is_none();
         if !can_wait || !self.releases.settings.has_scale() {
             self.releases.settings.replicas = None;
             self.releases.settings.stopped = file.stopped;

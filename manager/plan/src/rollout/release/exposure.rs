@@ -11,7 +11,6 @@ use skep_model::{
 use skep_store::View;
 
 use super::fallback::has_new_task;
-use super::legacy::release_state;
 use super::restrictions::proven_restrictions;
 use crate::rollout::history::deployment_outcome;
 use crate::rollout::web_ports::{is_web_port, proxies_have_web_ports, routes_await_web_ports};
@@ -113,16 +112,14 @@ pub fn defer_taken_routes(view: &View, service: &mut Service) {
         return;
     }
     let routes = routes_in_force(view, service, &before, ReleaseState::Waiting);
-    if let Some(releases) = &mut service.releases {
-        releases.deferred =
-            Some(Deferred { awaits_stack: true, before: Some(before.into()), routes, ..Deferred::default() });
-    }
+    service.releases.deferred =
+        Some(Deferred { awaits_stack: true, before: Some(before.into()), routes, ..Deferred::default() });
 }
 
 /// The spec whose routes and ports a service keeps because its release or deployment has failed. No other stack can have them.
 pub(crate) fn kept_after_failure<'s>(view: &View, service: &'s Service) -> Option<&'s ServiceSpec> {
     let before = service.spec_before()?;
-    let has_failed = release_state(view, service) == ReleaseState::Failed
+    let has_failed = service.releases.wanted.state == ReleaseState::Failed
         || deployment_outcome(view, service) == Some(RevisionOutcome::Failed);
     has_failed.then_some(before)
 }
@@ -157,9 +154,8 @@ impl<'v> PortsInForce<'v> {
     }
 
     pub(crate) fn of(&self, service: &Service) -> Vec<PortConfig> {
-        let is_held_back = service.releases.as_ref().is_some_and(|releases| {
-            matches!(releases.wanted.state, ReleaseState::Waiting | ReleaseState::Failed)
-        });
+        let is_held_back =
+            matches!(service.releases.wanted.state, ReleaseState::Waiting | ReleaseState::Failed);
         let mut ports = Vec::new();
         for port in &service.spec.endpoint.ports {
             let old = service.spec_before().map(|before| same_port(before, port));
@@ -197,12 +193,10 @@ pub(crate) fn awaited_successor<'v>(view: &'v View, service: &Service) -> Option
             .ingress_ports()
             .any(|port| other.spec.endpoint.ports.iter().any(|published| published.clashes(port)));
         let has_port = has_port || (other.has_routes() && before.endpoint.ports.iter().any(is_web_port));
-        let is_in_doubt = other.releases.as_ref().is_some_and(|releases| {
-            matches!(
-                releases.wanted.state,
-                ReleaseState::Waiting | ReleaseState::RollingOut | ReleaseState::Failed
-            )
-        });
+        let is_in_doubt = matches!(
+            other.releases.wanted.state,
+            ReleaseState::Waiting | ReleaseState::RollingOut | ReleaseState::Failed
+        );
         // A successor that depends on this service is not awaited: they would wait for each other.
         (has_route || has_port)
             && is_in_doubt
@@ -218,11 +212,11 @@ fn redirects_to(route: &Route, other: &ServiceSpec) -> bool {
 }
 
 /// Whether the service is to take a URL from the other one, which has to serve it until this one is proven.
-pub(crate) fn is_taking_route(view: &View, service: &Service, other: &Service) -> bool {
+pub(crate) fn is_taking_route(service: &Service, other: &Service) -> bool {
     let is_pending =
         |route: &&Route| !service.served_routes().iter().any(|served| served.has_same_name(route));
     service.spec.routes.iter().filter(is_pending).any(|route| route.covering(other.served_routes()).is_some())
-        && release_state(view, service) != ReleaseState::Idle
+        && service.releases.wanted.state != ReleaseState::Idle
 }
 
 /// Whether one service waits for the other, directly or through further ones.

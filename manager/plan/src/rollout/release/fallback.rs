@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use skep_model::{ScaleReset, Service, ServiceRelease, ServiceSpec, Task, TaskState, UpdateState};
+use skep_model::{
+    ReleaseState, ScaleReset, Service, ServiceRelease, ServiceSpec, Task, TaskState, UpdateState,
+};
 use skep_store::View;
 
-use super::legacy::{is_waiting, proven_version};
 use super::opened_data::data_owner;
 use super::rotations::is_same_release;
 use crate::rollout::obstacles::missing_reference;
@@ -15,13 +16,12 @@ use crate::tasks::handover::has_data;
 /// The last release that is known to have served, if it can and may still run.
 pub(super) fn proven_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
     // A deployment lifts a stop only for its own release. The proven one may have been stopped for doing harm.
-    let is_stopped = service.releases.as_ref().is_some_and(|releases| {
-        releases.scale_reset() == ScaleReset::Applied && releases.settings.replicas == Some(0)
-    });
+    let releases = &service.releases;
+    let is_stopped = releases.scale_reset() == ScaleReset::Applied && releases.settings.replicas == Some(0);
     if is_stopped {
         return None;
     }
-    view.release(service.id, proven_version(view, service))
+    view.release(service.id, service.proven)
         .filter(|release| missing_reference(view, &release.spec).is_none())
 }
 
@@ -41,14 +41,18 @@ pub(crate) fn is_halted(service: &Service) -> bool {
 }
 
 /// Whether it has a rolling update that is not over, or is about to get one.
-pub(super) fn is_updating(view: &View, service: &Service) -> bool {
+pub(crate) fn is_updating(view: &View, service: &Service) -> bool {
     service.has_open_update()
         || (service.update.is_none() && !service.spec.mode.is_job() && may_have_stale_tasks(view, service))
 }
 
 /// The proven release, while the wanted one waits or is halted.
 pub(crate) fn stand_in<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
-    if is_halted(service) || is_waiting(view, service) { proven_release(view, service) } else { None }
+    if is_halted(service) || service.releases.wanted.state == ReleaseState::Waiting {
+        proven_release(view, service)
+    } else {
+        None
+    }
 }
 
 /// The proven release, while another one is on its way or has failed.

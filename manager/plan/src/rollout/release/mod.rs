@@ -13,14 +13,12 @@
 //! exposure.rs      the routes and ports that are in force until a release has succeeded
 //! rollback.rs      where a rollback leads; restrictions.rs and rotations.rs: what it keeps
 //! one_time.rs      migrations and seeds
-//! legacy.rs        services that older formats have stored
 //! ```
 
 mod commands;
 mod exposure;
 mod fallback;
 mod judge;
-mod legacy;
 mod maintenance;
 mod one_time;
 mod opened_data;
@@ -36,15 +34,14 @@ pub(crate) use exposure::{PortsInForce, awaited_successor, is_taking_route, kept
 pub use exposure::{defer_taken_routes, depends_on};
 pub(crate) use fallback::waits_for_health_with_data;
 pub(crate) use fallback::{
-    has_new_task, is_halted, is_untried, only_serving_release, stand_in, version_for_new_slot,
+    has_new_task, is_halted, is_untried, is_updating, only_serving_release, stand_in, version_for_new_slot,
     version_for_replacement, version_in_slot,
 };
 pub use fallback::{is_unproven, reached_spec, serving_release, waits_for_health};
 pub use judge::monitor_time;
 pub(crate) use judge::{
-    SlotResult, all_slots_have_lasted, count_failures, failure_of, has_taken_over, watch_time,
+    Judge, SlotResult, all_slots_have_lasted, count_failures, failure_of, has_taken_over, watch_time,
 };
-pub use legacy::{records_proof, release_state, releases_of, stores_releases};
 pub use maintenance::inherited_pauses;
 pub(crate) use one_time::{has_finished, is_migration, lost_run};
 pub use one_time::{is_migration_among, runs_once};

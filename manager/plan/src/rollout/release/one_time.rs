@@ -8,7 +8,6 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::legacy::stores_releases;
 use super::rotations::with_rotated_secrets;
 use crate::orchestration::runs::result_of_run;
 use crate::rollout::update::{is_interchangeable, may_have_stale_tasks};
@@ -36,7 +35,7 @@ pub fn is_migration_among<'s>(spec: &ServiceSpec, stack: impl Iterator<Item = &'
 
 /// Whether its program is known to be meant to end. That of a seed is known only when it has.
 pub fn runs_once(view: &View, service: &Service) -> bool {
-    let is_marked = service.releases.as_ref().is_some_and(|releases| releases.wanted.run != OneTimeRun::None);
+    let is_marked = service.releases.wanted.run != OneTimeRun::None;
     is_marked
         || (service.spec.mode.is_job() && service.spec.schedule.is_none())
         || is_migration(view, &service.spec)
@@ -64,7 +63,7 @@ pub(crate) fn has_finished(view: &View, service: &Service) -> bool {
 /// is down. When that node returns, it keeps its task.
 pub(crate) fn lost_run(view: &View, next: &Task) -> Option<TaskError> {
     let spec = view.task_spec(next)?;
-    if spec.task.restart.condition != RestartCondition::None || !may_end(spec) || !stores_releases(view) {
+    if spec.task.restart.condition != RestartCondition::None || !may_end(spec) {
         return None;
     }
     in_same_slot(view, next).find_map(|old| {

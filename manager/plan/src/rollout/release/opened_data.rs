@@ -22,7 +22,7 @@ pub(crate) fn data_owner<'v>(
     service: &Service,
     slot: u32,
 ) -> Option<&'v Arc<ServiceRelease>> {
-    let releases = service.releases.as_ref()?;
+    let releases = &service.releases;
     let has_same_data = |opened: u32| opened == slot || may_share_data(view, service, slot, opened);
     if !is_halted(service) && releases.wanted.opened_slots.iter().copied().any(has_same_data) {
         return view.release(service.id, service.spec_version);

@@ -8,7 +8,6 @@ use skep_store::View;
 
 use super::fallback::is_unproven;
 use super::judge::Judge;
-use super::legacy::stores_releases;
 use super::transition::Transition;
 use crate::rollout::history::deployment_outcome;
 use crate::rollout::update::halt;
@@ -44,24 +43,18 @@ impl Reconciler for ReleaseStates {
             view.changed_at(Kind::StackRevision) > settled
                 || changed_stacks.as_ref().is_none_or(|stacks| stacks.contains(&service.spec.stack()))
         };
-        let can_store = stores_releases(view);
         for service in view.services() {
             let may_have_moved = || {
                 // What a release waits for may happen in another service.
-                let is_waiting = service
-                    .releases
-                    .as_ref()
-                    .is_some_and(|releases| releases.wanted.state == ReleaseState::Waiting);
+                let is_waiting = service.releases.wanted.state == ReleaseState::Waiting;
                 changed.as_ref().is_none_or(|ids| ids.contains(&service.id))
                     || is_waiting
                     || (!service.spec.depends_on.is_empty() && service.proven != service.spec_version)
             };
-            let is_due = match &service.releases {
-                Some(releases) if releases.deferred.is_some() => {
-                    may_have_moved() || stack_has_changed(service)
-                }
-                Some(releases) => releases.wanted.state != ReleaseState::Proven && may_have_moved(),
-                None => can_store || (service.proven != service.spec_version && may_have_moved()),
+            let is_due = if service.releases.deferred.is_some() {
+                may_have_moved() || stack_has_changed(service)
+            } else {
+                service.releases.wanted.state != ReleaseState::Proven && may_have_moved()
             };
             if is_due && !plan.is_full() {
                 plan_service(view, service, now, &mut plan);

@@ -7,7 +7,6 @@ use skep_model::{OperatorSettings, ReleaseCause, Service, ServiceSpec, StackRevi
 use skep_store::View;
 
 use super::fallback::is_halted;
-use super::legacy::{proven_version, releases_of};
 use super::restrictions::{bypassed_restriction, keep_restrictions, proven_restrictions, reopened_ports};
 use super::rotations::{is_same_release, keep_rotations, keep_route_secrets};
 use crate::rollout::obstacles::missing_reference;
@@ -109,8 +108,8 @@ pub fn rollback_target(
 }
 
 /// Whether the service has its release from a rollback, so that `service rollback` would return to what that has left.
-pub fn follows_rollback(view: &View, service: &Service) -> bool {
-    let releases = releases_of(view, service);
+pub fn follows_rollback(service: &Service) -> bool {
+    let releases = &service.releases;
     let mut all = releases.earlier.iter().chain([&releases.wanted]).map(|release| release.cause);
     all.rfind(|cause| matches!(cause, ReleaseCause::Update | ReleaseCause::Rollback))
         == Some(ReleaseCause::Rollback)
@@ -119,7 +118,7 @@ pub fn follows_rollback(view: &View, service: &Service) -> bool {
 /// The command that takes the service back from a release that may be to blame. None if there is no such command.
 pub fn rollback_advice(view: &View, service: &Service) -> Option<String> {
     let options = RollbackOptions::default();
-    if follows_rollback(view, service) {
+    if follows_rollback(service) {
         return None;
     }
     let name = &service.spec.name;
@@ -194,7 +193,7 @@ fn keep_service_restrictions(view: &View, service: &Service, spec: &mut ServiceS
 
 /// What a failed update returns to. If it was a restart or a rotation, that is undone.
 pub(crate) fn before_update(view: &View, service: &Service) -> Option<ServiceSpec> {
-    let proven = view.release(service.id, proven_version(view, service));
+    let proven = view.release(service.id, service.proven);
     let before = match proven {
         Some(proven) if missing_reference(view, &proven.spec).is_none() => ServiceSpec::clone(&proven.spec),
         _ => keep_rotations(view, service, service.previous_spec.as_deref()?.clone()),

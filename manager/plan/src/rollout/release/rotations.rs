@@ -5,8 +5,6 @@ use std::collections::BTreeSet;
 use skep_model::{ReleaseCause, ReleaseState, Route, Service, ServiceSpec};
 use skep_store::View;
 
-use super::legacy::releases_of;
-
 /// Whether two specs differ at most by what an operator has set, including rotated secrets.
 pub fn is_same_release(view: &View, one: &ServiceSpec, other: &ServiceSpec) -> bool {
     with_rotated_secrets(view, one.clone())
@@ -49,7 +47,7 @@ pub(crate) fn keep_rotations(view: &View, service: &Service, mut earlier: Servic
     if earlier.secrets().next().is_none() {
         return earlier;
     }
-    let wanted = &releases_of(view, service).wanted;
+    let wanted = &service.releases.wanted;
     let is_rotating = wanted.cause == ReleaseCause::Rotation && wanted.state != ReleaseState::Failed;
     let accepted = match view.release(service.id, service.proven) {
         Some(proven) if !is_rotating => &proven.spec,
@@ -58,9 +56,8 @@ pub(crate) fn keep_rotations(view: &View, service: &Service, mut earlier: Servic
     // If it has failed for one service of the stack, it has not completed for any.
     let stack = service.spec.stack().map(|stack| view.stack_services(stack)).unwrap_or_default();
     let failed = stack.into_iter().filter(|other| {
-        other.releases.as_ref().is_some_and(|releases| {
-            (releases.wanted.cause, releases.wanted.state) == (ReleaseCause::Rotation, ReleaseState::Failed)
-        })
+        let wanted = &other.releases.wanted;
+        (wanted.cause, wanted.state) == (ReleaseCause::Rotation, ReleaseState::Failed)
     });
     let in_use: Vec<_> = failed
         .filter_map(|other| Some(&view.release(other.id, other.proven)?.spec))

@@ -11,7 +11,6 @@ use skep_store::View;
 use super::exposure::{has_same_exposure, routes_in_force, same_port};
 use super::fallback::{is_halted, is_updating};
 use super::judge::{first_monitor_time, has_lasted};
-use super::legacy::{proven_version, records_proof, releases_of, stores_releases};
 use super::maintenance::paused_routes;
 use super::one_time::{has_finished, is_migration, runs_once};
 use super::rollback::follows_rollback;
@@ -35,9 +34,8 @@ pub struct Transition<'v> {
 
 impl<'v> Transition<'v> {
     pub(crate) fn new(view: &'v View, service: &'v Service, now: Timestamp) -> Self {
-        let next = Service { proven: proven_version(view, service), ..service.clone() };
-        let releases = releases_of(view, service).into_owned();
-        Self { view, now, before: service, next, releases, versions: Vec::new() }
+        let releases = Releases::clone(&service.releases);
+        Self { view, now, before: service, next: service.clone(), releases, versions: Vec::new() }
     }
 
     /// The service afterwards, as it is stored.
@@ -54,10 +52,7 @@ impl<'v> Transition<'v> {
         if let Some(Deferred { before: Some(before), routes, .. }) = &mut releases.deferred {
             *routes = routes_in_force(self.view, &service, before, releases.wanted.state);
         }
-        service.releases = stores_releases(self.view).then(|| Box::new(releases));
-        if !records_proof(self.view) {
-            service.proven = 0;
-        }
+        *service.releases = releases;
         if service.schedule() != self.before.schedule() {
             service.runs.get_or_insert_default().next_at = Timestamp::NEVER;
         }
@@ -214,8 +209,7 @@ impl<'v> Transition<'v> {
         let is_doubtful = is_halted(old) || old.awaited_steps().is_some() || old.is_on_trial();
         if !is_other(&old.spec) {
             // Without an earlier release, it is the spec before this change, as scripts for Docker expect.
-            let has_had_other =
-                old.previous_spec.as_ref().map_or_else(|| follows_rollback(view, old), is_other);
+            let has_had_other = old.previous_spec.as_ref().map_or_else(|| follows_rollback(old), is_other);
             let stays = is_doubtful || has_had_other || *spec == *old.spec;
             return if stays { old.previous_spec.clone() } else { Some(Arc::clone(&old.spec)) };
         }

@@ -97,8 +97,8 @@ fn difference(view: &View, service: &Service, version: u64) -> Difference {
     if version == service.spec_version || service.is_finished() {
         return Difference::Nothing;
     }
-    let wanted = service.releases.as_ref().map(|releases| &releases.wanted);
-    if wanted.is_some_and(|wanted| wanted.run == OneTimeRun::Begun && version >= wanted.number) {
+    let wanted = &service.releases.wanted;
+    if wanted.run == OneTimeRun::Begun && version >= wanted.number {
         return Difference::Rotation;
     }
     let Some(old) = view.release(service.id, version) else { return Difference::Task };

@@ -162,7 +162,7 @@ impl Problem {
 
     fn fix(&self, view: &View, service: &Service) -> String {
         let name = &service.spec.name;
-        let cause = service.releases.as_ref().map(|releases| releases.wanted.cause).unwrap_or_default();
+        let cause = service.releases.wanted.cause;
         match self {
             Self::StepFailed { .. } | Self::UpdatePaused { .. } if cause == ReleaseCause::Rotation => {
                 format!("read \"skep why {name}\", and run \"skep secret update\" again")

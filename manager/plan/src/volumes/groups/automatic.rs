@@ -18,7 +18,7 @@ const RETRY: Duration = Duration::from_secs(20);
 
 /// Whether the node's volumes are to be moved away.
 pub(super) fn is_being_drained(node: &Node) -> bool {
-    node.spec.availability == Availability::Drain && node.may_be_up() && node.protects_volumes()
+    node.spec.availability == Availability::Drain && node.may_be_up()
 }
 
 impl GroupPlan<'_> {
@@ -83,8 +83,7 @@ impl GroupPlan<'_> {
         if self.members.policy().copies > 0 && self.view.nodes().any(|node| is_awaited(node)) {
             return None;
         }
-        let is_left =
-            |node| self.view.node(node).is_some_and(|node| crate::volumes::still_holds_data(self.view, node));
+        let is_left = |node| self.view.node(node).is_some_and(|node| crate::volumes::still_holds_data(node));
         let has_newer_copy = |volume: &GroupVolume| {
             let saved_at = is_restorable(self.view, volume).then_some(volume.backup.restorable_at());
             self.group
@@ -122,7 +121,7 @@ impl GroupPlan<'_> {
         };
         let users = tasks_using(self.view, home.id, &self.group.names());
         let mut specs = users.iter().filter_map(|task| self.view.task_spec(task));
-        if let Some(spec) = specs.find(|spec| !spec.is_leased() || !home.protects_volumes()) {
+        if let Some(spec) = specs.find(|spec| !spec.is_leased()) {
             return Err(format!("a task of {} has no lease, so it may still be running", spec.name));
         }
         let mut copies = self.startable_copies();

@@ -70,11 +70,6 @@ pub fn requested(
             operation.kind
         ));
     }
-    if let Some(old) = plan.home().filter(|home| home.may_be_up() && !home.protects_volumes()) {
-        let host = &old.description.hostname;
-        let version = &old.description.engine_version;
-        return Err(format!("volume {volume} is on {host}, whose Skep {version} cannot do this: upgrade it"));
-    }
     let is_arriving = |other: &VolumeGroup| {
         other.node != node
             && other.active().is_some_and(|operation| operation.to == node)

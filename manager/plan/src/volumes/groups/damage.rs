@@ -14,9 +14,6 @@ impl GroupPlan<'_> {
             .iter()
             .find_map(|place| Some((place, order.report.failures.get(&place.repository)?)));
         let Some((place, error)) = damaged else { return };
-        if !view.has_format(Cluster::FORMAT_RELEASE_STATES) {
-            return;
-        }
         // A paused target is not verified, so nothing would ever clear the error.
         if let Some(target) = view.backup_target(&place.target).filter(|target| !target.paused) {
             let mut target = BackupTarget::clone(target);

@@ -119,8 +119,6 @@ impl GroupPlan<'_> {
             "is shutting down".into()
         } else if node.description.disk_full {
             "has a full disk".into()
-        } else if !node.protects_volumes() {
-            format!("runs Skep {}, which cannot receive volumes: upgrade it", node.description.engine_version)
         } else if let Some(reason) = self.taken_name(node) {
             reason
         } else if all()
@@ -133,11 +131,6 @@ impl GroupPlan<'_> {
             .any(|other| other.node == node.id && other.active().is_some() && shares_name(&other.names()))
         {
             "is busy with another volume of this name".into()
-        } else if node.description.data.is_none() && self.used().any(|volume| !volume.directory.is_empty()) {
-            format!(
-                "runs Skep {}, which cannot restore directories: upgrade it",
-                node.description.engine_version
-            )
         } else if arriving().any(|other| shares_name(&other.names())) {
             "is receiving another volume of this name".into()
         } else {

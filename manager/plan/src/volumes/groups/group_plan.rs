@@ -42,7 +42,7 @@ impl<'v> GroupPlan<'v> {
 
     /// Whether the operator has given up the node with the data.
     pub(super) fn is_given_up(&self) -> bool {
-        self.home().is_none_or(|node| !still_holds_data(self.view, node))
+        self.home().is_none_or(|node| !still_holds_data(node))
     }
 
     /// Whether services use the volumes, and their node is to be emptied.
@@ -149,8 +149,6 @@ impl<'v> GroupPlan<'v> {
     }
 
     pub(super) fn store(&mut self, group: VolumeGroup) {
-        let has_ids = self.view.cluster().is_some_and(|cluster| cluster.has_identities());
-        let group = if has_ids { group } else { group.without_identities() };
         match self.view.volume_group(group.id) {
             Some(stored) if **stored == group => {}
             Some(_) => self.changes.push(Change::Update(group.into())),

@@ -210,15 +210,6 @@ impl GroupPlan<'_> {
         let host = &self.group.hostname;
         let (title, cause, fix) = if self.group.active().is_some() || self.members.services.is_empty() {
             return None;
-        } else if let Some(old) =
-            self.home().filter(|home| !home.protects_volumes() && self.members.has_policy())
-        {
-            let cause = format!("its node {host} runs Skep {}", old.description.engine_version);
-            (
-                format!("volume {name} gets no backups, copies or lease"),
-                cause,
-                format!("upgrade Skep on {host}"),
-            )
         } else if self.is_drained() {
             let cause = if self.group.draining {
                 error?
@@ -296,12 +287,6 @@ impl GroupPlan<'_> {
             return Some(
                 finding.cause(&state.error).fix("fix the cause; the next scheduled backup checks again"),
             );
-        } else if !policy.command.is_empty() && self.home().is_some_and(|home| !home.knows_generations()) {
-            Finding::warning(
-                Check::Services,
-                format!("volume {name} is backed up from snapshots, not with its command"),
-            )
-            .cause(format!("its node {} runs an older version of Skep", self.group.hostname))
         } else {
             return None;
         };

@@ -13,7 +13,7 @@ use crate::volumes::still_holds_data;
 
 /// Corrects the records of a node's copies. It belongs in the write that makes the node ready, so that no planner sees one without the other.
 pub fn reported_copies(view: &View, node: &Node) -> Vec<Change> {
-    if !node.knows_generations() || node.held_copies().contains(&HeldCopy::UNLISTED) {
+    if node.description.data.is_none() || node.held_copies().contains(&HeldCopy::UNLISTED) {
         return Vec::new();
     }
     let held = |id| node.held_copies().iter().find(|copy| copy.group == id);
@@ -69,7 +69,7 @@ fn has_successor(node: &Node, group: &VolumeGroup) -> bool {
 
 /// After a failover has failed: its destination may have reported meanwhile that it has no copy, which did not count then.
 pub(super) fn forget_absent_copy(view: &View, group: &mut VolumeGroup, holder: NodeId) {
-    let Some(node) = view.node(holder).filter(|node| node.knows_generations()) else { return };
+    let Some(node) = view.node(holder).filter(|node| node.description.data.is_some()) else { return };
     let may_have_it =
         node.held_copies().iter().any(|copy| copy.group == group.id || *copy == HeldCopy::UNLISTED);
     if may_have_it || has_successor(node, group) {
@@ -137,8 +137,7 @@ pub(super) fn copies_ahead<'g>(view: &View, group: &'g VolumeGroup, name: &'g st
             && !volume.lineage.includes(*held)
             && !is_overruled(group, *held)
     };
-    let counts =
-        |copy: &&VolumeCopy| view.node(copy.node).is_some_and(|holder| still_holds_data(view, holder));
+    let counts = |copy: &&VolumeCopy| view.node(copy.node).is_some_and(|holder| still_holds_data(holder));
     group.copies_of(name).filter(|copy| copy.generations.iter().any(is_ahead)).filter(counts).collect()
 }
 
@@ -176,7 +175,7 @@ pub(crate) fn newer_copy(view: &View, group: &VolumeGroup) -> Option<TaskError> 
 
 /// Whether the node has yet to tell this leader what it has. It is down soon if it does not.
 pub(super) fn is_awaited(node: &Node) -> bool {
-    node.status.state == NodeState::Unknown && !node.is_restarting() && node.knows_generations()
+    node.status.state == NodeState::Unknown && !node.is_restarting() && node.description.data.is_some()
 }
 
 /// Tells a node which of its copies may go. Those that the groups need must be in the duties already.
@@ -203,7 +202,7 @@ fn may_have(view: &View, node: &Node, held: Generation) -> bool {
     let mut related = volumes.filter(|volume| volume.id.history == held.data.history);
     let is_away = node.status.state != NodeState::Ready;
     is_awaited(node)
-        || (still_holds_data(view, node) && related.any(|volume| is_away || volume.lineage.runs.is_empty()))
+        || (still_holds_data(node) && related.any(|volume| is_away || volume.lineage.runs.is_empty()))
 }
 
 /// How much of the snapshot's run lives on in some volume, or was removed by a user. None if the snapshot itself is not part of that.

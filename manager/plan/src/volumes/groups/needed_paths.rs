@@ -77,7 +77,7 @@ pub(super) fn of_order(view: &View, group: &VolumeGroup, order: &VolumeOrder) ->
     let is_automatic = group
         .active()
         .is_some_and(|operation| operation.kind == OperationKind::Failover && operation.automatic);
-    let may_return = view.node(group.node).is_some_and(|home| still_holds_data(view, home));
+    let may_return = view.node(group.node).is_some_and(|home| still_holds_data(home));
     if order.step != VolumeStep::Promote || !is_automatic || !may_return {
         return Vec::new();
     }

@@ -43,9 +43,6 @@ impl Reconciler for VolumeGroups {
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
         let mut plan = Plan::default();
-        if !view.cluster().is_some_and(|cluster| cluster.protects_volumes()) {
-            return plan;
-        }
         // Each group sees what was decided for those before it.
         let mut scratch = Scratch::new(view.clone());
         for id in view.volume_groups().map(|group| group.id) {
@@ -104,7 +101,7 @@ fn needs_group(view: &View, record: &Volume) -> bool {
 /// Whether the volume has a copy or a backup, which would outlast its node.
 pub(crate) fn is_recoverable(view: &View, group: &VolumeGroup, volume: &GroupVolume) -> bool {
     let mut holders = group.copies_of(&volume.name).filter_map(|copy| view.node(copy.node));
-    is_restorable(view, volume) || holders.any(|node| still_holds_data(view, node))
+    is_restorable(view, volume) || holders.any(|node| still_holds_data(node))
 }
 
 pub(super) fn is_saved(view: &View, volume: &GroupVolume) -> bool {

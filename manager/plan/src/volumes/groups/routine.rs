@@ -39,8 +39,7 @@ impl GroupPlan<'_> {
         if !self.is_there(self.group.node) {
             self.end_routine(&format!("its node {} is down", self.group.hostname));
         }
-        let is_able =
-            self.home().is_some_and(|home| home.status.state == NodeState::Ready && home.protects_volumes());
+        let is_able = self.home().is_some_and(|home| home.status.state == NodeState::Ready);
         if self.group.extra_copy.is_some() || !is_able {
             return;
         }
@@ -68,10 +67,7 @@ impl GroupPlan<'_> {
 
     /// Such a copy may need a second snapshot, so it waits until the backup has lasted for a whole period.
     fn copy_during_backup(&mut self, policy: &VolumePolicy) {
-        let is_able = self.home().is_some_and(|home| home.knows_generations());
-        let Some(backup) =
-            self.group.order.as_ref().filter(|order| is_able && order.step == VolumeStep::Backup)
-        else {
+        let Some(backup) = self.group.order.as_ref().filter(|order| order.step == VolumeStep::Backup) else {
             return;
         };
         let Some(due_at) = self.next_copy(policy) else { return };
@@ -263,17 +259,9 @@ impl GroupPlan<'_> {
             (state.tried_at.min(self.now), &state.requested)
         };
         let mut records = self.view.volumes_named(&volume.name, Some(self.group.node));
-        let is_upgraded = self.home().is_some_and(|home| home.knows_generations());
         let place = BackupPlace {
-            command: match policy {
-                Some(policy) if is_upgraded => policy.command.clone(),
-                _ => Vec::new(),
-            },
-            runs_in: if is_upgraded {
-                self.members.command_runners(self.view, self.group.node, &volume.name)
-            } else {
-                Vec::new()
-            },
+            command: policy.map(|policy| policy.command.clone()).unwrap_or_default(),
+            runs_in: self.members.command_runners(self.view, self.group.node, &volume.name),
             volume: volume.name.clone(),
             target: self.view.backup_target(target).filter(|target| !target.paused)?.name.clone(),
             repository: BackupTarget::repository(&volume.name, volume.slot),
@@ -289,8 +277,7 @@ impl GroupPlan<'_> {
         Some((at, place))
     }
 
-    /// Orders backups of all volumes from one snapshot, also of those that are not due, so that they fit together. A node
-    /// before 0.5 runs only one command first, so a volume that needs another waits for an order of its own there.
+    /// Orders backups of all volumes from one snapshot, also of those that are not due, so that they fit together.
     fn order_backup(&mut self) {
         let mut next: Vec<_> =
             self.group.volumes.iter().filter_map(|volume| self.next_backup(volume)).collect();
@@ -301,8 +288,6 @@ impl GroupPlan<'_> {
         let command =
             |place: &BackupPlace| self.members.backup(&place.volume).map_or(&[][..], |policy| &policy.before);
         let before = backups.iter().map(command).find(|words| !words.is_empty()).unwrap_or_default().to_vec();
-        let runs_all = self.home().is_some_and(|home| home.description.data.is_some());
-        backups.retain(|place| runs_all || command(place).is_empty() || command(place) == before);
         // Each command runs once for each service or stack that has it. The first is the order's own.
         let mut commands = BTreeSet::new();
         for place in backups.iter_mut().filter(|place| !command(place).is_empty()) {

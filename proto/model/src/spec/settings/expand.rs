@@ -13,7 +13,7 @@ pub(super) type NeededFormat = (u32, &'static str);
 /// A struct that has a row for each of its fields.
 pub(super) trait Settings {
     const ROWS: &'static [SettingRow];
-    /// Raises `needed` to the format that its values need.
+    /// Raises `needed` to the format that its values need. Of several settings that need the same one, the first is named.
     fn raise_format(&self, needed: &mut NeededFormat);
     fn add_grants(&self, grants: &mut Vec<Grant>);
     fn redact(&mut self);
@@ -66,19 +66,6 @@ pub(super) fn is_set<T: Default + PartialEq>(value: &T) -> bool {
     *value != T::default()
 }
 
-/// Raises `needed` to the format of a setting, if `value` uses it. Of several settings that need the same
-/// format, the first one is named.
-pub(super) fn raise<T>(
-    needed: &mut NeededFormat,
-    setting: NeededFormat,
-    value: &T,
-    is_used: impl Fn(&T) -> bool,
-) {
-    if setting.0 > needed.0 && is_used(value) {
-        *needed = setting;
-    }
-}
-
 pub(super) fn check_range<T>(field: &str, value: &T, range: RangeInclusive<T>) -> Result<(), Invalid>
 where
     T: PartialOrd + Display,
@@ -114,7 +101,7 @@ macro_rules! settings {
             }),*];
 
             fn raise_format(&self, _needed: &mut expand::NeededFormat) {$(
-                settings!(@raise _needed, &self.$field, $format $(($($since)*))?);
+                settings!(@raise _needed, self.$field, $format $(($($since)*))?);
                 $(for part in expand::Parts::<$parts>::parts(&self.$field) { part.raise_format(_needed); })?
             )*}
 
@@ -144,10 +131,9 @@ macro_rules! settings {
     (@number since($format:literal, $($rest:tt)*)) => { Some($format) };
     (@raise $needed:ident, $value:expr, original) => {};
     (@raise $needed:ident, $value:expr, since($format:literal, $what:expr)) => {
-        expand::raise($needed, ($format, $what), $value, expand::is_set)
-    };
-    (@raise $needed:ident, $value:expr, since($format:literal, $what:expr, $is_used:expr)) => {
-        expand::raise($needed, ($format, $what), $value, $is_used)
+        if $format > $needed.0 && expand::is_set(&$value) {
+            *$needed = ($format, $what);
+        }
     };
     (@sensitive public) => { false };
     (@sensitive masked) => { true };
@@ -157,3 +143,31 @@ macro_rules! settings {
 }
 
 pub(super) use settings;
+
+#[cfg(test)]
+mod tests {
+    use super::super::row::JsonField;
+    use super::super::{expand, grants};
+    use super::*;
+
+    struct Example {
+        old: u32,
+        new: u32,
+    }
+
+    settings! {
+        Example {
+            old: "old", JsonField::Elsewhere, original, free, public;
+            new: "new", JsonField::Elsewhere, since(11, "a new setting"), free, public;
+        }
+    }
+
+    #[test]
+    fn a_new_setting_needs_its_format_only_if_it_is_used() {
+        for (new, expected) in [(0, (0, "")), (1, (11, "a new setting"))] {
+            let mut needed = (0, "");
+            Example { old: 1, new }.raise_format(&mut needed);
+            assert_eq!(needed, expected);
+        }
+    }
+}

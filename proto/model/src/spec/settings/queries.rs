@@ -4,9 +4,9 @@ use super::expand::Settings;
 use crate::{ContainerSpec, Grant, Invalid, ServiceSpec};
 
 impl ServiceSpec {
-    /// The oldest data format that can store it, and the setting that needs that, written for users.
+    /// The data format that its newest setting needs, and that setting, written for users. 0 if the last release has them all.
     pub fn needed_format(&self) -> (u32, &'static str) {
-        let mut needed = (1, "");
+        let mut needed = (0, "");
         self.raise_format(&mut needed);
         needed
     }

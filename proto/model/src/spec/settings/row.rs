@@ -9,7 +9,7 @@ pub struct SettingRow {
     /// Compose has none, or if the parts have whole keys of their own.
     pub key: &'static str,
     pub json: JsonField,
-    /// The first data format that stores it; none if it is as old as its struct.
+    /// The first data format that stores it; none if the last release has it, or it is as old as its struct.
     pub format: Option<u32>,
     /// Whether its value may be a password.
     pub sensitive: bool,

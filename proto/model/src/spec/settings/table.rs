@@ -5,7 +5,7 @@
 //! | column | values |
 //! |---|---|
 //! | JSON | a [`super::JsonField`] |
-//! | format | `original`: as old as its struct. `since(FORMAT, WHAT[, IS_USED])`: a value other than the default, or one for which `IS_USED` holds, needs that data format |
+//! | format | `original`: the last release has it, or it is as old as its struct. `since(FORMAT, WHAT)`: a value other than the default needs that data format |
 //! | grant | a function of `grants.rs`, with its arguments after the value |
 //! | sensitivity | `public`. `masked`: left out of printed plans. `hidden(HOW)`: also kept from the roles view and operate |
 //! | `range` | the valid values of a container's number |
@@ -21,9 +21,9 @@ use super::row::{Compound, SettingRow};
 use super::{grants, redaction};
 use crate::{
     BackupPolicy, Canary, ContainerSpec, DnsConfig, EndpointSpec, ForwardAuth, Grant, HealthCheck, Hook,
-    HostSettings, Invalid, Limits, LogDriver, Mount, MountKind, NetworkMode, Placement, PreStartStep,
-    RateLimit, RedirectPattern, Reservations, Resources, RestartPolicy, Route, Schedule, ServiceSpec, Shares,
-    TaskSpec, Ticks, UpdateConfig, VolumePolicy,
+    HostSettings, Invalid, Limits, LogDriver, NetworkMode, Placement, PreStartStep, RateLimit,
+    RedirectPattern, Reservations, Resources, RestartPolicy, Route, Schedule, ServiceSpec, Shares, TaskSpec,
+    UpdateConfig, VolumePolicy,
 };
 
 /// The rows of [`ServiceSpec`], with all others as their parts.
@@ -36,40 +36,34 @@ const _: () = assert!(
     "add a container's new setting to HostSettings: there the compiler names each place that must carry it"
 );
 
-const OF_HOST: &str = "a setting for the node's CPUs, disks, devices or kernel";
-const NAMESPACES: &str = "the host's namespaces";
-const DAYS: &str = "@every with days";
-
 settings! {
     ServiceSpec {
         name: "", Elsewhere, original, by_ownership, public, flags "--name";
         mode: "deploy.mode", Custom("Mode", Compound::Mode), original, free, public, flags "--mode";
         endpoint: "", Object("EndpointSpec"), original, by_ownership, public, parts EndpointSpec;
         labels: "deploy.labels", Labels("Labels"), original, by_ownership, public;
-        depends_on: "depends_on", Custom("DependsOn", Compound::Dependencies), since(2, "depends_on"),
+        depends_on: "depends_on", Custom("DependsOn", Compound::Dependencies), original,
             by_ownership, public;
         task: "", Object("TaskTemplate"), original, free, public, parts TaskSpec;
         update: "deploy.update_config", Object("UpdateConfig"), original, free, public, parts UpdateConfig;
         rollback: "deploy.rollback_config", Object("RollbackConfig"), original, free, public, parts UpdateConfig;
-        pre_start: "pre_start", Custom("PreStart", Compound::PreStart), since(6, "pre_start"), free, public,
+        pre_start: "pre_start", Custom("PreStart", Compound::PreStart), original, free, public,
             parts PreStartStep;
-        schedule: "x-skep.schedule", Object("Schedule"), since(6, "a schedule"), free, public, parts Schedule;
-        routes: "x-skep.http", Custom("Routes", Compound::Routes), since(6, "a route"), by_ownership, public,
+        schedule: "x-skep.schedule", Object("Schedule"), original, free, public, parts Schedule;
+        routes: "x-skep.http", Custom("Routes", Compound::Routes), original, by_ownership, public,
             parts Route;
-        canary: "x-skep.canary", Object("Canary"), since(6, "a canary"), free, public, parts Canary;
-        volume_policies: "volumes", Custom("VolumePolicies", Compound::VolumePolicies),
-            since(7, "a volume's x-skep key"), by_ownership, public, parts VolumePolicy;
+        canary: "x-skep.canary", Object("Canary"), original, free, public, parts Canary;
+        volume_policies: "volumes", Custom("VolumePolicies", Compound::VolumePolicies), original, by_ownership, public, parts VolumePolicy;
     }
     TaskSpec {
         container: "", Object("ContainerSpec"), original, free, public, parts ContainerSpec;
         log_driver: "logging", Object("LogDriver"), original, free, public, parts LogDriver,
             flags "--log-opt --log-driver";
-        networks: "networks", Custom("Networks", Compound::Networks),
-            since(9, "a MAC address or driver option on a network", |all| all.iter().any(|network| !network.options.is_empty())),
+        networks: "networks", Custom("Networks", Compound::Networks), original,
             of_networks, public, flags "--network --network-add --net";
-        network_mode: "network_mode", Elsewhere, since(2, "a network mode"),
+        network_mode: "network_mode", Elsewhere, original,
             grant_if("network_mode", |mode| !matches!(mode, NetworkMode::Swarm | NetworkMode::None)), public;
-        network_of: "network_mode", Elsewhere, since(5, "the network of another service"), by_ownership, public;
+        network_of: "network_mode", Elsewhere, original, by_ownership, public;
         placement: "", Object("Placement"), original, free, public, parts Placement;
         resources: "", Object("Resources"), original, free, public, parts Resources;
         restart: "deploy.restart_policy", Object("RestartPolicy"), original, free, public, parts RestartPolicy,
@@ -78,7 +72,7 @@ settings! {
     }
     ContainerSpec {
         image: "image", Text("Image"), original, by_ownership, public;
-        pull: "pull_policy", Text("PullPolicy"), since(2, "a pull policy"), free, public;
+        pull: "pull_policy", Text("PullPolicy"), original, free, public;
         entrypoint: "entrypoint", Command("Command"), original, free, public;
         command: "command", Command("Args"), original, free, public;
         environment: "environment", Variables("Env"), original, free, hidden(redaction::variables),
@@ -99,11 +93,9 @@ settings! {
             flags "--post-start";
         pre_stop: "pre_stop", Custom("PreStop", Compound::Hooks), original, free, public, parts Hook,
             flags "--pre-stop";
-        mounts: "volumes", Custom("Mounts", Compound::Mounts),
-            since(5, "an option of a tmpfs", |all| all.iter().any(has_tmpfs_options)), of_mounts,
+        mounts: "volumes", Custom("Mounts", Compound::Mounts), original, of_mounts,
             hidden(redaction::volume_options), flags "--mount --mount-add --volume -v --tmpfs";
-        project_files: "", Custom("ProjectFiles", Compound::ProjectFiles),
-            since(9, "sending the files of a project"), by_ownership, public;
+        project_files: "", Custom("ProjectFiles", Compound::ProjectFiles), original, by_ownership, public;
         secrets: "secrets", Custom("Secrets", Compound::Secrets), original, by_ownership, public,
             flags "--secret --secret-add";
         configs: "configs", Custom("Configs", Compound::Configs), original, by_ownership, public,
@@ -115,23 +107,23 @@ settings! {
         sysctls: "sysctls", Map("Sysctls"), original, of_sysctls, public, flags "--sysctl --sysctl-add";
         ulimits: "ulimits", Custom("Ulimits", Compound::Ulimits), original, of_ulimits, public,
             flags "--ulimit --ulimit-add";
-        shm_bytes: "shm_size", Bytes("ShmSize"), since(2, "shm_size"), free, public;
+        shm_bytes: "shm_size", Bytes("ShmSize"), original, free, public;
         oom_score_adj: "oom_score_adj", Number("OomScoreAdj"), original,
             grant_if("oom_score_adj", |score| *score < 0), public, range -1000..=1000, flags "--oom-score-adj";
         read_only: "read_only", Switch("ReadOnly"), original, free, public;
-        privileged: "privileged", Switch("Privileged"), since(2, "privileged"), grant("privileged"), public;
+        privileged: "privileged", Switch("Privileged"), original, grant("privileged"), public;
         capability_add: "cap_add", List("CapabilityAdd"), original, of_capabilities, public, flags "--cap-add";
         capability_drop: "cap_drop", List("CapabilityDrop"), original, free, public, flags "--cap-drop";
         no_new_privileges: "security_opt", Custom("Privileges", Compound::Privileges), original, free, public;
-        seccomp: "security_opt", Elsewhere, since(2, "an option for seccomp"), grant("security_opt"), public;
-        apparmor: "security_opt", Elsewhere, since(3, "an option for AppArmor"), of_apparmor, public,
+        seccomp: "security_opt", Elsewhere, original, grant("security_opt"), public;
+        apparmor: "security_opt", Elsewhere, original, of_apparmor, public,
             flags "--security-opt";
-        devices: "devices", Custom("Devices", Compound::Devices), since(2, "devices"), of_devices, public,
+        devices: "devices", Custom("Devices", Compound::Devices), original, of_devices, public,
             flags "--device";
-        pid_mode: "pid", Text("PidMode"), since(2, NAMESPACES), grant("pid"), public;
-        ipc_mode: "ipc", Text("IpcMode"), since(2, NAMESPACES), grant("ipc"), public;
-        uts_mode: "uts", Text("UTSMode"), since(2, NAMESPACES), grant("uts"), public;
-        host_settings: "", Object("HostConfig"), since(5, OF_HOST), free, public, parts HostSettings;
+        pid_mode: "pid", Text("PidMode"), original, grant("pid"), public;
+        ipc_mode: "ipc", Text("IpcMode"), original, grant("ipc"), public;
+        uts_mode: "uts", Text("UTSMode"), original, grant("uts"), public;
+        host_settings: "", Object("HostConfig"), original, free, public, parts HostSettings;
     }
     HostSettings {
         shares: "", Inline, original, free, public, parts Shares;
@@ -176,7 +168,7 @@ settings! {
         environment: "environment", Variables("Env"), original, free, hidden(redaction::variables);
     }
     LogDriver {
-        name: "driver", Text("Name"), since(5, "the log driver journald", |name| name == "journald"),
+        name: "driver", Text("Name"), original,
             of_log_driver, public;
         options: "options", Map("Options"), original,
             grant_if("logging", |options| options.keys().any(|key| key.ends_with("-address"))), masked;
@@ -200,7 +192,7 @@ settings! {
         memory_bytes: "deploy.resources.limits.memory", Bytes("Limits.MemoryBytes"), original, free, public,
             flags "--limit-memory --memory -m";
         pids: "deploy.resources.limits.pids", Number("Limits.Pids"), original, free, public;
-        swap_bytes: "memswap_limit", Custom("SwapBytes", Compound::Swap), since(2, "a limit for swap"), free,
+        swap_bytes: "memswap_limit", Custom("SwapBytes", Compound::Swap), original, free,
             public, flags "--memory-swap";
     }
     Reservations {
@@ -242,7 +234,7 @@ settings! {
         timeout: "timeout", OptionalDuration("Timeout"), original, free, public;
     }
     Schedule {
-        cron: "cron", Text("Cron"), since(9, DAYS, |line| Ticks::counts_days(line)), free, public;
+        cron: "cron", Text("Cron"), original, free, public;
         zone: "zone", Text("Zone"), original, free, public;
         overlap: "overlap", Text("Overlap"), original, free, public;
         catch_up: "catch_up", OptionalDuration("CatchUp"), original, free, public;
@@ -267,16 +259,15 @@ settings! {
         sticky: "sticky", Switch("Sticky"), original, free, public;
         access_log: "access_log", Switch("AccessLog"), original, free, public;
         maintenance_page: "maintenance_page", Text("MaintenancePage"), original, free, public;
-        tls_to_tasks: "protocol", Elsewhere, since(9, "TLS to the tasks of a route"), free, public;
-        deny: "deny", Switch("Deny"), since(9, "a route's deny"), free, public;
-        internal: "internal", Switch("Internal"), since(9, "an internal route"), free, public;
-        forward_auth: "forward_auth", Object("ForwardAuth"), since(9, "forward_auth"), free, public, parts ForwardAuth;
-        rate_limit: "rate_limit", Object("RateLimit"), since(9, "rate_limit"), free, public, parts RateLimit;
-        compress: "compress", Switch("Compress"), since(9, "a route's compress"), free, public;
-        buffer: "buffer", Switch("Buffer"), since(9, "a route's buffer"), free, public;
-        redirect_status: "redirect_status", Number("RedirectStatus"), since(9, "redirect_status"), free, public;
-        redirect_patterns: "redirect_patterns", Custom("RedirectPatterns", Compound::RedirectPatterns),
-            since(9, "redirect_patterns"), free, public, parts RedirectPattern;
+        tls_to_tasks: "protocol", Elsewhere, original, free, public;
+        deny: "deny", Switch("Deny"), original, free, public;
+        internal: "internal", Switch("Internal"), original, free, public;
+        forward_auth: "forward_auth", Object("ForwardAuth"), original, free, public, parts ForwardAuth;
+        rate_limit: "rate_limit", Object("RateLimit"), original, free, public, parts RateLimit;
+        compress: "compress", Switch("Compress"), original, free, public;
+        buffer: "buffer", Switch("Buffer"), original, free, public;
+        redirect_status: "redirect_status", Number("RedirectStatus"), original, free, public;
+        redirect_patterns: "redirect_patterns", Custom("RedirectPatterns", Compound::RedirectPatterns), original, free, public, parts RedirectPattern;
     }
     ForwardAuth {
         url: "url", Text("URL"), original, free, public;
@@ -307,17 +298,12 @@ settings! {
         freeze_limit: "freeze_limit", OptionalDuration("FreezeLimit"), original, free, public;
     }
     BackupPolicy {
-        cron: "schedule", Custom("Cron", Compound::BackupSchedule),
-            since(9, DAYS, |line| Ticks::counts_days(line)), free, public;
+        cron: "schedule", Custom("Cron", Compound::BackupSchedule), original, free, public;
         zone: "schedule", Elsewhere, original, free, public;
         target: "to", Text("Target"), original, free, public;
         keep: "keep", Text("Keep"), original,
             grant_if("backup.keep", |keep| keep.daily < grants::DAILY_BACKUPS_MIN), public;
         before: "before", Command("Before"), original, free, public;
-        command: "command", Command("Command"), since(10, "the command of a backup"), free, public;
+        command: "command", Command("Command"), original, free, public;
     }
-}
-
-fn has_tmpfs_options(mount: &Mount) -> bool {
-    matches!(&mount.kind, MountKind::Tmpfs { options, .. } if !options.is_empty())
 }

@@ -16,4 +16,4 @@ pub(super) use proof::{first_monitor_time, has_lasted};
 pub(crate) use proof::{has_taken_over, watch_time};
 pub(crate) use rollout::{all_slots_have_lasted, count_failures, failure_of};
 pub(crate) use slot_result::SlotResult;
-pub(super) use verdict::Judge;
+pub(crate) use verdict::Judge;

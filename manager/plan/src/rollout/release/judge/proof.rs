@@ -1,7 +1,7 @@
 //! Says whether a task has run long enough to prove its release.
 //!
 //! Its node says so, by its monotonic clock. The silence of a node proves nothing: it may be unable to report a crash.
-//! The leader's clock counts only for a task that its node does not monitor, such as one on an older node.
+//! The leader's clock counts only for a task that its node does not monitor.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ const WATCHED_AFTER_DELAY: Duration = Duration::from_secs(1);
 /// For how long the node is to monitor this task. None once its release is proven, so that scaling costs no reports.
 pub fn monitor_time(view: &View, task: &Task) -> Option<Duration> {
     let service = view.service(task.service)?;
-    let wanted = &service.releases.as_ref()?.wanted;
+    let wanted = &service.releases.wanted;
     let is_judged = wanted.state != ReleaseState::Proven && !service.spec.mode.is_job();
     if !is_judged || task.spec_version == service.proven || task.slot > limits::MONITORED_SLOTS_MAX {
         return None;

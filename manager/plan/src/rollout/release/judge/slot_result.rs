@@ -55,10 +55,8 @@ impl<'a> SlotResult<'a> {
         let must_end = is_migration(view, &service.spec);
         let monitor = if must_end { Duration::MAX } else { monitor };
         // A rotation that leaves its tasks as they are gives an open release another spec version.
-        let first_version = match service.releases.as_deref() {
-            Some(releases) if releases.wanted.state.is_open() => releases.wanted.number,
-            _ => service.spec_version,
-        };
+        let wanted = &service.releases.wanted;
+        let first_version = if wanted.state.is_open() { wanted.number } else { service.spec_version };
         loop {
             let ended_at = task.status.state.is_ended().then_some(task.status.at);
             let started_at = if must_end { None } else { running_at(&task.timeline) };

@@ -146,7 +146,7 @@ impl<'v> Judge<'v> {
     /// ruined the data.
     fn is_down_after_failure(self, now: Timestamp, plan: &mut Plan) -> bool {
         let Self { view, service, release } = self;
-        let previous = service.releases.as_ref().and_then(|releases| releases.earlier.last());
+        let previous = service.releases.earlier.last();
         let monitor = first_monitor_time(view, service);
         release.cause == ReleaseCause::Update
             && previous.is_some_and(|previous| previous.state == ReleaseState::Failed)
@@ -161,8 +161,9 @@ impl<'v> Judge<'v> {
 
     /// The number of slots in which it has to prove itself.
     fn replicas(self) -> u64 {
-        let replicas = match self.service.releases.as_deref() {
-            Some(releases) if releases.scale_reset() == ScaleReset::Pending => releases.replicas,
+        let releases = &self.service.releases;
+        let replicas = match releases.scale_reset() {
+            ScaleReset::Pending => releases.replicas,
             _ => self.service.spec.mode.replicas(),
         };
         replicas.unwrap_or_else(|| self.view.task_counts(self.service.id).slots.into())

@@ -1,24 +1,24 @@
-//! Reads the sentences of versions up to 0.4, which stored and sent no reasons.
+//! Reads the sentences that versions up to 0.4 stored in place of reasons.
 //!
 //! These texts are history: they stay as they are when a reason is reworded. Only what a decision depends on is recognised.
 
-use super::{NodeMessage, Redactable, StopReason, TaskError, TaskMessage};
+use skep_model::{NodeMessage, Redactable, StopReason, TaskError, TaskMessage};
 
-pub trait FromLegacyText {
+pub(crate) trait FromSentence {
     /// Never loses a word of the text.
-    fn from_legacy_text(text: String) -> Self;
+    fn from_sentence(text: String) -> Self;
 }
 
-impl FromLegacyText for Redactable {
-    fn from_legacy_text(text: String) -> Self {
+impl FromSentence for Redactable {
+    fn from_sentence(text: String) -> Self {
         let ends =
             ["unhealthy container: ", "hook failed: "].map(|words| Some(text.find(words)? + words.len()));
         Self::new(text, ends.into_iter().flatten().min())
     }
 }
 
-impl FromLegacyText for TaskMessage {
-    fn from_legacy_text(text: String) -> Self {
+impl FromSentence for TaskMessage {
+    fn from_sentence(text: String) -> Self {
         match text.as_str() {
             "" => Self::None,
             "starting" => Self::Starting,
@@ -32,14 +32,14 @@ impl FromLegacyText for TaskMessage {
             _ if let Some(awaited) = text.strip_prefix("started without ") => {
                 Self::StartedWithoutPort { awaited: awaited.into() }
             }
-            _ => Self::Other { text: Redactable::from_legacy_text(text) },
+            _ => Self::Other { text: Redactable::from_sentence(text) },
         }
     }
 }
 
-impl FromLegacyText for TaskError {
-    fn from_legacy_text(text: String) -> Self {
-        let text = Redactable::from_legacy_text(text);
+impl FromSentence for TaskError {
+    fn from_sentence(text: String) -> Self {
+        let text = Redactable::from_sentence(text);
         if let Some(error) = parse_process_error(&text).or_else(|| parse_scheduler_error(&text)) {
             return error;
         }
@@ -93,17 +93,17 @@ fn parse_node_error(text: &str) -> Option<TaskError> {
     }
 }
 
-impl FromLegacyText for StopReason {
-    fn from_legacy_text(text: String) -> Self {
+impl FromSentence for StopReason {
+    fn from_sentence(text: String) -> Self {
         match text.strip_prefix("its node ").and_then(|rest| rest.strip_suffix(" is down")) {
             Some(host) => Self::NodeDown { host: host.into() },
-            None => Self::Other { text: Redactable::from_legacy_text(text) },
+            None => Self::Other { text: Redactable::from_sentence(text) },
         }
     }
 }
 
-impl FromLegacyText for NodeMessage {
-    fn from_legacy_text(text: String) -> Self {
+impl FromSentence for NodeMessage {
+    fn from_sentence(text: String) -> Self {
         match text.as_str() {
             "" => Self::None,
             "heartbeat failure: the node's agent does not answer" => Self::Silent,
@@ -111,5 +111,58 @@ impl FromLegacyText for NodeMessage {
             "the node is shutting down gracefully" => Self::ShuttingDown,
             _ => Self::Other { text },
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_model::{Reason, TaskErrorKind, TaskId, TaskMessageKind};
+
+    use super::*;
+
+    fn hidden(mut reason: impl Reason) -> String {
+        reason.replace_output("(hidden)");
+        reason.to_string()
+    }
+
+    #[test]
+    fn the_wording_of_older_errors_is_kept_and_understood() {
+        use TaskErrorKind::*;
+        let writer =
+            format!("waiting for task {} of db to stop, which writes to volume data", TaskId::new(7));
+        for (text, kind) in [
+            ("task: non-zero exit (3)", NonZeroExit),
+            ("task: non-zero exit (137): out of memory", OutOfMemory),
+            ("task: non-zero exit (137): dockerexec: unhealthy container: secret", Unhealthy),
+            ("task: dockerexec: unhealthy container: secret", Unhealthy),
+            ("task: post-start hook failed: secret: bind source path does not exist", Other),
+            ("pre_start step 1 of 1 failed: task: dockerexec: unhealthy container: secret", Other),
+            ("waiting for service db to be healthy", WaitingForDependency),
+            (&writer, WaitingForWriter),
+            ("No such image: web is not on this node", Image),
+            (
+                "invalid mount config for type \"bind\": bind source path does not exist: /x",
+                BindSourceMissing,
+            ),
+            ("task: non-zero exit (x)", Other),
+        ] {
+            let error = TaskError::from_sentence(text.into());
+            assert_eq!((error.kind(), error.to_string().as_str()), (kind, text));
+            assert!(!hidden(error).contains("secret"), "{text}");
+        }
+    }
+
+    #[test]
+    fn older_messages_that_decide_something_are_recognised() {
+        let message = TaskMessage::from_sentence("waiting for its health check, which fails: secret".into());
+        assert!(message.kind() == TaskMessageKind::NeverHealthy && !hidden(message).contains("secret"));
+        assert_eq!(
+            StopReason::from_sentence("its node a is down".into()),
+            StopReason::NodeDown { host: "a".into() }
+        );
+        assert_eq!(
+            NodeMessage::from_sentence("the node's daemon is restarting".into()),
+            NodeMessage::Restarting
+        );
     }
 }

@@ -1,72 +1,58 @@
-//! Reads the releases of a service that an older format has stored.
+//! Converts a state that an earlier version has stored, as far as that takes more than one object. A new leader writes
+//! these changes before anything else. Single objects are converted as they are read: see `proto/wire/src/migration`.
 //!
-//! Before format 10 a service has no record of its releases, and before format 9 not even the number of the proven one.
-//! While older managers are members, the record is inferred each time. Nothing can be deferred then, and a migration
-//! cannot be marked as finished. Once the format is raised, the planner stores the inferred record.
-
-use std::borrow::Cow;
+//! Before format 10 a service had no record of its releases, and before format 9 not even the number of the proven one.
+//! Both are inferred from its tasks and from the history of its stack.
 
 use skep_model::{
-    Cluster, OperatorSettings, Redactable, Release, ReleaseCause, ReleaseState, Releases, RevisionOutcome,
+    Change, OperatorSettings, Redactable, Release, ReleaseCause, ReleaseState, Releases, RevisionOutcome,
     Service, ServiceSpec, Task, TaskState, Timestamp,
 };
 use skep_store::View;
 
-use super::fallback::is_updating;
-use super::judge::Judge;
-use super::one_time::runs_once;
-use super::rotations::is_same_release;
+use crate::rollout::release::{Judge, is_same_release, is_updating, runs_once};
 use crate::rollout::update::Staleness;
 use crate::rounds::reconciler::Plan;
 
-/// Whether all managers can store which release is proven.
-pub fn records_proof(view: &View) -> bool {
-    view.cluster().is_none_or(|cluster| cluster.format >= Cluster::FORMAT_PROVEN)
+/// Whether the state has anything to convert.
+pub fn is_due(view: &View) -> bool {
+    view.services().any(|service| lacks_releases(service))
 }
 
-/// Whether all managers can store [`Releases`].
-pub fn stores_releases(view: &View) -> bool {
-    view.cluster().is_none_or(|cluster| cluster.format >= Cluster::FORMAT_RELEASE_STATES)
+/// The conversions that are left. They are independent, so they may be written in several transactions.
+pub fn changes(view: &View) -> impl Iterator<Item = Change> {
+    let old = view.services().filter(|service| lacks_releases(service));
+    old.map(|service| Change::Update(with_releases(view, service).into()))
 }
 
-/// The record of a service's releases.
-pub fn releases_of<'s>(view: &View, service: &'s Service) -> Cow<'s, Releases> {
-    match &service.releases {
-        Some(stored) => Cow::Borrowed(stored),
-        None => Cow::Owned(infer(view, service)),
+/// Releases are numbered from 1.
+fn lacks_releases(service: &Service) -> bool {
+    service.releases.wanted.number == 0
+}
+
+fn with_releases(view: &View, old: &Service) -> Service {
+    let mut settings = OperatorSettings::of(&old.spec);
+    let last = old.spec.stack().and_then(|stack| view.stack_revisions(stack).next_back());
+    let recorded = last.and_then(|last| crate::recorded_spec(view, last.service(&old.spec.name)?));
+    let replicas = recorded.map_or(settings.replicas, |spec| OperatorSettings::of(&spec).replicas);
+    if settings.replicas == replicas {
+        settings.replicas = None;
     }
-}
-
-/// The state of a service's wanted release.
-pub fn release_state(view: &View, service: &Service) -> ReleaseState {
-    match &service.releases {
-        Some(stored) => stored.wanted.state,
-        None => infer_wanted_release(view, service).state,
-    }
-}
-
-pub(super) fn is_waiting(view: &View, service: &Service) -> bool {
-    match &service.releases {
-        Some(stored) => stored.wanted.state == ReleaseState::Waiting,
-        None if service.proven == service.spec_version => false,
-        None => Judge { view, service, release: &unjudged_release(view, service) }.is_blocked(),
-    }
+    let releases =
+        Releases { wanted: unjudged_release(view, old), replicas, settings, ..Releases::default() };
+    let mut service =
+        Service { proven: proven_version(view, old), releases: Box::new(releases), ..old.clone() };
+    service.releases.wanted = judged_release(view, &service);
+    add_awaited_releases(view, old, &mut service.releases);
+    service
 }
 
 /// The spec version of the proven release; 0 if there is none.
-pub(super) fn proven_version(view: &View, service: &Service) -> u64 {
-    if service.proven == 0
-        && service.releases.is_none()
-        && service.spec.schedule.is_some()
-        && stores_releases(view)
-    {
+fn proven_version(view: &View, service: &Service) -> u64 {
+    if service.proven == 0 && service.spec.schedule.is_some() {
         return proven_version_of_job(view, service).unwrap_or(0);
     }
-    if service.proven != 0
-        || service.releases.is_some()
-        || service.spec.mode.is_job()
-        || runs_once(view, service)
-    {
+    if service.proven != 0 || service.spec.mode.is_job() || runs_once(view, service) {
         return service.proven;
     }
     // A first release was recorded as proven only when the next one came.
@@ -109,20 +95,6 @@ fn proven_version_of_job(view: &View, service: &Service) -> Option<u64> {
     view.release(service.id, recorded.spec_version)?.spec.schedule.is_some().then_some(recorded.spec_version)
 }
 
-fn infer(view: &View, service: &Service) -> Releases {
-    let mut settings = OperatorSettings::of(&service.spec);
-    let last = service.spec.stack().and_then(|stack| view.stack_revisions(stack).next_back());
-    let recorded = last.and_then(|last| crate::recorded_spec(view, last.service(&service.spec.name)?));
-    let replicas = recorded.map_or(settings.replicas, |spec| OperatorSettings::of(&spec).replicas);
-    if settings.replicas == replicas {
-        settings.replicas = None;
-    }
-    let mut releases =
-        Releases { wanted: infer_wanted_release(view, service), replicas, settings, ..Releases::default() };
-    add_awaited_releases(view, service, &mut releases);
-    releases
-}
-
 fn unjudged_release(view: &View, service: &Service) -> Release {
     let proven =
         view.release(service.id, service.proven).filter(|proven| proven.spec_version != service.spec_version);
@@ -137,22 +109,19 @@ fn unjudged_release(view: &View, service: &Service) -> Release {
     Release { number: service.spec_version, cause, state: ReleaseState::RollingOut, ..Release::default() }
 }
 
-fn infer_wanted_release(view: &View, service: &Service) -> Release {
-    let release = unjudged_release(view, service);
-    if proven_version(view, service) == service.spec_version && !service.has_open_update() {
+fn judged_release(view: &View, service: &Service) -> Release {
+    let release = service.releases.wanted.clone();
+    if service.proven == service.spec_version && !service.has_open_update() {
         return Release { state: ReleaseState::Proven, ..release };
     }
-    if service.spec.schedule.is_some() && !records_proof(view) && service.awaited_steps().is_none() {
-        return Release { state: ReleaseState::Proven, ..release };
-    }
-    // Readers have no clock, so every task that runs counts as having lasted.
+    // Every task that runs counts as having lasted.
     let judge = Judge { view, service, release: &release };
     let Some(verdict) = judge.verdict(Timestamp::from_nanos(u64::MAX), &mut Plan::default()) else {
         return release;
     };
     let state = release.state.after(verdict.event);
-    let planner_records_it = records_proof(view) && !runs_once(view, service);
-    if state == ReleaseState::Proven && planner_records_it {
+    // The planner proves it, once its tasks have really lasted.
+    if state == ReleaseState::Proven && !runs_once(view, service) {
         return release;
     }
     Release { state, error: verdict.error, ..release }
