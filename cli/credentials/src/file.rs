@@ -24,7 +24,7 @@ pub(crate) fn read(path: &Path) -> Result<Json, Error> {
         Err(source) => return Err(Error::File { path: path.to_owned(), source }),
     };
     if text.trim_ascii().is_empty() {
-        return Ok(Json::Object(Vec::new()));
+        return Ok(Json::empty_object());
     }
     let malformed = |reason: String| Error::Malformed { path: path.to_owned(), reason };
     match serde_json::from_slice(&text).map_err(|error| malformed(error.to_string()))? {

@@ -70,7 +70,7 @@ impl CredentialStore {
             // Docker leaves an empty entry in the file to show that there is a login.
             Some(program) => {
                 program.store(&key, auth)?;
-                *entry = Json::Object(Vec::new());
+                *entry = Json::empty_object();
             }
             None => entry::write(entry, auth),
         }
@@ -87,7 +87,7 @@ impl CredentialStore {
             program.erase(&key_of(domain))?;
         }
         let is_meant = |key: &str| domain_of(key) == domain_of(domain);
-        if !config.get("auths").is_some_and(|auths| auths.pairs().iter().any(|(key, _)| is_meant(key))) {
+        if !config.keys_in("auths").into_iter().any(is_meant) {
             return Ok(false);
         }
         config.entry("auths").remove(is_meant);
@@ -104,8 +104,7 @@ impl CredentialStore {
         let config = file::read(&self.path)?;
         let mut keys: Vec<String> = Vec::new();
         for part in ["auths", "credHelpers"] {
-            let pairs = config.get(part).map(Json::pairs).unwrap_or_default();
-            keys.extend(pairs.iter().map(|(key, _)| key.clone()));
+            keys.extend(config.keys_in(part).into_iter().map(str::to_owned));
         }
         if let Some(suffix) = config.get("credsStore").and_then(Json::text).filter(|text| !text.is_empty()) {
             keys.extend(
@@ -123,9 +122,8 @@ impl CredentialStore {
     }
 
     fn entry(&self, config: &Json, domain: &str) -> Result<Option<AuthConfig>, Error> {
-        let auths = config.get("auths").map(Json::pairs).unwrap_or_default();
-        let Some(key) = find(auths.iter().map(|(key, _)| key.as_str()), domain) else { return Ok(None) };
-        let Some((_, found)) = auths.iter().find(|(name, _)| name == key) else { return Ok(None) };
+        let Some(key) = find(config.keys_in("auths").into_iter(), domain) else { return Ok(None) };
+        let Some(found) = config.get("auths").and_then(|auths| auths.get(key)) else { return Ok(None) };
         let auth = entry::read(key, found);
         auth.map(Some).map_err(|reason| Error::Malformed { path: self.path.clone(), reason })
     }
@@ -133,8 +131,7 @@ impl CredentialStore {
     /// The credential helper for a registry: its own, or the one for all registries. `None` if the file
     /// itself stores the login.
     fn program(&self, config: &Json, domain: &str) -> Option<Program> {
-        let own = config.get("credHelpers").map(Json::pairs).unwrap_or_default();
-        let key = find(own.iter().map(|(key, _)| key.as_str()), domain);
+        let key = find(config.keys_in("credHelpers").into_iter(), domain);
         let own =
             key.and_then(|key| config.get("credHelpers")?.get(key)).or_else(|| config.get("credsStore"));
         let suffix = own.and_then(Json::text).filter(|text| !text.is_empty())?;

@@ -43,7 +43,7 @@ fn what_docker_wrote_is_read() {
 
 #[test]
 fn all_else_in_the_file_stays_as_it_is() {
-    let before = "{\n\t\"zeta\": 1.5,\n\t\"auths\": {\n\t\t\"old\": {\n\t\t\t\"auth\": \"YW5uOmE6Yg==\",\n\t\t\t\"email\": \"a@b\"\n\t\t}\n\t},\n\t\"alpha\": [\n\t\tnull,\n\t\ttrue\n\t]\n}";
+    let before = "{\n\t\"zeta\": 1.5,\n\t\"auths\": {\n\t\t\"old\": {\n\t\t\t\"auth\": \"YW5uOmE6Yg==\",\n\t\t\t\"email\": \"a@b\"\n\t\t}\n\t},\n\t\"alpha\": [\n\t\tnull,\n\t\ttrue,\n\t\t{\n\t\t\t\"z\": -1,\n\t\t\t\"a\": 18446744073709551615\n\t\t}\n\t]\n}";
     let (dir, store) = with(before);
     store.store("new", &auth("bob", "secret")).unwrap();
     assert_eq!(found(&store, "new"), Some(("bob".into(), "secret".into())));
