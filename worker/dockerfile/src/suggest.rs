@@ -13,20 +13,7 @@ pub(crate) fn hint(word: &str, known: &[&str]) -> String {
     near.map_or_else(String::new, |(_, known)| format!(": did you mean {known}?"))
 }
 
-/// How many characters must be added, dropped or changed to make one word of the other.
+/// How many characters must be added, dropped or changed to make one word of the other, whatever their case.
 fn distance(left: &str, right: &str) -> usize {
-    let mut row: Vec<usize> = (0..=right.chars().count()).collect();
-    for (index, a) in left.chars().enumerate() {
-        let mut corner = index;
-        let mut last = index + 1;
-        let mut next = vec![last];
-        for (b, above) in right.chars().zip(row.iter().skip(1)) {
-            let same = a.eq_ignore_ascii_case(&b);
-            last = (corner + usize::from(!same)).min(above + 1).min(last + 1);
-            corner = *above;
-            next.push(last);
-        }
-        row = next;
-    }
-    row.last().copied().unwrap_or_default()
+    strsim::levenshtein(&left.to_ascii_lowercase(), &right.to_ascii_lowercase())
 }
