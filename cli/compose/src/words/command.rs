@@ -6,44 +6,12 @@
 /// # Errors
 /// If a quote is never closed, or the text ends in a backslash.
 pub fn split_command(text: &str) -> Result<Vec<String>, String> {
-    let mut words = Vec::new();
-    let mut word: Option<String> = None;
-    let mut quote: Option<char> = None;
-    let mut characters = text.chars();
-    while let Some(character) = characters.next() {
-        match (quote, character) {
-            (Some('\''), '\'') | (Some('"'), '"') => quote = None,
-            (Some('"'), '\\') => {
-                let next = characters.next().ok_or_else(|| format!("'{text}' ends in a backslash"))?;
-                let out = word.get_or_insert_default();
-                // In double quotes, a backslash only escapes these characters.
-                if !matches!(next, '"' | '\\' | '$' | '`' | '\n') {
-                    out.push('\\');
-                }
-                if next != '\n' {
-                    out.push(next);
-                }
-            }
-            (Some(_), inner) => word.get_or_insert_default().push(inner),
-            (None, '\'' | '"') => {
-                quote = Some(character);
-                word.get_or_insert_default();
-            }
-            (None, '\\') => {
-                let next = characters.next().ok_or_else(|| format!("'{text}' ends in a backslash"))?;
-                if next != '\n' {
-                    word.get_or_insert_default().push(next);
-                }
-            }
-            (None, ' ' | '\t' | '\n' | '\r') => words.extend(word.take()),
-            (None, '#') if word.is_none() => drop(characters.find(|character| *character == '\n')),
-            (None, other) => word.get_or_insert_default().push(other),
-        }
+    let words = shell_words::split(text).map_err(|_| format!("a quote is never closed: '{text}'"))?;
+    // A last backslash means that the rest is missing. A space after the text changes the words only if one escapes it.
+    let is_cut_short = shell_words::split(&format!("{text} ")).is_ok_and(|longer| longer != words);
+    if is_cut_short {
+        return Err(format!("'{text}' ends in a backslash"));
     }
-    if let Some(quote) = quote {
-        return Err(format!("a {quote} is never closed: '{text}'"));
-    }
-    words.extend(word);
     Ok(words)
 }
 
@@ -55,7 +23,7 @@ mod tests {
 
     #[test]
     fn words_of_a_shell() {
-        let cases: [(&str, &[&str]); 9] = [
+        let cases: [(&str, &[&str]); 12] = [
             ("echo hi\n# a comment 'here\nmore", &["echo", "hi", "more"]),
             ("a#b '#' \\# #", &["a#b", "#", "#"]),
             ("nginx -g 'daemon off;'", &["nginx", "-g", "daemon off;"]),
@@ -64,6 +32,9 @@ mod tests {
             ("'' x", &["", "x"]),
             ("one'two'\"three\"", &["onetwothree"]),
             ("", &[]),
+            ("serve \\\n  --port 80\n", &["serve", "--port", "80"]),
+            ("end\\\\", &["end\\"]),
+            ("end # c:\\", &["end"]),
             ("\"a\\nb\"", &["a\\nb"]),
         ];
         for (text, wanted) in cases {
