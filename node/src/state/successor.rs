@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use skep_api::{HostError, HostErrorKind};
+use skep_model::version::is_older;
 use skep_runtime::{Env, Latest};
 
 /// How long the installed program may take to say its version.
@@ -31,7 +32,7 @@ impl Successor {
             refused(format!("the installed program {} does not work: {reason}", program.display()))
         })?;
         let own = env!("CARGO_PKG_VERSION");
-        if numbers(&installed) < numbers(own) {
+        if is_older(&installed, own) {
             return Err(refused(format!(
                 "the installed program {} has version {installed}, the daemon {own}: an older version may not be able to \
                  read this node's data. Install {own} or a newer one",
@@ -63,22 +64,4 @@ async fn installed_version(env: &Env, program: &Path) -> Result<String, String> 
     let text = String::from_utf8_lossy(&answer.stdout);
     let version = text.strip_prefix("skep ").map(|version| version.trim().to_owned());
     version.ok_or_else(|| "it is not Skep".to_owned())
-}
-
-/// A version as numbers that can be compared.
-fn numbers(version: &str) -> Vec<u64> {
-    let plain = version.split(['-', '+', ' ']).next().unwrap_or_default();
-    plain.split('.').map(|part| part.parse().unwrap_or_default()).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn versions_compare_as_numbers() {
-        assert!(numbers("0.9.0") < numbers("0.10.0"));
-        assert!(numbers("0.2.0-rc1") == numbers("0.2.0"));
-        assert!(numbers("1.0.0") > numbers("0.99.1"));
-    }
 }

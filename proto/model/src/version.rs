@@ -16,6 +16,15 @@ pub fn is_supported(version: &str) -> bool {
     Version::parse(version).is_ok_and(|version| version >= LAST_RELEASE)
 }
 
+/// Whether `version` belongs to an earlier release than `other`. A release candidate counts as its release, and a text that
+/// is no version comes before all that are.
+#[must_use]
+pub fn is_older(version: &str, other: &str) -> bool {
+    let release =
+        |text| Version::parse(text).ok().map(|version| (version.major, version.minor, version.patch));
+    release(version) < release(other)
+}
+
 /// The refusal of a node or client that is older than the last release.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TooOld {
@@ -35,6 +44,13 @@ pub enum TooOld {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn versions_compare_as_numbers() {
+        assert!(is_older("0.9.0", "0.10.0") && is_older("0.99.1", "1.0.0"));
+        assert!(!is_older("0.2.0-rc1", "0.2.0") && !is_older("0.2.0", "0.2.0-rc1"));
+        assert!(is_older("", "0.1.0") && !is_older("0.1.0", ""));
+    }
 
     #[test]
     fn only_versions_since_the_last_release_are_supported() {

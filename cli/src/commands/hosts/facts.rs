@@ -124,10 +124,3 @@ pub(super) fn architecture(machine: &str) -> &str {
         other => other,
     }
 }
-
-/// The numbers with which a version of Skep begins, for comparisons.
-pub(crate) fn numbers(version: &str) -> Vec<u64> {
-    let plain =
-        version.split(|letter: char| !letter.is_ascii_digit() && letter != '.').next().unwrap_or_default();
-    plain.split('.').map_while(|part| part.parse().ok()).collect()
-}

@@ -21,7 +21,7 @@ pub(super) mod scripts;
 
 pub(super) use binaries::{Binaries, Binary, BinaryFlags};
 pub(super) use consent::{Consent, refuse};
-pub(super) use facts::{Facts, Lines, numbers};
+pub(super) use facts::{Facts, Lines};
 pub(super) use health::{get_after_restart, patiently, trouble, within};
 pub(super) use host::{Host, Logins, together};
 pub(super) use lock::Lock;

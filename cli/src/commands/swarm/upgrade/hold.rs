@@ -9,12 +9,12 @@ use serde_json::Value;
 use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::Node;
 
-use crate::commands::hosts::{Members, numbers, patiently};
+use crate::commands::hosts::{Members, patiently};
 use crate::commands::node::change;
 
 const LABEL: &str = skep_model::Node::UPGRADE_LABEL;
 /// The first version that announces restarts, and waits for them.
-const ANNOUNCING: [u64; 2] = [0, 5];
+const ANNOUNCING: &str = "0.5.0";
 /// With this heartbeat, a restart may take 40 s.
 const SLOW: Duration = Duration::from_secs(20);
 const HEARTBEAT: &str = "/Spec/Dispatcher/HeartbeatPeriod";
@@ -28,7 +28,7 @@ pub(super) async fn begin(members: &Members) -> Result<(), Failure> {
     repeat(async || {
         let (manager, nodes) = members.manager().await?;
         let is_old =
-            |node: &Node| numbers(&node.description.engine.engine_version).as_slice() < ANNOUNCING.as_slice();
+            |node: &Node| skep_model::version::is_older(&node.description.engine.engine_version, ANNOUNCING);
         let present = manager.get::<Value>("/swarm").await?.pointer(HEARTBEAT).and_then(Value::as_u64);
         let is_too_quick = |nanos: &u64| nodes.iter().any(is_old) && Duration::from_nanos(*nanos) < SLOW;
         former = present.filter(is_too_quick).or_else(|| noted(&nodes));

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use skep_client::Failure;
 
-use crate::commands::hosts::{Binaries, Binary, Lines, Member, Members, numbers, refuse, scripts};
+use crate::commands::hosts::{Binaries, Binary, Lines, Member, Members, refuse, scripts};
 
 #[derive(Debug)]
 pub(super) struct Step<'a> {
@@ -120,6 +120,6 @@ impl<'a> Step<'a> {
     }
 
     fn is_older(&self) -> bool {
-        numbers(&self.version) < numbers(self.member.host.facts.version())
+        skep_model::version::is_older(&self.version, self.member.host.facts.version())
     }
 }
