@@ -4,7 +4,8 @@ use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-use crate::lookup;
+use skep_names::Resolver;
+
 use crate::response::Answer;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -27,8 +28,7 @@ fn ask(url: &str) -> io::Result<(String, String)> {
         Some((name, port)) => (name, port.parse().map_err(|_| invalid("the port is not a number"))?),
         None => (authority, 80),
     };
-    let address = SocketAddr::from((lookup::address(name)?, port));
-    let mut stream = TcpStream::connect_timeout(&address, TIMEOUT)?;
+    let mut stream = TcpStream::connect_timeout(&address(name, port)?, TIMEOUT)?;
     stream.set_read_timeout(Some(TIMEOUT))?;
     let path = if path.is_empty() { "/" } else { path };
     write!(stream, "GET {path} HTTP/1.1\r\nHost: {authority}\r\nConnection: close\r\n\r\n")?;
@@ -39,4 +39,10 @@ fn ask(url: &str) -> io::Result<(String, String)> {
         text.split_once("\r\n\r\n").ok_or_else(|| invalid("the server does not answer in HTTP"))?;
     let status = head.split(' ').nth(1).unwrap_or_default();
     Ok((status.to_owned(), body.to_owned()))
+}
+
+fn address(name: &str, port: u16) -> io::Result<SocketAddr> {
+    let found = Resolver::of_host().addresses(name).unwrap_or_default();
+    let first = found.first().ok_or_else(|| io::Error::other(format!("no server knows the name {name}")))?;
+    Ok(SocketAddr::new(first.ip(), port))
 }

@@ -43,7 +43,6 @@ mod ending;
 mod failures;
 mod identity;
 mod log;
-mod lookup;
 mod request;
 mod response;
 mod server;

@@ -182,7 +182,7 @@ const TABLE: &[(&str, &[&str])] = &[
     ),
     ("skep-tls", &[]),
     ("skep-http", &["skep-tls"]),
-    ("skep-whoami", &[]),
+    ("skep-whoami", &["skep-names"]),
     ("skep-client", &["skep-access", "skep-model", "skep-rest", "skep-tls"]),
     ("skep-archive", &["skep-files", "skep-model"]),
     ("skep-access", &["skep-model", "skep-tls"]),
