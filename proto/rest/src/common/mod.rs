@@ -1,10 +1,12 @@
-//! What all requests and answers use: errors, times, durations and the versions of objects.
+//! What all requests and answers use: errors, base64, times, durations and the versions of objects.
 
+mod any_base64;
 mod error;
 mod error_code;
 mod time;
 mod version;
 
+pub use any_base64::decode_any_base64;
 pub use error::{ErrorMessage, Unsupported};
 pub use error_code::ErrorCode;
 pub use time::{from_rfc3339, known as known_time, rfc3339};

@@ -1,8 +1,10 @@
 //! Answers about the files of containers.
 
 use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE};
+use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
+
+use crate::decode_any_base64;
 
 /// The header that describes the path of a copy.
 pub const PATH_STAT_HEADER: &str = "x-docker-container-path-stat";
@@ -88,7 +90,7 @@ impl PathStat {
 
     /// Reads the header's value; none if it is damaged.
     pub fn from_header(value: &[u8]) -> Option<Self> {
-        let text = STANDARD.decode(value).or_else(|_| URL_SAFE.decode(value)).ok()?;
+        let text = decode_any_base64(str::from_utf8(value).ok()?)?;
         serde_json::from_slice(&text).ok()
     }
 }

@@ -3,22 +3,12 @@
 use std::fmt;
 
 use base64::Engine;
-use base64::alphabet::URL_SAFE;
-use base64::engine::DecodePaddingMode;
-use base64::engine::general_purpose::{GeneralPurpose, GeneralPurposeConfig, URL_SAFE as PADDED};
+use base64::engine::general_purpose::URL_SAFE;
 use serde::{Deserialize, Serialize};
 use skep_model::ImageName;
 use thiserror::Error;
 
-use crate::read_request;
-
-/// Accepts base64 with or without padding, because some clients leave it out.
-const ANY_PADDING: GeneralPurpose = GeneralPurpose::new(
-    &URL_SAFE,
-    GeneralPurposeConfig::new()
-        .with_decode_padding_mode(DecodePaddingMode::Indifferent)
-        .with_decode_allow_trailing_bits(true),
-);
+use crate::{decode_any_base64, read_request};
 
 /// Credentials for one registry, used in the header `X-Registry-Auth` and in the body of `POST /auth`.
 /// Missing fields are empty.
@@ -61,7 +51,7 @@ impl AuthConfig {
     /// The value of the header `X-Registry-Auth`: JSON in URL-safe base64.
     pub fn to_header(&self) -> String {
         let json = serde_json::to_vec(self).unwrap_or_default();
-        PADDED.encode(json)
+        URL_SAFE.encode(json)
     }
 
     /// Parses the header `X-Registry-Auth`, in either base64 alphabet, with or without padding. `None` if it
@@ -70,11 +60,11 @@ impl AuthConfig {
     /// # Errors
     /// If it is not such JSON in base64.
     pub fn from_header(text: &str) -> Result<Option<Self>, InvalidAuth> {
-        let text = text.trim().replace('+', "-").replace('/', "_");
+        let text = text.trim();
         if text.is_empty() {
             return Ok(None);
         }
-        let json = ANY_PADDING.decode(text).map_err(|_| InvalidAuth("it is not base64"))?;
+        let json = decode_any_base64(text).ok_or(InvalidAuth("it is not base64"))?;
         let auth: Self =
             read_request(&json).map_err(|_| InvalidAuth("it does not contain credentials as JSON"))?;
         Ok(Some(auth).filter(|auth| !auth.is_empty()))

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use axum::http::HeaderMap;
 use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 use skep_model::ImageName;
-use skep_rest::{AuthConfig, read_request};
+use skep_rest::{AuthConfig, decode_any_base64, read_request};
 use tokio::net::UnixStream;
 
 use crate::host::builds::BuildKeys;
@@ -66,6 +66,5 @@ impl BuildKeys for SentKeys {
 /// A header with a JSON object in either kind of base64; none if it cannot be read.
 fn object(headers: &HeaderMap, name: &str) -> Option<BTreeMap<String, Value>> {
     let Some(header) = headers.get(name) else { return Some(BTreeMap::new()) };
-    let text = header.to_str().ok()?.trim_end_matches('=').replace('+', "-").replace('/', "_");
-    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(text).ok()?).ok()
+    serde_json::from_slice(&decode_any_base64(header.to_str().ok()?)?).ok()
 }
