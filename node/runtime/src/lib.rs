@@ -7,12 +7,10 @@
 //! env.rs         tasks, time and random numbers of a component; task.rs, blocking.rs, clock.rs, random.rs
 //! own_thread.rs  urgent work with a thread of its own
 //! latest.rs      a value that can be watched; duplex.rs: a channel in both directions
-//! backoff.rs     growing waits after failures
 //! telemetry.rs logging
 //! sim/         replaces what starts tasks in the simulator
 //! ```
 
-mod backoff;
 mod blocking;
 mod clock;
 mod duplex;
@@ -25,7 +23,6 @@ pub mod sim;
 mod task;
 pub mod telemetry;
 
-pub use backoff::Backoff;
 pub use blocking::spawn_blocking;
 #[cfg(feature = "testing")]
 pub use clock::SteeredClock;
@@ -35,5 +32,6 @@ pub use env::{Env, TimedOut};
 pub use latest::Latest;
 pub use own_thread::{raise_priority, reset_priority};
 pub use random::Random;
+pub use skep_backoff::Backoff;
 pub use task::{Lost, Task};
 pub use tokio_util::sync::CancellationToken as Shutdown;

@@ -62,7 +62,7 @@ impl MemberImages {
                 }
                 Err(error) => {
                     tracing::debug!(%error, "cannot tell the managers which images this node has");
-                    backoff.next_wait(self.env.random())
+                    backoff.next_random_wait(self.env.random().fraction())
                 }
             };
             tokio::select! {

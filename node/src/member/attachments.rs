@@ -83,7 +83,7 @@ impl MemberAttachments {
                 }
                 Err(error) => {
                     tracing::debug!(%error, "cannot tell the managers which containers use their networks");
-                    env.sleep(backoff.next_wait(env.random())).await;
+                    env.sleep(backoff.next_random_wait(env.random().fraction())).await;
                 }
             }
         }

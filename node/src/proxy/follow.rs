@@ -66,7 +66,7 @@ impl RouteFollower {
             tokio::select! {
                 biased;
                 _ = self.swarm.changed(seen) => {}
-                () = self.env.sleep(backoff.next_wait(self.env.random())), if is_needed => {}
+                () = self.env.sleep(backoff.next_random_wait(self.env.random().fraction())), if is_needed => {}
             }
         }
     }

@@ -11,7 +11,8 @@ const TABLE: &[(&str, &[&str])] = &[
     ("skep-model", &[]),
     ("skep-wire", &["skep-model"]),
     ("skep-rest", &["skep-model"]),
-    ("skep-runtime", &["skep-model"]),
+    ("skep-runtime", &["skep-backoff", "skep-model"]),
+    ("skep-backoff", &[]),
     ("skep-identity", &["skep-model", "skep-tls"]),
     ("skep-durable", &["skep-files"]),
     (
@@ -48,7 +49,7 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-wire",
         ],
     ),
-    ("skep-backup", &["skep-files", "skep-http"]),
+    ("skep-backup", &["skep-backoff", "skep-files", "skep-http"]),
     ("skep-alerts", &["skep-http", "skep-model", "skep-rest", "skep-runtime"]),
     (
         "skep-node",
@@ -146,7 +147,7 @@ const TABLE: &[(&str, &[&str])] = &[
     ("skep-network", &["skep-files", "skep-model", "skep-process"]),
     ("skep-proxy", &["skep-files", "skep-model", "skep-process", "skep-tls"]),
     ("skep-process", &[]),
-    ("skep-registry", &["skep-http", "skep-tls"]),
+    ("skep-registry", &["skep-backoff", "skep-http", "skep-tls"]),
     ("skep-dockerfile", &["skep-model"]),
     ("skep-build", &["skep-compression", "skep-dockerfile", "skep-model", "skep-runtime", "skep-files"]),
     ("skep-compression", &[]),

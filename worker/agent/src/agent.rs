@@ -168,7 +168,7 @@ async fn keep_session(
                 // Spread over time, as all nodes come at once when the leader has changed.
                 RECONNECT_FIRST.mul_f64(shared.env.random().fraction())
             }
-            _ => backoff.next_wait(shared.env.random()),
+            _ => backoff.next_random_wait(shared.env.random().fraction()),
         };
         shared.env.sleep(wait).await;
     }

@@ -97,7 +97,7 @@ impl TaskManager {
                 }
                 Some(Err(error)) => {
                     self.report_temporary_error(&error);
-                    let wait = backoff.next_wait(self.shared.env.random());
+                    let wait = backoff.next_random_wait(self.shared.env.random().fraction());
                     let changed = self.assignment.changed(seen);
                     drop(self.shared.env.timeout(wait, changed).await);
                 }

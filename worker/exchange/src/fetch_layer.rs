@@ -8,6 +8,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt};
 use skep_model::{ImageHolder, NodeId};
+use skep_runtime::Backoff;
 use skep_wire::{Wire, v1};
 
 use crate::ExchangeError;
@@ -86,7 +87,7 @@ impl Fetcher {
 impl<'a> LayerDownload<'a> {
     async fn run(&mut self) -> Result<(), LayerError> {
         let mut arriving = FuturesUnordered::new();
-        let mut wait = WAIT_FIRST;
+        let mut backoff = Backoff::new(WAIT_FIRST, WAIT_LONGEST);
         loop {
             let is_complete = self.pending.is_empty() && self.spool.have().is_complete();
             // A node that has everything says so, too: others are then sent to it.
@@ -102,13 +103,10 @@ impl<'a> LayerDownload<'a> {
             }
             match arriving.next().await {
                 Some(outcome) => {
-                    wait = WAIT_FIRST;
+                    backoff.reset();
                     self.note(outcome)?;
                 }
-                None => {
-                    self.fetcher.env.sleep(wait).await;
-                    wait = (wait * 2).min(WAIT_LONGEST);
-                }
+                None => self.fetcher.env.sleep(backoff.next_wait()).await,
             }
         }
     }

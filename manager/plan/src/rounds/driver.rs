@@ -77,7 +77,7 @@ impl Driver {
                 }
                 Err(error) => {
                     tracing::warn!(%error, "a plan could not be written; planning again");
-                    self.env.sleep(backoff.next_wait(self.env.random())).await;
+                    self.env.sleep(backoff.next_random_wait(self.env.random().fraction())).await;
                 }
             }
         }

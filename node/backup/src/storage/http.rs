@@ -8,6 +8,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use reqwest::header::{CONTENT_LENGTH, CONTENT_RANGE, RANGE};
 use reqwest::{Body, Client, Method, StatusCode, Url};
+use skep_backoff::Backoff;
 use skep_http::{innermost, is_not_tls};
 use tokio::runtime::Handle;
 
@@ -68,16 +69,18 @@ impl Http {
         sign: impl Fn() -> Result<String>,
         progress: &Progress,
     ) -> Result<Answer> {
-        let (mut left, mut pause) = (self.patience.attempts, self.patience.pause);
+        let mut left = self.patience.attempts;
+        let mut backoff = Backoff::new(self.patience.pause, Duration::MAX);
         loop {
             progress.check()?;
             left = left.saturating_sub(1);
             // A signer may block on the runtime itself, so it is called outside of it.
             match sign().and_then(|url| self.handle.block_on(self.attempt(call, &url, progress))) {
-                Err(Error::Unreachable(_) | Error::Other(_)) if left > 0 => progress.sleep(pause)?,
+                Err(Error::Unreachable(_) | Error::Other(_)) if left > 0 => {
+                    progress.sleep(backoff.next_wait())?
+                }
                 result => return result,
             }
-            pause = pause.saturating_mul(2);
         }
     }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use skep_model::Timestamp;
+use skep_runtime::Backoff;
 use skep_transfer::PullRequest;
 
 /// Failures after which the next pull still starts at once: the tasks' restart delay is long enough for them.
@@ -50,10 +51,7 @@ impl FailedPulls {
 
 /// How long a pull waits after this many failures.
 fn wait(failures: u32) -> Duration {
-    match failures.checked_sub(FREE_FAILURES + 1) {
-        None => Duration::ZERO,
-        Some(doublings) => WAIT_FIRST.saturating_mul(1 << doublings.min(8)).min(WAIT_LONGEST),
-    }
+    Backoff::new(WAIT_FIRST, WAIT_LONGEST).wait_after(failures.saturating_sub(FREE_FAILURES))
 }
 
 #[cfg(test)]

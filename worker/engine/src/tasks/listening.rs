@@ -6,7 +6,7 @@ use std::time::Duration;
 use skep_model::limits::LISTEN_TIME_MAX;
 use skep_model::{Protocol, TaskMessage};
 use skep_network::{Listener, Listeners, NetworkError, namespace_of};
-use skep_runtime::{Env, Latest};
+use skep_runtime::{Backoff, Env, Latest};
 
 use super::readiness::{Readiness, Sockets};
 
@@ -97,7 +97,7 @@ impl PortWatch<'_> {
 
     async fn awaited_in_vain(&self) -> Result<Option<String>, NetworkError> {
         let mut scanner = self.scanner().await?;
-        let mut pause = LOOK_FIRST;
+        let mut backoff = Backoff::new(LOOK_FIRST, LOOK_LONGEST);
         let mut report_at = REPORT_PERIOD;
         loop {
             let sockets = self.look(&mut scanner)?;
@@ -114,8 +114,7 @@ impl PortWatch<'_> {
                 self.progress.set(message);
                 report_at = sockets.waited + REPORT_PERIOD;
             }
-            self.env.sleep(pause).await;
-            pause = (pause * 2).min(LOOK_LONGEST);
+            self.env.sleep(backoff.next_wait()).await;
         }
     }
 

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use rand::rngs::SmallRng;
 use rand::{Rng, SeedableRng};
+use skep_backoff::Backoff;
 
 use super::failed::{FailedAttempt, Retry};
 
@@ -27,18 +28,25 @@ pub(crate) struct RetryPolicy {
     limit: u32,
     failing_since: Option<Instant>,
     absence: Duration,
+    backoff: Backoff,
 }
 
 impl RetryPolicy {
     /// For a registry that may be unreachable for `absence`. Pass zero for one that has never answered, since
     /// its name may be wrong.
     pub(crate) fn new(absence: Duration) -> Self {
-        Self { tries: 0, limit: TRIES, failing_since: None, absence }
+        Self {
+            tries: 0,
+            limit: TRIES,
+            failing_since: None,
+            absence,
+            backoff: Backoff::new(FIRST_WAIT, LONGEST_WAIT),
+        }
     }
 
     /// For a mirror. It gives up soon, because other sources have the same content.
     pub(crate) fn short() -> Self {
-        Self { tries: 0, limit: 2, failing_since: None, absence: Duration::ZERO }
+        Self { limit: 2, ..Self::new(Duration::ZERO) }
     }
 
     /// How long to wait before the next attempt. None if there should be no more.
@@ -57,9 +65,7 @@ impl RetryPolicy {
         if !goes_on || failed.retry_after.is_some_and(|wait| wait > LONGEST_RETRY_AFTER) {
             return None;
         }
-        let wait = FIRST_WAIT.saturating_mul(1 << self.tries.min(10).saturating_sub(1)).min(LONGEST_WAIT);
-        // A random part keeps all nodes from returning at the same moment after an outage.
-        let wait = wait.mul_f64(SmallRng::from_os_rng().random_range(0.5..1.0));
+        let wait = self.backoff.next_random_wait(SmallRng::from_os_rng().random());
         Some(wait.max(failed.retry_after.unwrap_or_default()))
     }
 }

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use skep_runtime::Backoff;
+
 use super::attachments::Attachments;
 use super::create::StandaloneContainers;
 use crate::containers::model::container::Container;
@@ -37,8 +39,7 @@ impl StandaloneContainers {
                 continue;
             };
             let state = container.state.get();
-            let delay = next_delay(delays.get(&id).copied(), &state);
-            delays.insert(id.clone(), (state.finished_ns, delay));
+            let delay = delays.entry(id.clone()).or_insert_with(Delays::new).after(&state);
             let (this, attachments) = (Arc::clone(&self), Arc::clone(&attachments));
             let again = async move {
                 this.env.sleep(delay).await;
@@ -71,15 +72,27 @@ impl StandaloneContainers {
     }
 }
 
-/// The delay before the next start. `last` is the one before, and the end after which it was.
-fn next_delay(last: Option<(u64, Duration)>, ended: &ContainerState) -> Duration {
-    let ran = Duration::from_nanos(ended.finished_ns.saturating_sub(ended.started_ns));
-    match last {
+/// The delays before the starts of one container.
+struct Delays {
+    backoff: Backoff,
+    /// The end after which the last delay was.
+    finished_ns: u64,
+}
+
+impl Delays {
+    fn new() -> Self {
+        Self { backoff: Backoff::new(DELAY_FIRST, DELAY_LONGEST), finished_ns: 0 }
+    }
+
+    fn after(&mut self, ended: &ContainerState) -> Duration {
+        let ran = Duration::from_nanos(ended.finished_ns.saturating_sub(ended.started_ns));
         // The same end again means that the start failed.
-        Some((end, last)) if end == ended.finished_ns || ended.started_ns == 0 || ran < GOOD_RUN => {
-            (last * 2).min(DELAY_LONGEST)
+        let has_started = ended.finished_ns != self.finished_ns && ended.started_ns != 0;
+        if has_started && ran >= GOOD_RUN {
+            self.backoff.reset();
         }
-        _ => DELAY_FIRST,
+        self.finished_ns = ended.finished_ns;
+        self.backoff.next_wait()
     }
 }
 
@@ -104,15 +117,12 @@ mod tests {
             finished_ns: 1 + seconds * 1_000_000_000,
             ..ContainerState::default()
         };
-        assert_eq!(next_delay(None, &ran(0)), DELAY_FIRST);
-        assert_eq!(next_delay(Some((0, DELAY_FIRST)), &ran(1)), DELAY_FIRST * 2);
-        assert_eq!(next_delay(Some((0, DELAY_LONGEST)), &ran(1)), DELAY_LONGEST);
-        assert_eq!(next_delay(Some((0, DELAY_LONGEST)), &ran(11)), DELAY_FIRST);
-        let same = Some((ran(11).finished_ns, DELAY_FIRST));
-        assert_eq!(
-            next_delay(same, &ran(11)),
-            DELAY_FIRST * 2,
-            "a start that fails is not tried at once again"
-        );
+        let mut delays = Delays::new();
+        assert_eq!(delays.after(&ran(0)), DELAY_FIRST);
+        assert_eq!(delays.after(&ran(1)), DELAY_FIRST * 2);
+        let later: Vec<Duration> = (0..20).map(|_| delays.after(&ran(1))).collect();
+        assert_eq!(later[18..], [DELAY_LONGEST; 2]);
+        assert_eq!(delays.after(&ran(11)), DELAY_FIRST);
+        assert_eq!(delays.after(&ran(11)), DELAY_FIRST * 2, "a start that fails is not tried at once again");
     }
 }

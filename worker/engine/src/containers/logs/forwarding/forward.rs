@@ -81,7 +81,7 @@ async fn deliver(env: &Env, info: &ContainerInfo, sender: &mut Sender, parts: &[
     let mut backoff = Backoff::new(RETRY_FIRST, RETRY_LONGEST);
     while let Err(error) = sender.send(parts).await {
         tracing::warn!(container = info.id, %error, "cannot reach the container's log server; trying again");
-        env.sleep(backoff.next_wait(env.random())).await;
+        env.sleep(backoff.next_random_wait(env.random().fraction())).await;
     }
 }
 
