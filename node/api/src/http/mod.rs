@@ -4,6 +4,7 @@ pub(crate) mod body;
 pub(crate) mod filters;
 pub(crate) mod hijack;
 pub(crate) mod incoming;
+mod old_client;
 pub(crate) mod params;
 pub(crate) mod refusal;
 pub(crate) mod status;

@@ -7,6 +7,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use skep_rest::{API_VERSION, API_VERSION_MIN};
 
+use super::old_client;
 use crate::http::refusal::Refusal;
 
 /// The API version that a request uses.
@@ -24,19 +25,23 @@ impl ApiVersion {
 }
 
 /// Removes the version from the path for the inner router, and adds the common headers to the response.
-pub(crate) async fn negotiate(mut request: Request, next: Next) -> Response {
-    let mut response = match unversioned(request.uri()) {
-        Ok((version, uri)) => {
-            request.extensions_mut().insert(version);
-            if let Some(uri) = uri {
-                *request.uri_mut() = uri;
-            }
-            next.run(request).await
-        }
+pub(crate) async fn negotiate(request: Request, next: Next) -> Response {
+    let mut response = match old_client::admit(request).await.and_then(without_version) {
+        Ok(request) => next.run(request).await,
         Err(refusal) => refusal.into_response(),
     };
     mark(response.headers_mut());
     response
+}
+
+/// Moves the API version from the path to the request's extensions.
+fn without_version(mut request: Request) -> Result<Request, Refusal> {
+    let (version, uri) = unversioned(request.uri())?;
+    request.extensions_mut().insert(version);
+    if let Some(uri) = uri {
+        *request.uri_mut() = uri;
+    }
+    Ok(request)
 }
 
 fn mark(headers: &mut HeaderMap) {

@@ -1,5 +1,8 @@
 //! Tests calls on the node itself: version, information, containers and images.
 
+use axum::body::Body;
+use axum::http::Request;
+use skep_model::version::TooOld;
 use skep_model::{Check, Diagnosis, Finding};
 use skep_rest::{ContainerSummary, ImageSummary};
 
@@ -31,6 +34,32 @@ async fn versions_are_negotiated() {
     );
     assert_eq!(bench.get("/v1.x/info").await.status, 404);
     assert_eq!(bench.get("/v1./info").await.status, 400);
+}
+
+#[tokio::test]
+async fn only_skeps_clients_from_before_the_last_release_are_refused() {
+    let bench = Bench::alone();
+    let ask = async |path: &str, host: &str, (name, value): (&str, &str)| {
+        let request = Request::get(path).header("host", host).header(name, value);
+        bench.open(request.body(Body::empty()).unwrap()).await
+    };
+    let fresh = ("cache-control", "no-cache");
+    let refused = ask("/v1.51/info", "skep", fresh).await;
+    assert_eq!(refused.status(), 426);
+    let body = axum::body::to_bytes(refused.into_body(), usize::MAX).await.unwrap();
+    let error: skep_rest::ErrorMessage = serde_json::from_slice(&body).unwrap();
+    assert_eq!(error.message, TooOld::Client.to_string());
+
+    for (caller, path, host, header) in [
+        ("0.6.0", "/v1.51/info", "skep", ("user-agent", "Skep-Client/0.6.0")),
+        ("0.6.0, for a terminal", "/v1.51/info", "skep", ("connection", "Upgrade")),
+        ("0.6.0, in search of a manager", "/info", "skep", fresh),
+        ("curl", "/v1.51/info", "skep", ("user-agent", "curl/7.88.1")),
+        ("Python's http.client", "/v1.51/info", "skep", ("accept-encoding", "identity")),
+        ("a script", "/v1.51/info", "localhost", fresh),
+    ] {
+        assert_eq!(ask(path, host, header).await.status(), 200, "{caller}");
+    }
 }
 
 #[tokio::test]

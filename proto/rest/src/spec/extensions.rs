@@ -59,26 +59,6 @@ impl ServiceSpec {
         spec
     }
 
-    /// The same for what the client of Skep 0.5.0 drops: the backup of all data, and the command of a backup.
-    #[must_use]
-    pub fn with_newer_backups_of(mut self, current: &Self) -> Self {
-        for old in current.volume_policies.iter().flatten() {
-            let policies = self.volume_policies.get_or_insert_default();
-            match policies.iter_mut().find(|new| new.volume == old.volume) {
-                Some(new) => {
-                    if let (Some(new), Some(old)) = (&mut new.backup, &old.backup)
-                        && new.command.is_empty()
-                    {
-                        new.command.clone_from(&old.command);
-                    }
-                }
-                None if old.volume == skep_model::VolumePolicy::ALL_DATA => policies.push(old.clone()),
-                None => {}
-            }
-        }
-        self
-    }
-
     /// Removes the policies of volumes that it does not mount any more.
     fn drop_unused_volume_policies(&mut self) {
         let mounts = self.task_template.container_spec.mounts.iter().flatten();
@@ -155,17 +135,5 @@ mod tests {
         assert_eq!(spec("other", Value::Null).with_extensions_of(&current), spec("other", json!([])));
         let of_service = spec("db", json!([{ "Volume": "*" }]));
         assert_eq!(spec("db", Value::Null).with_extensions_of(&of_service), of_service);
-    }
-
-    #[test]
-    fn an_older_client_of_skep_keeps_the_backups_that_it_does_not_know() {
-        let spec = |policies: Value| -> ServiceSpec {
-            serde_json::from_value(json!({ "VolumePolicies": policies })).unwrap()
-        };
-        let (dump, all) =
-            (json!({ "Volume": "db", "Backup": { "Command": ["pg_dump"] } }), json!({ "Volume": "*" }));
-        let current = spec(json!([dump, { "Volume": "unmounted" }, all]));
-        let sent = spec(json!([{ "Volume": "db", "Backup": {} }]));
-        assert_eq!(sent.with_newer_backups_of(&current), spec(json!([dump, all])));
     }
 }

@@ -69,13 +69,10 @@ pub(crate) async fn update(
             Vec::new()
         }
         None | Some("none") => {
-            // As the caller has read it, which may be with hidden values.
-            let current =
-                || managing.view().find_service(&id).map(|service| ServiceSpec::from(&*service.spec));
             let spec = if has_dockers_types(&headers) {
-                spec.with_extensions_of(&current()?)
-            } else if is_older_skep(&headers) {
-                spec.with_newer_backups_of(&current()?)
+                // As the caller has read it, which may be with hidden values.
+                let current = ServiceSpec::from(&*managing.view().find_service(&id)?.spec);
+                spec.with_extensions_of(&current)
             } else {
                 spec
             };
@@ -118,11 +115,6 @@ pub(crate) async fn update(
 fn has_dockers_types(headers: &HeaderMap) -> bool {
     let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     ["Docker-Client/", "Go-http-client/", "moby-client/"].iter().any(|name| agent.contains(name))
-}
-
-/// Whether the client is Skep's own, up to 0.5.0. Later ones send their version.
-fn is_older_skep(headers: &HeaderMap) -> bool {
-    headers.get(header::HOST).is_some_and(|host| host == "skep") && !headers.contains_key(header::USER_AGENT)
 }
 
 /// `DELETE /services/{id}`.
