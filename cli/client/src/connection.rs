@@ -32,6 +32,7 @@ pub struct Client {
     pub(crate) connections: Connections,
     pub(crate) ssh_managers: Option<Arc<SshManagers>>,
     pub(crate) chosen_by: ChosenBy,
+    pub(crate) accepts_any_version: bool,
     debug: bool,
     /// The registry login sent with every call, as an `X-Registry-Auth` header value.
     login: Option<String>,
@@ -65,6 +66,7 @@ impl Client {
             connections: Connections::new(endpoint),
             ssh_managers: None,
             chosen_by: ChosenBy::Address,
+            accepts_any_version: false,
             debug,
             login: None,
             secrets: None,
@@ -177,7 +179,7 @@ impl Client {
         // Not a used one: it is never free for others again.
         let opened = Box::pin(self.route(&Method::POST, &path).await?.open()).await;
         let mut sender = opened.map_err(|error| self.unanswered(error, &format!("POST {path}")))?;
-        let request = Request::builder().method(Method::POST).uri(&path).header(header::HOST, "skep");
+        let request = request_to_daemon(&Method::POST, &path);
         let request = request.header(header::CONNECTION, "Upgrade").header(header::UPGRADE, "tcp");
         let request = request.header(header::CONTENT_TYPE, "application/json");
         let request = request.body(body).map_err(|error| failed(&error))?;
@@ -257,8 +259,7 @@ impl Client {
             remembered.forget();
         }
         let doing = || format!("{method} {path}");
-        let mut request = Request::builder().method(method.clone()).uri(path).header(header::HOST, "skep");
-        request = request.header(header::USER_AGENT, concat!("Skep-Client/", env!("CARGO_PKG_VERSION")));
+        let mut request = request_to_daemon(&method, path);
         if let Some(kind) = kind {
             request = request.header(header::CONTENT_TYPE, kind);
         }
@@ -281,6 +282,7 @@ impl Client {
             self.lost_answer(&method, path);
         }
         let response = answer.map_err(|error| self.unanswered(error, &doing()))?;
+        self.check_version(response.headers())?;
         if self.debug {
             let _ = writeln!(std::io::stderr(), "{method} {path}: {}", response.status());
         }
@@ -300,14 +302,17 @@ impl Client {
         Err(failure)
     }
 
+    /// Where this call may be sent.
     async fn route(&self, method: &Method, path: &str) -> Result<&Connections, Failure> {
-        match &self.ssh_managers {
-            Some(managers) => Box::pin(managers.route(method, path)).await,
-            None => Ok(&self.connections),
-        }
+        let connections = match &self.ssh_managers {
+            Some(managers) => Box::pin(managers.route(method, path)).await?,
+            None => &self.connections,
+        };
+        Box::pin(self.check_version_before(method, connections)).await?;
+        Ok(connections)
     }
 
-    fn unanswered(&self, error: SendError, doing: &str) -> Failure {
+    pub(crate) fn unanswered(&self, error: SendError, doing: &str) -> Failure {
         if let Some(managers) = &self.ssh_managers {
             managers.note_failed_call();
         }
@@ -342,6 +347,12 @@ impl Client {
             SendError::Unreachable(error) => Failure::Unreachable { host, reason: error.to_string() },
         }
     }
+}
+
+/// Begins a request with the headers by which the daemon knows this client.
+pub(crate) fn request_to_daemon(method: &Method, path: &str) -> http::request::Builder {
+    let request = Request::builder().method(method).uri(path).header(header::HOST, "skep");
+    request.header(header::USER_AGENT, concat!("Skep-Client/", env!("CARGO_PKG_VERSION")))
 }
 
 /// The text of the warning that an answer may be stale.

@@ -3,6 +3,7 @@
 use std::error::Error;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use http::{Request, Response};
 use hyper::body::Incoming;
@@ -11,6 +12,7 @@ use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 
 use crate::body::Body;
+use crate::daemon_version::is_too_old;
 use crate::endpoint::{Duplex, Endpoint};
 use crate::hung_daemon::LastHang;
 use crate::remote_failure::RemoteFailure;
@@ -59,11 +61,17 @@ pub(crate) struct Connections {
     pub(crate) last_hang: LastHang,
     /// Connections that have been used, except to a socket of this host.
     used: Arc<Mutex<Vec<PooledConnection>>>,
+    is_daemon_supported: Arc<AtomicBool>,
 }
 
 impl Connections {
     pub(crate) fn new(endpoint: Endpoint) -> Self {
-        Self { endpoint, last_hang: LastHang::default(), used: Arc::default() }
+        Self {
+            endpoint,
+            last_hang: LastHang::default(),
+            used: Arc::default(),
+            is_daemon_supported: Arc::default(),
+        }
     }
 
     /// Sends a request and returns the beginning of the answer.
@@ -94,6 +102,11 @@ impl Connections {
             return Err(SendError::Unreachable(io::Error::other(reason.as_str())));
         }
         Err(error)
+    }
+
+    /// Whether the last answer has shown that the daemon is not too old. False before the first one.
+    pub(crate) fn is_daemon_supported(&self) -> bool {
+        self.is_daemon_supported.load(Ordering::Relaxed)
     }
 
     pub(crate) fn has_open(&self) -> bool {
@@ -135,6 +148,7 @@ impl Connections {
     }
 
     fn keep(&self, sender: PooledConnection, answer: Response<Incoming>) -> Response<Incoming> {
+        self.is_daemon_supported.store(!is_too_old(answer.headers()), Ordering::Relaxed);
         if !self.endpoint.is_local() {
             self.used.lock().push(sender);
         }

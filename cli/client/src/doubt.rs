@@ -64,6 +64,7 @@ mod tests {
             let socket = dir.path().join("s");
             let listener = UnixListener::bind(&socket).unwrap();
             let client = Client::new(Some(&format!("unix://{}", socket.display())), false).unwrap();
+            let client = client.for_any_version();
             let daemon = async {
                 let (mut stream, _) = listener.accept().await.unwrap();
                 while stream.read_u8().await.unwrap() != b']' {}

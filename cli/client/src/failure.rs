@@ -1,5 +1,6 @@
 //! Why a call failed, or a command that is made of calls.
 
+use skep_model::version::TooOld;
 use skep_rest::ErrorCode;
 use thiserror::Error;
 
@@ -18,6 +19,9 @@ pub enum Failure {
     /// A daemon on another host cannot be reached, or no longer.
     #[error("the connection to {host} failed: {reason}")]
     Unreachable { host: String, reason: String },
+    /// A daemon is from before the last release.
+    #[error(transparent)]
+    TooOld(#[from] TooOld),
     /// The daemon refused the request, or failed.
     #[error("Error response from daemon: {message}")]
     Daemon { status: u16, code: ErrorCode, message: String },

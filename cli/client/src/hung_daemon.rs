@@ -87,6 +87,7 @@ mod tests {
         let socket = directory.path().join("s");
         let _unread = tokio::net::UnixListener::bind(&socket).unwrap();
         let client = Client::new(Some(&format!("unix://{}", socket.display())), false).unwrap();
+        let client = client.for_any_version();
         let failure = client.post::<()>("/services/create", &[0]).await.unwrap_err();
         assert!(
             matches!(client.verdict(failure), Failure::Unknown(text) if text.contains("has not answered"))
@@ -99,6 +100,7 @@ mod tests {
         let socket = directory.path().join("s");
         let listener = tokio::net::UnixListener::bind(&socket).unwrap();
         let client = Client::new(Some(&format!("unix://{}", socket.display())), false).unwrap();
+        let client = client.for_any_version();
         let daemon = async {
             let mut stream = listener.accept().await.unwrap().0;
             stream.read_u8().await.unwrap();

@@ -7,6 +7,7 @@
 //! managers.rs     or the managers of a swarm; swarm.rs: what commands do differently with those
 //! ssh_managers.rs the managers that stand in for the host of a context
 //! liveness.rs     ends the connections to a daemon that has stopped answering; hung_daemon.rs: when a single one has
+//! daemon_version.rs refuses a daemon that is too old
 //! other_engine.rs calls Docker's daemon, for imports and migrations
 //! shell.rs        runs scripts on a host over ssh
 //! contexts/        daemons with names, and which one a command is for
@@ -22,6 +23,7 @@ mod config_directory;
 mod connection;
 mod connections;
 pub mod contexts;
+mod daemon_version;
 mod doubt;
 mod endpoint;
 mod failure;

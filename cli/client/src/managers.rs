@@ -223,9 +223,6 @@ impl Managers {
             .get_ref()
             .and_then(|cause| cause.downcast_ref::<rustls::Error>())
         {
-            Some(rustls::Error::AlertReceived(rustls::AlertDescription::NoApplicationProtocol)) => {
-                ConnectFailure::Absent("it runs an older version of Skep".into())
-            }
             Some(cause) => ConnectFailure::Absent(format!("it is not a manager of this swarm ({cause})")),
             None => ConnectFailure::Busy(format!("it closed the connection ({error})")),
         })

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use http::{Method, Request, StatusCode, header};
+use http::{Method, StatusCode, header};
 use http_body_util::BodyExt;
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
@@ -15,6 +15,7 @@ use skep_rest::{Info, Node, SwarmInfo};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::body::Body;
+use crate::connection::request_to_daemon;
 use crate::connections::{Connections, SendError};
 use crate::contexts::Context;
 use crate::endpoint::Endpoint;
@@ -379,8 +380,7 @@ impl SshManagers {
 impl SshHost {
     /// None if there is no such object.
     async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<Option<T>, String> {
-        let request =
-            Request::get(path).header(header::HOST, "skep").header(header::CACHE_CONTROL, "no-cache");
+        let request = request_to_daemon(&Method::GET, path).header(header::CACHE_CONTROL, "no-cache");
         let request = request.body(Body::default());
         let response = match self.connections.send(request.map_err(|error| error.to_string())?).await {
             Ok(response) => response,

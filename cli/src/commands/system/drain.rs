@@ -16,6 +16,8 @@ pub(crate) struct Drain {}
 
 impl Drain {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        // A host may shut down after a new program was installed, and before its daemon was restarted.
+        let client = &client.for_any_version();
         let answer: Value = client.post("/system/drain", &Value::Null).await?;
         warn_if_locked(client, "its tasks move only when the swarm notices that it is down").await;
         let count = answer.get("ContainersStopped").and_then(Value::as_u64).unwrap_or_default();

@@ -22,6 +22,7 @@ pub(crate) struct Restart {}
 
 impl Restart {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let client = &client.for_any_version();
         // It ends with the daemon that answers now.
         let mut events = client.stream("/events").await?;
         let answer: Value = match client.post("/system/restart", &Value::Null).await {

@@ -17,7 +17,7 @@ pub(crate) struct Version {
 
 impl Version {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let server = client.get::<EngineVersion>("/version").await;
+        let server = client.for_any_version().get::<EngineVersion>("/version").await;
         let own = json!({ "Version": env!("CARGO_PKG_VERSION"), "ApiVersion": API_VERSION,
             "Os": std::env::consts::OS, "Arch": image_architecture(std::env::consts::ARCH) });
         let Some(format) = self.format.as_deref() else { return plain(server) };

@@ -7,6 +7,7 @@ use std::time::Duration;
 use clap::Args;
 use futures::future::join_all;
 use skep_client::{Client, Failure, config_directory};
+use skep_model::version::{TooOld, is_supported};
 use skep_rest::Node;
 
 use super::hold;
@@ -44,6 +45,7 @@ impl Upgrade {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let binaries = self.binaries.find()?;
         let nodes: Vec<Node> = get_after_restart(client, "/nodes").await?;
+        check_versions(&nodes)?;
         let was_held = nodes.iter().any(hold::is_on);
         let members = Members::reach(client, nodes, &self.ssh, Logins::with_digests()).await?;
         let mut steps = Step::for_all(&members, &binaries)?;
@@ -121,13 +123,25 @@ impl Upgrade {
             lock.confirm().await?;
             step.carry_out(members, self.timeout).await?;
         }
-        // With a slow heartbeat, the managers may not have missed a daemon that has died since.
+        // The managers may not yet have missed a daemon that has died since.
         let checks = members.all.iter().map(async |member| {
             let back = members.until_back(member, None, self.timeout).await;
             back.map_err(|reason| Failure::operation(format!("{} is not healthy", member.name()), reason))
         });
         join_all(checks).await.into_iter().collect()
     }
+}
+
+/// Refuses a swarm with a node that could not work with the upgraded ones.
+fn check_versions(nodes: &[Node]) -> Result<(), TooOld> {
+    for node in nodes {
+        let version = &node.description.engine.engine_version;
+        let has_connected = !version.is_empty();
+        if has_connected && !is_supported(version) {
+            return Err(TooOld::Daemon(format!("node {}", node.description.hostname)));
+        }
+    }
+    Ok(())
 }
 
 /// Removes the uploads, as far as the hosts answer.
@@ -141,4 +155,24 @@ fn usual_backup() -> Result<PathBuf, Failure> {
     let made = std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&directory);
     made.map_err(|error| Failure::file(&directory, error))?;
     Ok(directory.join(format!("before-upgrade-{}", jiff::Timestamp::now().strftime("%Y%m%d-%H%M%S%.3f"))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_swarm_with_a_node_from_before_the_last_release_is_refused() {
+        let node = |name: &str, version: &str| {
+            let mut node = Node::default();
+            node.description.hostname = name.into();
+            node.description.engine.engine_version = version.into();
+            node
+        };
+        assert_eq!(check_versions(&[node("a", "0.6.0"), node("", "")]), Ok(()));
+        assert_eq!(
+            check_versions(&[node("a", "0.6.0"), node("b", "0.5.0")]),
+            Err(TooOld::Daemon("node b".into()))
+        );
+    }
 }

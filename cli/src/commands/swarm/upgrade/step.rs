@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use skep_client::Failure;
+use skep_model::version::is_supported;
 
 use crate::commands::hosts::{Binaries, Binary, Lines, Member, Members, numbers, refuse, scripts};
 
@@ -68,7 +69,8 @@ impl<'a> Step<'a> {
         let staged = self.member.host.stage(self.binary).await?;
         (self.runs_it, self.version) =
             (Lines(&staged).has("running"), Lines(&staged).get("version").to_owned());
-        if self.is_older() && !is_held {
+        let may_go_back = is_held && is_supported(&self.version);
+        if self.is_older() && !may_go_back {
             let (new, old) = (&self.version, self.member.host.facts.version());
             let reason = format!("it runs {old}, whose data the older version {new} may not be able to read");
             return Err(Failure::operation(self.member.name(), reason));

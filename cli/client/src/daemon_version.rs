@@ -1,0 +1,122 @@
+//! Refuses a daemon from before the last release. Every answer of Skep names its version, as in `Server: Skep/0.6.0 (linux)`.
+
+use http::{HeaderMap, Method, header};
+use http_body_util::BodyExt;
+use skep_model::version::{TooOld, is_supported};
+
+use crate::body::Body;
+use crate::connection::request_to_daemon;
+use crate::connections::Connections;
+use crate::{Client, Failure};
+
+impl Client {
+    /// A client for the few commands that show or replace a daemon of any version.
+    #[must_use]
+    pub fn for_any_version(&self) -> Self {
+        let mut client = self.clone();
+        client.accepts_any_version = true;
+        client
+    }
+
+    pub(crate) fn check_version(&self, answer: &HeaderMap) -> Result<(), Failure> {
+        if is_too_old(answer) && !self.accepts_any_version {
+            return Err(TooOld::Daemon(format!("the daemon at {}", self.host_in_use())).into());
+        }
+        Ok(())
+    }
+
+    /// The answer to a change would come too late, so a command that begins with one pings the daemon first. Most begin with a read.
+    pub(crate) async fn check_version_before(
+        &self,
+        method: &Method,
+        connections: &Connections,
+    ) -> Result<(), Failure> {
+        if method.is_safe() || self.accepts_any_version || connections.is_daemon_supported() {
+            return Ok(());
+        }
+        let doing = "GET /_ping";
+        let ping = request_to_daemon(&Method::GET, "/_ping").body(Body::default());
+        let ping = ping.map_err(|error| Failure::operation(doing, error))?;
+        let answer = connections.send(ping).await.map_err(|error| self.unanswered(error, doing))?;
+        self.check_version(answer.headers())?;
+        // This frees the connection for the change. If it has broken, the change opens another.
+        let _ = answer.into_body().collect().await;
+        Ok(())
+    }
+}
+
+/// False for the answers of other servers, such as Docker's daemon.
+pub(crate) fn is_too_old(answer: &HeaderMap) -> bool {
+    let server = answer.get(header::SERVER).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let product = server.split(' ').next().unwrap_or_default();
+    product.strip_prefix("Skep/").is_some_and(|version| !is_supported(version))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use parking_lot::Mutex;
+    use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+    use tokio::net::UnixListener;
+
+    use super::*;
+
+    /// A server that answers every call with an empty body.
+    struct Daemon {
+        client: Client,
+        methods: Arc<Mutex<Vec<String>>>,
+        _directory: tempfile::TempDir,
+    }
+
+    impl Daemon {
+        fn start(server: &str) -> Self {
+            let directory = tempfile::tempdir().unwrap();
+            let socket = directory.path().join("s");
+            let listener = UnixListener::bind(&socket).unwrap();
+            let methods = Arc::new(Mutex::new(Vec::new()));
+            let seen = Arc::clone(&methods);
+            let answer = format!("HTTP/1.1 200 OK\r\nServer: {server}\r\nContent-Length: 0\r\n\r\n");
+            tokio::spawn(async move {
+                loop {
+                    let mut lines = BufReader::new(listener.accept().await.unwrap().0).lines();
+                    let first = lines.next_line().await.unwrap().unwrap();
+                    seen.lock().push(first.split(' ').next().unwrap().to_owned());
+                    while lines.next_line().await.unwrap().is_some_and(|line| !line.is_empty()) {}
+                    lines.get_mut().write_all(answer.as_bytes()).await.unwrap();
+                }
+            });
+            let client = Client::new(Some(&format!("unix://{}", socket.display())), false).unwrap();
+            Self { client, methods, _directory: directory }
+        }
+    }
+
+    #[tokio::test]
+    async fn an_old_daemon_is_refused_before_it_gets_a_change() {
+        let daemon = Daemon::start("Skep/0.5.0 (linux)");
+        let read = daemon.client.get::<()>("/info").await;
+        let change = daemon.client.delete::<()>("/services/web").await;
+        let terminal = daemon.client.take_over("/exec/1/start").await.map(drop);
+        for outcome in [read, change, terminal] {
+            assert!(matches!(outcome, Err(Failure::TooOld(TooOld::Daemon(_)))), "{outcome:?}");
+        }
+        assert_eq!(*daemon.methods.lock(), ["GET"; 3]);
+    }
+
+    #[tokio::test]
+    async fn an_old_daemon_can_be_told_to_restart() {
+        let daemon = Daemon::start("Skep/0.1.0 (linux)");
+        daemon.client.for_any_version().begin("/system/restart").await.unwrap();
+        assert_eq!(*daemon.methods.lock(), ["POST"]);
+    }
+
+    #[tokio::test]
+    async fn a_change_after_a_read_needs_no_ping() {
+        for server in ["Skep/0.6.0 (linux)", "Docker/20.10.24 (linux)"] {
+            let daemon = Daemon::start(server);
+            daemon.client.get::<()>("/info").await.unwrap();
+            daemon.client.delete::<()>("/services/web").await.unwrap();
+            assert_eq!(*daemon.methods.lock(), ["GET", "DELETE"], "{server}");
+        }
+    }
+}
