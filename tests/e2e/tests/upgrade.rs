@@ -39,19 +39,6 @@ mod tests {
         manager.skep(&["node", "inspect", "-f", format, &format!("host{number}")]).out
     }
 
-    /// Whether the swarm's version announces restarts. Finds out by restarting a worker.
-    fn announces_restarts(cluster: &mut Cluster) -> bool {
-        let worker = HOSTS - 1;
-        cluster.host_mut(worker).stop_daemon();
-        let seen = until("the worker is missed", || {
-            Some(status(cluster.host(0), worker))
-                .filter(|seen| seen == RESTARTING || seen.starts_with("down"))
-        });
-        cluster.host_mut(worker).start();
-        cluster.until_ready();
-        seen == RESTARTING
-    }
-
     fn deploy(cluster: &Cluster) {
         let file = cluster.host(0).path("compose.yml");
         let text = format!(
@@ -241,10 +228,6 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let older = older(dir.path());
         let mut cluster = Cluster::of(&older, 3, 2);
-        if std::env::var_os(OLDER_BINARY).is_some() && !announces_restarts(&mut cluster) {
-            // What docs/upgrade.md advises for such a version.
-            cluster.host(0).skep(&["swarm", "update", "--dispatcher-heartbeat", "20s"]).ok();
-        }
         deploy(&cluster);
         add_database(&cluster);
         let before = state(&cluster, 0);

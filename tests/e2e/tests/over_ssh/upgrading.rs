@@ -62,9 +62,6 @@ fn assert_all_run(site: &Site, program: &str, package: &str) {
     }
     let labels = site.laptop.run("skep node inspect -f '{{json .Spec.Labels}}' $(skep node ls -q)").ok();
     assert!(labels.lines().all(|line| ["{}", r#"{"skep.promotable":"true"}"#].contains(&line)), "{labels}");
-    let heartbeat =
-        site.laptop.run("skep info --format '{{.Swarm.Cluster.Spec.Dispatcher.HeartbeatPeriod}}'").ok();
-    assert_eq!(heartbeat, "2000000000\n");
     assert_eq!(site.laptop.run("skep config ls -q").ok(), "");
 }
 

@@ -78,12 +78,12 @@ impl Upgrade {
         hold::begin(members).await?;
         let Err(failure) = self.replace(members, lock, steps).await else {
             lock.confirm().await?;
-            hold::end(members, true).await?;
+            hold::end(members).await?;
             return output::line("All nodes are upgraded.");
         };
         unstage(members).await;
         let is_mixed = was_held || steps.iter().any(Step::has_changed);
-        if let Err(failure) = hold::end(members, !is_mixed).await {
+        if !is_mixed && let Err(failure) = hold::end(members).await {
             output::warning(&format!("Warning: the swarm still counts as being upgraded: {failure}"));
         }
         let outcome = match is_mixed {
