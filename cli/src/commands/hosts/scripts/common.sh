@@ -34,7 +34,7 @@ find_daemon() {
 skep_here() { "$program" --context default "$@" 9<&-; }
 is_packaged() { has dpkg-query && dpkg-query --search "$program" >/dev/null 2>&1; }
 
-# After find_daemon: the program that tries the host. One that is staged is newer than the installed one.
+# After find_daemon: the program that tries the host. A host without a program has a staged one.
 find_tester() { if [ -n "$staged" ]; then tester=$new; else tester=$program; fi; }
 
 # After find_daemon: the flags of the running daemon, one word a line, without those that "skep up" always gives.

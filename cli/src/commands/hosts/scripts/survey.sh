@@ -20,7 +20,7 @@ obstacle_to_unit | sed 's/^/custom=/'
 [ ! -e "$old" ] || echo "replaced=$old"
 [ -z "$pid" ] || [ -z "$digest" ] || echo "digest=$(sha256sum < "/proc/$pid/exe" | cut -d ' ' -f 1)"
 [ ! -e "$program" ] || ! is_packaged || echo packaged=
-# 78 says that the configuration is invalid. Older versions cannot tell.
+# 78 says that the configuration is invalid.
 [ ! -e /etc/skep/daemon.json ] || said=$(timeout 5 "$program" daemon --validate 2>&1 9<&-) || [ $? != 78 ] ||
   printf '%s\n' "$said" | sed 's/^/misconfigured=/'
 data_root=$(sed -n 's/.*"data-root"[[:space:]]*:[[:space:]]*"\([^"]*\)".*/\1/p; s/^SKEP_DATA_ROOT="\?\([^"]*\).*/\1/p' \

@@ -98,11 +98,11 @@ impl Add {
             network: self.advertise_addr.as_deref(),
             clients: &self.allow_clients,
         };
-        let mut plan = Plan::new(&request).map_err(|problems| refuse(&problems))?;
+        let plan = Plan::new(&request).map_err(|problems| refuse(&problems))?;
         if !self.consent.to(&describe(&plan, &request))? {
             return Ok(());
         }
-        trials::try_hosts(&mut plan, &mut hosts, &target, &binaries).await?;
+        trials::try_hosts(&plan, &mut hosts, &target).await?;
         Box::pin(steps::carry_out(&plan, &hosts, &mut target)).await.map_err(|failure| match failure {
             Failure::OutputClosed => failure,
             _ => Failure::Invalid(format!("{failure}\nAfter fixing that, run the same command again.")),

@@ -71,7 +71,7 @@ fn steps(plan: &Plan, own: &HostPlan, host: &Facts) -> Vec<String> {
     if !access.web_ports.is_empty() {
         steps.push(format!("open port {} to all", listed(&access.web_ports)));
     }
-    if !access.unjudged_ports.is_empty() && own.upload.is_some() {
+    if !access.unjudged_ports.is_empty() {
         steps.push(format!("open port {} unless you have a rule there", listed(&access.unjudged_ports)));
     }
     if !own.clients.is_empty() {

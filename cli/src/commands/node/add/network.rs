@@ -80,11 +80,7 @@ fn may_begin_to_encrypt(request: &Request<'_>, hosts: &[HostPlan]) -> bool {
     }
     let are_all_able = request.unseen().next().is_none() && request.hosts.iter().all(|host| host.has("tun"));
     let was_private = !request.nodes().iter().flat_map(addresses).any(is_public);
-    let can_try_paths =
-        hosts.iter().zip(&request.hosts).all(|(plan, host)| plan.is_new() || host.has("tester"));
-    are_all_able
-        && hosts.iter().any(HostPlan::is_new)
-        && (request.nodes().len() == 1 || (was_private && can_try_paths))
+    are_all_able && hosts.iter().any(HostPlan::is_new) && (request.nodes().len() == 1 || was_private)
 }
 
 fn is_public(address: Ipv4Addr) -> bool {

@@ -34,7 +34,7 @@ pub(super) fn needed(plan: &Plan, hosts: &[&Facts], nodes: &[Node]) -> Vec<Path>
     let all = || plan.hosts.iter().zip(hosts).enumerate();
     let udp = &plan.network.udp[..if plan.network.encrypts { 2 } else { 1 }];
     let mut paths = Vec::new();
-    for (from, (sender, _)) in all().filter(|(_, (_, host))| host.has("tester")) {
+    for (from, (sender, _)) in all() {
         for (to, (receiver, host)) in all().filter(|(to, _)| *to != from) {
             let is_new = sender.is_new() || receiver.is_new();
             let mut add = |protocol, port| {
@@ -47,9 +47,9 @@ pub(super) fn needed(plan: &Plan, hosts: &[&Facts], nodes: &[Node]) -> Vec<Path>
             if is_new {
                 add(Protocol::Tcp, IMAGE_PORT);
             }
-            if receiver.is_new() && host.has("tester") {
+            if receiver.is_new() {
                 udp.iter().for_each(|port| add(Protocol::Udp, *port));
-            } else if plan.network.begins_to_encrypt && host.has("tester") {
+            } else if plan.network.begins_to_encrypt {
                 add(Protocol::Udp, plan.network.udp[1]);
             }
         }

@@ -3,6 +3,7 @@
 use std::net::Ipv4Addr;
 
 use skep_model::Subnet;
+use skep_model::version::LAST_RELEASE;
 use skep_rest::{Node, Swarm};
 
 use super::network::{self, Network};
@@ -46,7 +47,7 @@ pub(super) struct Plan {
 #[derive(Debug)]
 pub(super) struct HostPlan {
     pub(super) address: Ipv4Addr,
-    /// For a host that has no program, or one that is too old to try the host.
+    /// For a host that has no program.
     pub(super) upload: Option<Binary>,
     /// Whether its daemon has yet to become a running service that starts at boot.
     pub(super) installs: bool,
@@ -154,10 +155,16 @@ impl HostPlan {
             return Ok(plan);
         }
         let mut problems = checks::problems(request, host);
-        if !host.has("tester") {
+        if host.has("tester") {
+            // Its own program has tried the firewall, and stays.
+        } else if host.has("program") {
+            let program = host.get("program");
+            problems.push(format!(
+                "its {program} is older than Skep {LAST_RELEASE}, or only the client: replace or remove it"
+            ));
+        } else {
             match request.binaries.pick(host.architecture(), false) {
                 Ok(binary) => plan.upload = Some(binary.clone()),
-                Err(_) if host.has("program") => {}
                 Err(problem) => problems.push(problem),
             }
         }

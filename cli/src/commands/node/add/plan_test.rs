@@ -187,6 +187,7 @@ fn a_problem_is_named_with_its_host() {
         ("clock=900", "its clock is 100 s behind the others"),
         ("name=h1", "its hostname h1 is also that of root@h1"),
         ("reached=10.0.0.1", "another node has its address 10.0.0.1"),
+        ("program=/usr/bin/skep", "its /usr/bin/skep is older than Skep"),
         ("machine=aarch64", "there is no binary for Linux on arm64: put skep-linux-arm64 beside"),
         ("machine=riscv64", "Skep runs on amd64 and arm64"),
         ("listening=0949", "port 2377 is in use"),

@@ -10,15 +10,10 @@ use skep_rest::Service;
 use super::plan::{HostPlan, Plan};
 use super::target::Target;
 use super::trials::staged;
-use crate::commands::hosts::{Binaries, Host, Lines, refuse, scripts};
+use crate::commands::hosts::{Host, Lines, refuse, scripts};
 
 /// Refuses the new hosts that lack a restriction which all nodes have.
-pub(super) async fn check(
-    plan: &Plan,
-    hosts: &[Host],
-    target: &Target,
-    binaries: &Binaries,
-) -> Result<(), Failure> {
+pub(super) async fn check(plan: &Plan, hosts: &[Host], target: &Target) -> Result<(), Failure> {
     if target.swarm.is_none() || !plan.hosts.iter().any(HostPlan::is_new) {
         return Ok(());
     }
@@ -28,7 +23,7 @@ pub(super) async fn check(
         return Ok(());
     }
     let answers = try_join_all(plan.hosts.iter().zip(hosts).map(async |(own, host)| {
-        let printed = ask_host(own, host, &ports, binaries).await?;
+        let printed = host.run(scripts::RESTRICTED_PORTS, &[staged(own), ("ports", &ports)]).await?;
         if Lines(&printed).all("tester").next().is_none() {
             host.say("WARNING: its firewall could not be read. Check that new hosts restrict the same ports as the others")?;
             return Ok::<_, Failure>(None);
@@ -51,20 +46,6 @@ fn served_ports(services: &[Service]) -> BTreeSet<String> {
         }
     }
     served
-}
-
-/// A node whose own program is too old to judge its firewall gets ours for that moment.
-async fn ask_host(own: &HostPlan, host: &Host, ports: &str, binaries: &Binaries) -> Result<String, Failure> {
-    if !own.is_new()
-        && !host.facts.has("tester")
-        && let Ok(binary) = binaries.pick(host.facts.architecture(), false)
-        && host.stage(binary).await.is_ok()
-    {
-        let printed = host.run(scripts::RESTRICTED_PORTS, &[("staged", "yes"), ("ports", ports)]).await;
-        host.run(scripts::UNSTAGE, &[]).await?;
-        return printed;
-    }
-    host.run(scripts::RESTRICTED_PORTS, &[staged(own), ("ports", ports)]).await
 }
 
 struct HostPorts {

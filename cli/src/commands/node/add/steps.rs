@@ -64,12 +64,7 @@ pub(super) async fn carry_out(plan: &Plan, hosts: &[Host], target: &mut Target) 
     for (own, host, id) in &changed {
         if own.role == Role::Promoted {
             host.say("becoming a manager")?;
-            change_node(&manager, id, |spec| {
-                "manager".clone_into(&mut spec.role);
-                // An older manager would keep it.
-                spec.labels.remove(PROMOTABLE);
-            })
-            .await?;
+            change_node(&manager, id, |spec| "manager".clone_into(&mut spec.role)).await?;
         }
         let node = until_ready(&manager, id, host).await?;
         host.say(&format!(
@@ -110,11 +105,6 @@ async fn until_reconnected(manager: &Client, plan: &Plan, hosts: &[Host]) {
 async fn grant_access(own: &HostPlan, host: &Host, nodes: &[Node]) -> Result<(), Failure> {
     let access = Access::of(&host.facts, own.entry);
     firewall::open_to_outside(own, host, &access.web_ports, manager_port(nodes, &host.facts)).await?;
-    for port in &access.unjudged_ports {
-        host.say(&format!(
-            "port {port} is left as it is: its Skep is too old to tell whether you have restricted it"
-        ))?;
-    }
     if own.is_new() || !access.records.is_empty() {
         let user = if access.admits_user { host.facts.get("user") } else { "" };
         host.run(scripts::GRANT, &[("user", user), ("records", &access.records.join(" "))]).await?;

@@ -6,30 +6,26 @@ use skep_client::Failure;
 use super::plan::{HostPlan, Plan};
 use super::target::Target;
 use super::{firewall, paths, restricted_ports};
-use crate::commands::hosts::{Binaries, Host, Lines, refuse, scripts, together};
+use crate::commands::hosts::{Host, Lines, refuse, scripts, together};
 
 /// A host may have been late for the first trial.
 const PATH_TRIALS: usize = 2;
 
-/// Leaves a program staged only where it is to be installed.
-pub(super) async fn try_hosts(
-    plan: &mut Plan,
-    hosts: &mut [Host],
-    target: &Target,
-    binaries: &Binaries,
-) -> Result<(), Failure> {
-    let new = plan.hosts.iter_mut().zip(&mut *hosts).filter(|(own, _)| own.is_new());
+/// Leaves the uploaded programs staged, unless it fails.
+pub(super) async fn try_hosts(plan: &Plan, hosts: &mut [Host], target: &Target) -> Result<(), Failure> {
+    let new = plan.hosts.iter().zip(&mut *hosts).filter(|(own, _)| own.is_new());
     let outcome = match together(new.map(|(own, host)| try_host(own, host))).await {
-        Ok(()) => match restricted_ports::check(plan, hosts, target, binaries).await {
+        Ok(()) => match restricted_ports::check(plan, hosts, target).await {
             Ok(()) => try_paths(plan, hosts, target).await,
             refused => refused,
         },
         Err(failure) => Err(refuse(&[failure.to_string()])),
     };
-    let staged = plan.hosts.iter().zip(&*hosts).filter(|(own, _)| own.upload.is_some());
-    let unneeded = staged.filter(|(_, host)| outcome.is_err() || host.facts.has("program"));
-    // A host that cannot be reached keeps its upload until the next one replaces it.
-    join_all(unneeded.map(|(_, host)| host.run(scripts::UNSTAGE, &[]))).await;
+    if outcome.is_err() {
+        let staged = plan.hosts.iter().zip(&*hosts).filter(|(own, _)| own.upload.is_some());
+        // A host that cannot be reached keeps its upload until the next one replaces it.
+        join_all(staged.map(|(_, host)| host.run(scripts::UNSTAGE, &[]))).await;
+    }
     outcome
 }
 
@@ -38,23 +34,16 @@ pub(super) fn staged(own: &HostPlan) -> (&'static str, &'static str) {
     ("staged", if own.upload.is_some() { "yes" } else { "" })
 }
 
-async fn stage(own: &mut HostPlan, host: &mut Host) -> Result<(), Failure> {
+async fn stage(own: &HostPlan, host: &mut Host) -> Result<(), Failure> {
     let Some(binary) = &own.upload else { return Ok(()) };
-    let printed = match host.stage(binary).await {
-        // It keeps its own program anyway.
-        Err(failure) if host.facts.has("program") => {
-            own.upload = None;
-            return host.say(&format!("its paths and its firewall are not tried: {failure}"));
-        }
-        printed => printed?,
-    };
+    let printed = host.stage(binary).await?;
     host.say(&format!("trying the kernel with Skep {}", Lines(&printed).get("version")))?;
     let judged = host.run(scripts::NETWORK, &[staged(own), ("manager", "")]).await?;
     host.facts.add(&judged);
     Ok(())
 }
 
-async fn try_host(own: &mut HostPlan, host: &mut Host) -> Result<(), Failure> {
+async fn try_host(own: &HostPlan, host: &mut Host) -> Result<(), Failure> {
     stage(own, host).await?;
     let tried = host.run(scripts::KERNEL, &[staged(own)]).await?;
     let missing: Vec<&str> = Lines(&tried).all("lacks").collect();
