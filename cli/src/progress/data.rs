@@ -107,11 +107,7 @@ fn may_still_write(service: &Service, host: &str) -> Failure {
 }
 
 async fn swarm_volumes(client: &Client) -> Result<Vec<SwarmVolume>, Failure> {
-    match client.get("/swarm/volumes").await {
-        // An older daemon has no such call.
-        Err(failure) if failure.is_not_found() => Ok(Vec::new()),
-        answer => answer,
-    }
+    client.get("/swarm/volumes").await
 }
 
 async fn warnings(client: &Client, services: &[Service]) -> BTreeSet<String> {

@@ -49,11 +49,7 @@ impl Status {
 
 /// The places that will be backed up once their nodes have seen data in them.
 pub(super) async fn unwritten(client: &Client) -> Result<Vec<SwarmVolume>, Failure> {
-    match client.get("/swarm/unwritten-volumes").await {
-        // An older daemon has no such call.
-        Err(failure) if failure.is_not_found() => Ok(Vec::new()),
-        listed => listed,
-    }
+    client.get("/swarm/unwritten-volumes").await
 }
 
 pub(super) fn warn_of_unwritten(places: &[SwarmVolume]) {

@@ -61,11 +61,7 @@ impl Drain {
     /// Refuses before anything stops, if a service could run nowhere else.
     async fn check_services(&self, client: &Client, id: &str) -> Result<(), Failure> {
         let stranded: BTreeMap<String, String> =
-            match get_patiently(client, &format!("/nodes/{id}/stranded")).await {
-                // An older daemon cannot tell.
-                Err(failure) if failure.is_not_found() => return Ok(()),
-                answer => answer?,
-            };
+            get_patiently(client, &format!("/nodes/{id}/stranded")).await?;
         if stranded.is_empty() {
             return Ok(());
         }
@@ -109,7 +105,7 @@ impl Drain {
 
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let id = resolve(client, &self.node).await?;
-        let held = volumes::on(client, &id).await;
+        let held = volumes::on(client, &id).await?;
         self.check(&held)?;
         self.check_services(client, &id).await?;
         // Afterwards, their records have followed the tasks.
@@ -153,8 +149,9 @@ impl Drain {
             empty =
                 if left.is_empty() && tasks == 0 && outstanding.waiting.is_empty() { empty + 1 } else { 0 };
             if empty > if outstanding.unplaced.is_empty() { 0 } else { LOOKS_PATIENT } {
-                let mut unmoved = volumes::on(client, &id).await;
-                unmoved.retain(|volume| !volume.host_path);
+                let mut unmoved = all;
+                unmoved
+                    .retain(|volume| volume.node_id == id && !volume.service.is_empty() && !volume.host_path);
                 volumes::warn(&unmoved, false);
                 return self.report(&outstanding);
             }
@@ -191,9 +188,9 @@ fn cannot_leave(volume: &SwarmVolume) -> Failure {
     let SwarmVolume { name, hostname, service, slot, .. } = volume;
     let problem = volume.protection.as_ref().and_then(|own| own.problems.first().cloned());
     let usual = || match volume.node_state.as_str() {
-        "ready" => format!(
-            "volume {name} cannot leave {hostname}: that node and all managers need Skep 0.4 or later"
-        ),
+        "ready" => {
+            format!("volume {name} cannot leave {hostname}: its move has not begun. See \"skep doctor\"")
+        }
         _ => format!("volume {name} cannot leave {hostname}: that node does not answer"),
     };
     Failure::Invalid(format!(

@@ -172,11 +172,7 @@ fn why_daemon_stays_down(member: &Member) -> Option<String> {
 
 /// The services that no other node can take, each with the reason.
 async fn stranded(client: &Client, node: &Node) -> Result<BTreeMap<String, String>, Failure> {
-    match client.get(&format!("/nodes/{}/stranded", node.id)).await {
-        // An older daemon cannot tell.
-        Err(failure) if failure.is_not_found() => Ok(BTreeMap::new()),
-        answer => answer,
-    }
+    client.get(&format!("/nodes/{}/stranded", node.id)).await
 }
 
 /// A paused node starts no tasks, so those that no other node can take would stay down.

@@ -23,7 +23,7 @@ pub(crate) struct Rm {
 
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let all = volumes::of_services(client).await;
+        let all = volumes::of_services(client).await?;
         self.warn_of_lost_data(client, &all).await;
         let mut removed = Vec::new();
         let outcome = each(&self.nodes, async |name| {

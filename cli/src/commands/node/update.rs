@@ -38,7 +38,7 @@ impl Update {
         let labels = labels.collect::<Result<Vec<_>, _>>()?;
         let drains = self.availability.as_deref().is_some_and(|word| word.eq_ignore_ascii_case("drain"));
         let mut held =
-            if drains { volumes::on(client, &resolve(client, &self.node).await?).await } else { Vec::new() };
+            if drains { volumes::on(client, &resolve(client, &self.node).await?).await? } else { Vec::new() };
         let mut warnings = Vec::new();
         if let Some(volume) = held.first().filter(|volume| volume.node_state == "down")
             && find(client, &volume.node_id).await?.spec.availability != "drain"

@@ -2,28 +2,27 @@
 
 use std::collections::BTreeSet;
 
-use skep_client::Client;
+use skep_client::{Client, Failure};
 use skep_rest::{Node, SwarmVolume, VolumeCopy, VolumeProtection, from_rfc3339};
 
 use crate::output;
 
 /// The volumes that services have, or had.
-pub(super) async fn of_services(client: &Client) -> Vec<SwarmVolume> {
-    // An older daemon has no such call.
-    let all: Vec<SwarmVolume> = client.get("/swarm/volumes").await.unwrap_or_default();
-    all.into_iter().filter(|volume| !volume.service.is_empty()).collect()
+pub(super) async fn of_services(client: &Client) -> Result<Vec<SwarmVolume>, Failure> {
+    let all: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
+    Ok(all.into_iter().filter(|volume| !volume.service.is_empty()).collect())
 }
 
 /// Those on a node, given by id.
-pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
-    of_services(client).await.into_iter().filter(|volume| volume.node_id == node).collect()
+pub(super) async fn on(client: &Client, node: &str) -> Result<Vec<SwarmVolume>, Failure> {
+    Ok(of_services(client).await?.into_iter().filter(|volume| volume.node_id == node).collect())
 }
 
 /// The volumes whose data a node has: its own, and its copies of those whose node was removed earlier.
 pub(super) fn held_by(all: &[SwarmVolume], node: &Node) -> Vec<SwarmVolume> {
     let has_copy = |volume: &SwarmVolume| {
         let mut copies = volume.protection.iter().flat_map(|protection| &protection.copies);
-        copies.any(|copy| is_on(copy, node) && !copy.time.is_empty())
+        copies.any(|copy| copy.node_id == node.id && !copy.time.is_empty())
     };
     let is_held = |volume: &&SwarmVolume| {
         volume.node_id == node.id || (volume.node_state == "removed" && has_copy(volume))
@@ -35,15 +34,10 @@ pub(super) fn held_by(all: &[SwarmVolume], node: &Node) -> Vec<SwarmVolume> {
         .collect()
 }
 
-/// A reinstalled host has the name of its former node, so the name counts only if the daemon reports no id.
-fn is_on(copy: &VolumeCopy, node: &Node) -> bool {
-    if copy.node_id.is_empty() { copy.hostname == node.description.hostname } else { copy.node_id == node.id }
-}
-
 /// The volumes as they are once these nodes are gone.
 pub(super) fn without_copies_on(mut volumes: Vec<SwarmVolume>, nodes: &[Node]) -> Vec<SwarmVolume> {
     for protection in volumes.iter_mut().filter_map(|volume| volume.protection.as_mut()) {
-        protection.copies.retain(|copy| !nodes.iter().any(|node| is_on(copy, node)));
+        protection.copies.retain(|copy| !nodes.iter().any(|node| node.id == copy.node_id));
     }
     volumes
 }
@@ -190,6 +184,14 @@ mod tests {
         node
     }
 
+    #[tokio::test]
+    async fn a_failed_read_does_not_count_as_a_node_without_volumes() {
+        let directory = tempfile::tempdir().unwrap();
+        let host = format!("unix://{}", directory.path().join("absent").display());
+        let client = Client::new(Some(&host), false).unwrap();
+        assert!(on(&client, "node").await.is_err());
+    }
+
     #[test]
     fn a_volume_that_a_global_service_has_taken_over_is_not_called_unused() {
         let record = |name: &str, slot, in_use| SwarmVolume {
@@ -206,7 +208,7 @@ mod tests {
     fn data_is_given_up_if_no_task_could_start_from_a_copy_or_backup() {
         for (protection, is_lost) in [
             ("null", true),
-            (r#"{"Copies": [{"Time": "2026-01-01", "Hostname": "removed"}]}"#, true),
+            (r#"{"Copies": [{"Time": "2026-01-01", "NodeID": "removed"}]}"#, true),
             (r#"{"Copies": [{"Time": "2026-01-01", "Hostname": "removed", "NodeID": "new"}]}"#, false),
             (r#"{"Copies": [{"Time": "2026-01-01"}]}"#, false),
             (r#"{"Backup": {"LastSuccess": "2026-01-01"}}"#, false),
@@ -228,7 +230,7 @@ mod tests {
     fn the_last_copy_is_the_data_once_its_home_is_removed() {
         let warning = |home_state: &str| {
             let protection =
-                serde_json::from_str(r#"{"Copies": [{"Time": "2026-01-01", "Hostname": "spare"}]}"#).unwrap();
+                serde_json::from_str(r#"{"Copies": [{"Time": "2026-01-01", "NodeID": "spare"}]}"#).unwrap();
             let volume = SwarmVolume {
                 in_use: true,
                 slot: 1,

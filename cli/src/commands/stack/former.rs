@@ -133,11 +133,7 @@ async fn volume_names(client: &Client) -> Result<BTreeSet<String>, Failure> {
         true => Vec::new(),
         false => client.get::<Volumes>("/volumes").await?.volumes.unwrap_or_default(),
     };
-    let reported = match client.get::<Vec<SwarmVolume>>("/swarm/volumes").await {
-        // An older daemon does not have this call.
-        Err(failure) if failure.is_not_found() => Vec::new(),
-        answer => answer?,
-    };
+    let reported: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
     Ok(own
         .into_iter()
         .map(|volume| volume.name)

@@ -10,8 +10,7 @@ use crate::output;
 
 /// Only images on this node can be looked at.
 pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Result<(), Failure> {
-    // An older daemon has no such call.
-    let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await.unwrap_or_default();
+    let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
     for (name, spec) in deployed::specs(client, stack).await? {
         let kept = Vec::from_iter(
             volumes.iter().filter(|it| it.service == name && it.in_use && !it.target.is_empty()),

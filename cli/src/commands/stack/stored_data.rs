@@ -16,11 +16,7 @@ pub(super) struct StoredData {
 
 impl StoredData {
     pub(super) async fn read(client: &Client) -> Result<Self, Failure> {
-        let volumes = match client.get("/swarm/volumes").await {
-            // An older daemon has no such call.
-            Err(failure) if failure.is_not_found() => Vec::new(),
-            volumes => volumes?,
-        };
+        let volumes = client.get("/swarm/volumes").await?;
         Ok(Self { volumes, node: client.get::<Info>("/info").await?.swarm.node_id })
     }
 

@@ -23,8 +23,9 @@ pub(super) async fn restore_state(client: &Client, path: &Path, advertise: &str)
 /// A token that was removed after the backup, perhaps because it had leaked, is back.
 async fn warn_of_credentials(client: &Client) {
     for kind in ["user", "token"] {
-        // An older daemon has no such call.
-        if client.get::<Vec<serde_json::Value>>(&format!("/{kind}s")).await.is_ok_and(|all| !all.is_empty()) {
+        let listed = client.get::<Vec<serde_json::Value>>(&format!("/{kind}s")).await;
+        let has_none = listed.is_ok_and(|all| all.is_empty());
+        if !has_none {
             output::warning(&format!(
                 "WARNING: {kind}s that were removed after the backup are valid again. Check \"skep {kind} ls\""
             ));
@@ -34,10 +35,7 @@ async fn warn_of_credentials(client: &Client) {
 
 /// Tells of the targets that a restore has paused.
 pub(super) async fn tell_of_paused_targets(client: &Client) -> Result<(), Failure> {
-    // An older daemon has no such call.
-    for BackupTarget { name, .. } in
-        client.get::<Vec<BackupTarget>>("/backups/targets").await.unwrap_or_default()
-    {
+    for BackupTarget { name, .. } in client.get::<Vec<BackupTarget>>("/backups/targets").await? {
         output::line(format!(
             "Backups to {name} are paused. Unless this is a test beside the real swarm, run: skep backup target resume {name}"
         ))?;

@@ -70,11 +70,7 @@ impl ProjectPaths<'_> {
     }
 
     async fn swarm_volumes(&self) -> Result<Vec<SwarmVolume>, Failure> {
-        match self.client.get("/swarm/volumes").await {
-            // An older daemon has no such call.
-            Err(failure) if failure.is_not_found() => Ok(Vec::new()),
-            volumes => volumes,
-        }
+        self.client.get("/swarm/volumes").await
     }
 
     /// Finds the data that the project had before `skep down`: in a directory that a task has written, or in the stack's volume.
@@ -186,15 +182,11 @@ impl ProjectPaths<'_> {
         Ok(())
     }
 
-    /// Has no answers from an older daemon, which could not create the paths either.
     async fn ask_nodes(&self, paths: &[String], volume: Option<&str>) -> Result<Vec<StackPath>, Failure> {
         let call = Query::new(format!("{}/paths", stack_path(self.stack))).with_some("volume", volume);
         let mut answers = Vec::new();
         for some in paths.chunks(limits::ASKED_PATHS_MAX) {
-            match self.client.post::<Vec<StackPath>>(call.as_str(), &some).await {
-                Err(failure) if failure.is_not_found() => break,
-                answer => answers.extend(answer?),
-            }
+            answers.extend(self.client.post::<Vec<StackPath>>(call.as_str(), &some).await?);
         }
         Ok(answers)
     }

@@ -36,8 +36,8 @@ pub(crate) async fn with_replaced_directories(
             continue;
         };
         let name = service.spec.name;
-        // The spec does not show an image's VOLUME. An older daemon has no such call.
-        let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await.unwrap_or_default();
+        // The spec does not show an image's VOLUME.
+        let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
         let has_written_volume =
             volumes.iter().any(|volume| volume.service == name && volume.in_use && !volume.target.is_empty());
         if container.only_reads_mounts() && !has_written_volume {
