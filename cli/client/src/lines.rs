@@ -58,7 +58,7 @@ impl Client {
         self.task_lines_with(path, tail, "").await
     }
 
-    /// The same for the lines that have this text, ignoring case. A daemon of an earlier version sends all.
+    /// The same for the lines that have this text, ignoring case.
     pub async fn task_lines_with(
         &self,
         path: &str,

@@ -38,12 +38,7 @@ pub(super) fn spare_inactive(
 
 /// Fails if they could not be deleted after the removal of their services.
 pub(super) async fn check(client: &Client, stack: &str, volumes: &StackVolumes) -> Result<(), Failure> {
-    match client.post::<Vec<SwarmVolume>>(&format!("{}/volumes/plan", stack_path(stack)), volumes).await {
-        Err(failure) if failure.is_not_found() => Err(Failure::Invalid(
-            "The daemon is too old for --volumes: upgrade it. Nothing was changed.".into(),
-        )),
-        answer => answer.map(drop),
-    }
+    client.post::<Vec<SwarmVolume>>(&format!("{}/volumes/plan", stack_path(stack)), volumes).await.map(drop)
 }
 
 /// Deletes them, and lists them.

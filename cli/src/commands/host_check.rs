@@ -40,7 +40,7 @@ pub(crate) async fn node_ports(client: &Client) -> Result<(), Failure> {
 }
 
 async fn report(client: &Client, path: &str) {
-    // An older daemon has no such call.
+    // The check only adds advice. Its error must not hide the outcome of the work, which may have failed for the same reason.
     let found: Vec<Finding> = client.get(path).await.unwrap_or_default();
     found.iter().for_each(|finding| output::warning(&output::finding(finding)));
 }

@@ -110,20 +110,10 @@ impl LogFlags {
     ) -> Result<Log<'a>, Failure> {
         let is_of_tasks = !path.starts_with("/containers/");
         let resumes = client.is_swarm() || (self.follow && is_of_tasks);
-        let is_parsed = resumes || self.grep.is_some();
-        let has_details = details || (is_parsed && is_of_tasks);
-        let request = Request { flags: self, client, path, is_of_tasks, is_parsed, has_details };
+        let has_details = details || (resumes && is_of_tasks);
+        let request = Request { flags: self, client, path, is_of_tasks, resumes, has_details };
         let position = LogPosition::new(Timestamp::now(), self.tail.parse::<u64>().is_ok());
-        Ok(Log { reader: request.send(None).await?, request, resumes, details, position })
-    }
-
-    /// A daemon of an earlier version sends all lines.
-    fn matches(&self, text: &[u8]) -> bool {
-        let text = || String::from_utf8_lossy(text);
-        self.grep.as_ref().is_none_or(|wanted| match self.ignore_case {
-            true => text().to_lowercase().contains(&wanted.to_lowercase()),
-            false => text().contains(wanted),
-        })
+        Ok(Log { reader: request.send(None).await?, request, details, position })
     }
 }
 
@@ -132,8 +122,8 @@ struct Request<'a> {
     client: &'a Client,
     path: &'a str,
     is_of_tasks: bool,
-    /// Whether the lines are looked at, and so come with their times.
-    is_parsed: bool,
+    /// Whether the log goes on after an interruption. For that, its lines come with their times.
+    resumes: bool,
     has_details: bool,
 }
 
@@ -146,7 +136,7 @@ impl Request<'_> {
             .with("stderr", "1")
             .with("tail", if since.is_some() { "all" } else { &flags.tail })
             .with_flag("follow", flags.follow)
-            .with_flag("timestamps", flags.timestamps || self.is_parsed)
+            .with_flag("timestamps", flags.timestamps || self.resumes)
             .with_flag("details", self.has_details)
             .with_flag("kept", self.is_of_tasks)
             .with_some("since", since.or(flags.since.as_deref()))
@@ -161,7 +151,6 @@ impl Request<'_> {
 struct Log<'a> {
     request: Request<'a>,
     reader: LogReader,
-    resumes: bool,
     /// Whether the caller wants the details.
     details: bool,
     position: LogPosition,
@@ -171,13 +160,13 @@ impl Log<'_> {
     async fn next(&mut self) -> Result<Option<(Channel, Bytes)>, Failure> {
         loop {
             match self.reader.next().await {
-                Ok(Some((channel, bytes))) if self.request.is_parsed => {
+                Ok(Some((channel, bytes))) if self.request.resumes => {
                     let lines = bytes.split_inclusive(|byte| *byte == b'\n');
                     let shown: Vec<_> =
                         lines.filter_map(|line| self.shown(channel, line)).flatten().collect();
                     return Ok(Some((channel, shown.concat().into())));
                 }
-                Err(Failure::Operation { .. }) if self.resumes => self.resume().await?,
+                Err(Failure::Operation { .. }) if self.request.resumes => self.resume().await?,
                 other => return other,
             }
         }
@@ -202,14 +191,14 @@ impl Log<'_> {
         let (stamp, rest) = word(line);
         // The rest of a very long line on a terminal has no time.
         let Some(at) = str::from_utf8(stamp).ok().and_then(|text| text.trim_end().parse().ok()) else {
-            return self.request.flags.matches(line).then_some([b"", b"", line]);
+            return Some([b"", b"", line]);
         };
         let (details, text) = if self.request.has_details { word(rest) } else { rest.split_at(0) };
         let mut pairs = str::from_utf8(details).unwrap_or_default().split(',');
         let node = pairs.find(|pair| pair.starts_with(NODE_ID_LABEL)).unwrap_or_default();
         if (channel == Channel::Error || self.reader.is_raw()) && text.starts_with(b"skep: ") {
             self.position.note_gap();
-        } else if !self.position.is_new(node, at) || !self.request.flags.matches(text) {
+        } else if !self.position.is_new(node, at) {
             return None;
         }
         let only = |is_wanted, part: &'l [u8]| if is_wanted { part } else { b"" };

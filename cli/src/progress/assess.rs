@@ -1,7 +1,6 @@
 //! Says how far a service is from its requested state, and whether waiting still makes sense.
 //!
-//! The leader judges releases. Tasks are counted here to show the progress, for commands that make no release, and for
-//! older daemons.
+//! The leader judges releases. Tasks are counted here to show the progress, and for commands that make no release.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -27,7 +27,6 @@ mod assess_test;
 
 pub(crate) use display::ProgressDisplay;
 pub(crate) use goal::{Goal, steps_id};
-pub(crate) use patience::is_migration;
 pub(crate) use removal::gone;
 pub(crate) use retry::get as get_patiently;
 pub(crate) use revision::check_not_replaced;

@@ -33,8 +33,8 @@ impl Patience {
     }
 }
 
-/// Whether the service is meant to end, and another one waits for that. Older daemons do not say so.
-pub(crate) fn is_migration(stack: &[Service], service: &Service) -> bool {
+/// Whether the service is meant to end, and another one waits for that.
+fn is_migration(stack: &[Service], service: &Service) -> bool {
     let may_end = service.spec.task_template.restart_policy.as_ref().is_some_and(|it| it.condition != "any");
     let mut dependencies = stack.iter().flat_map(|other| other.spec.depends_on.iter().flatten());
     may_end

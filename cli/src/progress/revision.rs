@@ -60,7 +60,7 @@ pub(crate) async fn check_not_replaced(
     client.may_have_changed();
     let diff: StackDiff = match retry::get(client, &format!("{}/diff?from={number}", stack_path(stack))).await
     {
-        // An old daemon has no history, and neither has a very large stack.
+        // A very large stack has no history.
         Err(failure) if failure.is_not_found() => return Ok(()),
         diff => diff?,
     };

@@ -67,7 +67,7 @@ async fn test(client: &Client, mut names: Vec<String>) -> Result<(), Failure> {
     each(&names, send).await
 }
 
-/// A URL is a secret, and older managers would write it to the audit log as part of the path.
+/// A URL is a secret, so it must not become part of a path, which errors and logs show.
 fn path(name: &str) -> Result<String, Failure> {
     if name.contains("://") {
         return Err(Failure::operation(

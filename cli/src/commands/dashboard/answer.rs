@@ -7,7 +7,7 @@ use futures::{Stream, StreamExt};
 use http::{StatusCode, header};
 use serde::Serialize;
 use skep_client::Failure;
-use skep_rest::{ErrorCode, ErrorMessage};
+use skep_rest::ErrorMessage;
 
 /// Why a request was not carried out. The page shows the text.
 #[derive(Debug)]
@@ -23,9 +23,6 @@ impl From<Failure> for Refusal {
     /// The daemon's status is not passed on: a registry's 401 would look like a wrong token.
     fn from(failure: Failure) -> Self {
         match failure {
-            Failure::Daemon { code: ErrorCode::NoSuchCall, .. } => {
-                Self::new(StatusCode::NOT_FOUND, "The daemon is too old for this view: upgrade it.")
-            }
             Failure::Daemon { status: 404, message, .. } => Self(StatusCode::NOT_FOUND, message),
             Failure::Daemon { message, .. } | Failure::Invalid(message) => {
                 Self(StatusCode::BAD_REQUEST, message)

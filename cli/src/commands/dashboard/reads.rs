@@ -3,10 +3,10 @@
 use axum::body::Body;
 use axum::extract::{Path, Query, State};
 use axum::response::Response;
-use futures::{Stream, StreamExt, future, stream};
+use futures::{StreamExt, stream};
 use http::Uri;
 use serde::Deserialize;
-use skep_client::{Client, TaskLine};
+use skep_client::Client;
 
 use super::answer::{Refusal, json, lines};
 use super::stack_file::stack_services;
@@ -35,7 +35,7 @@ pub(super) async fn logs(
     uri: Uri,
 ) -> Result<Response, Refusal> {
     let path = uri.path().strip_suffix("/logs").unwrap_or_default();
-    Ok(asked.matching(client.task_lines_with(path, asked.tail(), &asked.search).await?))
+    Ok(lines(client.task_lines_with(path, asked.tail(), &asked.search).await?))
 }
 
 /// Follows the logs of a stack's services in one answer, because a browser opens only six connections.
@@ -49,20 +49,11 @@ pub(super) async fn stack_logs(
         let path = format!("/services/{}", service["ID"].as_str().unwrap_or_default());
         logs.push(client.task_lines_with(&path, asked.tail(), &asked.search).await?.boxed());
     }
-    Ok(asked.matching(stream::select_all(logs)))
+    Ok(lines(stream::select_all(logs)))
 }
 
 impl Search {
     fn tail(&self) -> usize {
         if self.search.is_empty() { TAIL } else { FOUND }
-    }
-
-    /// Nodes search their logs themselves, unless they are too old for that. What Skep says of missing lines stays.
-    fn matching(&self, all: impl Stream<Item = TaskLine> + Send + 'static) -> Response {
-        let wanted = self.search.to_lowercase();
-        let is_shown = move |line: &TaskLine| {
-            line.text.starts_with("skep: ") || line.text.to_lowercase().contains(&wanted)
-        };
-        lines(all.filter(move |line| future::ready(is_shown(line))))
     }
 }

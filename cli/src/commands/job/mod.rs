@@ -10,4 +10,3 @@ mod stop;
 mod suspend;
 
 pub(crate) use command::Command;
-pub(super) use suspend::check as check_schedule;

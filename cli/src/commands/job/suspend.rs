@@ -40,18 +40,8 @@ async fn change(client: &Client, name: &str, is_suspended: bool) -> Result<(), F
     let update =
         Query::new(format!("/services/{}/update", job.id)).with("version", job.version.index.to_string());
     let _: ServiceUpdated = client.post(update.as_str(), &job.spec).await?;
-    check(client, name, is_suspended).await
-}
-
-/// Whether the job's schedule is as it was asked to be.
-pub(crate) async fn check(client: &Client, name: &str, is_suspended: bool) -> Result<(), Failure> {
-    match (client.get::<Job>(&path(name)).await?.suspended, is_suspended) {
-        (false, true) => Err(Failure::Invalid(format!(
-            "job {name} still runs on its schedule: suspending needs managers with Skep 0.5 or later"
-        ))),
-        (true, false) => {
-            Err(Failure::Invalid(format!("job {name} is scaled to 0: run skep service scale {name}=1")))
-        }
-        _ => Ok(()),
+    if !is_suspended && client.get::<Job>(&path(name)).await?.suspended {
+        return Err(Failure::Invalid(format!("job {name} is scaled to 0: run skep service scale {name}=1")));
     }
+    Ok(())
 }

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use clap::Args;
 use skep_client::{Client, Failure, Query};
-use skep_rest::ErrorCode;
 use tokio::io::copy_bidirectional_with_sizes;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::signal::unix::{SignalKind, signal};
@@ -124,9 +123,6 @@ async fn forward(client: Client, target: Arc<ForwardTarget>, mut local: TcpStrea
 
 fn reason(failure: Failure) -> String {
     match failure {
-        Failure::Daemon { code: ErrorCode::NoSuchCall, .. } => {
-            "the daemon runs an older version of Skep, which cannot forward ports: upgrade it".to_owned()
-        }
         Failure::Daemon { message, .. } => message,
         other => other.to_string(),
     }

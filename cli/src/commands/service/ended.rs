@@ -6,7 +6,6 @@ use skep_rest::{Service, Task};
 use super::exec::wanted_tasks;
 use super::state::Change;
 use crate::output;
-use crate::progress::is_migration;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ServiceExit {
@@ -51,7 +50,7 @@ pub(super) async fn without_scripts(
 ) -> Result<Vec<Service>, Failure> {
     let mut others = Vec::new();
     for service in stack {
-        if !may_end(service) || !is_left_alone(client, stack, service, change).await? {
+        if !may_end(service) || !is_left_alone(client, service, change).await? {
             others.push(service.clone());
         } else if change != Change::Stop
             && ServiceExit::of(client, service).await? == Some(ServiceExit::Completed)
@@ -65,12 +64,7 @@ pub(super) async fn without_scripts(
     Ok(others)
 }
 
-async fn is_left_alone(
-    client: &Client,
-    stack: &[Service],
-    service: &Service,
-    change: Change,
-) -> Result<bool, Failure> {
+async fn is_left_alone(client: &Client, service: &Service, change: Change) -> Result<bool, Failure> {
     let release = service.release_status.clone().unwrap_or_default();
     let is_server =
         skep_model::ServiceSpec::try_from(service.spec.clone()).is_ok_and(|spec| spec.uses_ingress());
@@ -82,7 +76,7 @@ async fn is_left_alone(
     }
     Ok(match ServiceExit::of(client, service).await? {
         Some(ServiceExit::Completed) => true,
-        Some(ServiceExit::Failed) => release.runs_once || is_migration(stack, service),
+        Some(ServiceExit::Failed) => release.runs_once,
         None if change != Change::Restart => false,
         // A seed that waits for a migration has nothing to restart, and may have finished when its turn comes.
         None => {

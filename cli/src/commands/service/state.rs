@@ -9,7 +9,6 @@ use skep_rest::{Service, ServiceSpec, ServiceUpdated};
 
 use super::ended::{ServiceExit, has_dead_replica, without_scripts};
 use super::flags::WaitFlags;
-use crate::commands::job;
 use crate::commands::names::{self, NamedObject};
 use crate::commands::stack_services::in_stop_order;
 use crate::output;
@@ -144,12 +143,6 @@ async fn begin(
     let has_ended =
         change == Change::Start && (is_finished || ServiceExit::of(client, &service).await?.is_some());
     let only_dead = change == Change::Start && !has_ended && has_dead_replica(client, &service).await?;
-    if only_dead && service.release_status.is_none() {
-        let name = &service.spec.name;
-        return Err(Failure::NotConverged(format!(
-            "A replica of {name} stays down, because older managers can only restart all: skep restart {name}"
-        )));
-    }
     let is_global = service.spec.mode.as_ref().is_some_and(|mode| mode.global.is_some());
     if change == Change::Start && is_global && !only_dead {
         return Ok(None);
@@ -173,12 +166,8 @@ async fn begin(
     if is_changed {
         let path = Query::new(format!("/services/{}/update", service.id));
         let path = path.with("version", service.version.index.to_string());
-        // Daemons that do not know these parameters go by the spec.
         let path = path.with_flag("restart", change == Change::Restart).with_flag("dead", only_dead);
         let _: ServiceUpdated = client.post(path.as_str(), &spec).await?;
-    }
-    if is_schedule && change == Change::Stop {
-        Box::pin(job::check_schedule(client, &spec.name, true)).await?;
     }
     Ok(Some(goal.operating().allowing_unhealthy()).filter(|_| !is_schedule))
 }

@@ -122,7 +122,7 @@ async fn fault(client: &Client, service: &Service, port: &PortConfig) -> Option<
     }
     let end = Instant::now() + PATIENCE;
     loop {
-        // An older daemon has no such call.
+        // The deployment has succeeded, even if the port has gone since, or the manager.
         let found: Vec<Finding> = client.get(&format!("/doctor/ports/{}", port.published_port)).await.ok()?;
         let fault = found.into_iter().next()?;
         if Instant::now() >= end {

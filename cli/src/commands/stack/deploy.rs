@@ -106,38 +106,10 @@ impl Deploy {
     }
 }
 
-/// An older daemon would drop the policies without a word.
-async fn check_daemon_protects_volumes(client: &Client, spec: &StackSpec) -> Result<(), Failure> {
-    let policies = || spec.services.iter().flat_map(|service| &service.volume_policies);
-    let has_command =
-        policies().filter_map(|policy| policy.backup.as_ref()).any(|backup| !backup.command.is_empty());
-    // Each of these calls is as old as the setting.
-    let (call, need) = if has_command || policies().any(|policy| policy.is_for_all_data()) {
-        (
-            "/swarm/unwritten-volumes",
-            "a backup's command, or the backup of a service or stack, needs a newer daemon",
-        )
-    } else if policies().next().is_some() && !client.is_swarm() {
-        ("/backups/targets", "the x-skep key of volumes needs a daemon with Skep 0.4 or later")
-    } else {
-        return Ok(());
-    };
-    match client.get::<serde_json::Value>(call).await {
-        Err(Failure::Daemon { status: 404, .. }) => {
-            Err(Failure::Invalid(format!("{need}: upgrade and restart it")))
-        }
-        _ => Ok(()),
-    }
-}
-
 /// Deploys the stack, prints what changed, and waits until it runs. A dry run builds the images too, because only that
 /// shows whether they change.
 pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<(), Failure> {
-    let ticket = match client.get(&format!("{}/ticket", stack_path(&deployment.spec.name))).await {
-        // An older daemon has none.
-        Err(failure) if failure.is_not_found() => None,
-        ticket => Some(ticket?),
-    };
+    let ticket = client.get(&format!("{}/ticket", stack_path(&deployment.spec.name))).await?;
     name_swarm(client, &deployment);
     let recreations = Recreations::default();
     match super::failover::until_done(client, |is_repeat| {
@@ -171,14 +143,13 @@ fn name_swarm(client: &Client, deployment: &Deployment) {
 async fn attempt(
     client: &Client,
     deployment: &Deployment,
-    ticket: Option<StackTicket>,
+    ticket: StackTicket,
     recreations: &Recreations,
     is_repeat: bool,
 ) -> Result<(), Failure> {
     let Deployment { ref release, detach, quiet, timeout, announce, .. } = *deployment;
     let (mut spec, moves) = (deployment.spec.clone(), client.moves());
     let preparing = &client.remembering();
-    check_daemon_protects_volumes(preparing, &spec).await?;
     let reruns = Box::pin(project_files::resolve(preparing, deployment, &mut spec)).await?;
     let moved = choose_images(preparing, deployment, &mut spec).await?;
     renamed_database::refuse(preparing, deployment, &spec).await?;
@@ -203,7 +174,6 @@ async fn attempt(
     if !quiet {
         report(&done, &deployment.selection.left_out)?;
     }
-    check_recreated(&request, &done)?;
     if !done.networks.is_empty() && !client.is_confined().await {
         crate::commands::swarm_warnings::warn_of_overlaps(client).await?;
     }
@@ -246,15 +216,6 @@ async fn choose_images(
     Box::pin(moved_tags::decide(client, deployment, &pins, spec)).await
 }
 
-fn check_recreated(request: &StackDeploy, done: &StackDeployed) -> Result<(), Failure> {
-    match done.unchanged.iter().find(|name| request.recreate.contains(name)) {
-        Some(name) => {
-            Err(Failure::NotConverged(format!("The daemon is too old to recreate {name}: use skep restart")))
-        }
-        None => Ok(()),
-    }
-}
-
 async fn until_running(
     client: &Client,
     deployment: &Deployment,
@@ -276,7 +237,7 @@ async fn request_for(
     client: &Client,
     deployment: &Deployment,
     spec: &StackSpec,
-    ticket: Option<StackTicket>,
+    ticket: StackTicket,
     mut recreate: Vec<String>,
 ) -> Result<StackDeploy, Failure> {
     recreate.extend(deployment.selection.recreate.iter().cloned());
@@ -293,7 +254,7 @@ async fn request_for(
         step_logins: if with_registry_auth { images::step_logins(spec)? } else { BTreeMap::new() },
         message: release.message.clone().unwrap_or_default(),
         if_revision: release.if_revision,
-        ticket,
+        ticket: Some(ticket),
         accepts_unhealthy: deployment.allows_unhealthy && spec.release.is_none(),
         recreate,
         ..StackDeploy::new(spec, prune)

@@ -18,11 +18,6 @@ pub(super) async fn show(
     moved: &[MovedTag],
 ) -> Result<(), Failure> {
     let mut plan: StackPlan = client.post(&format!("{path}/plan"), request).await?;
-    if plan.steps.is_empty() {
-        return Err(Failure::Invalid(
-            "The daemon is too old to show a plan: upgrade it. Nothing was changed.".into(),
-        ));
-    }
     plan.result.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
     plan.steps
         .retain(|step| step.kind != "service" || step.action != "keep" || !left_out.contains(&step.name));

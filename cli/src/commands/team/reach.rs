@@ -114,6 +114,5 @@ async fn firewall_of_manager(client: &Client, swarm: &SwarmInfo) -> Option<Findi
     let own = swarm.remote_managers.iter().flatten().find(|manager| manager.node_id == swarm.node_id)?;
     let (_, port) = own.addr.rsplit_once(':')?;
     let found: Vec<Finding> = client.get(&format!("/doctor/host?clients={port}")).await.ok()?;
-    // An older daemon answers with its usual checks.
-    found.into_iter().find(|finding| finding.failed.contains(port))
+    found.into_iter().next()
 }

@@ -168,11 +168,5 @@ pub(crate) async fn overview(
     client: &Client,
     usage: bool,
 ) -> Result<BoxStream<'static, Result<Overview, Failure>>, Failure> {
-    match client.values(Query::new("/overview").with_flag("usage", usage).as_str()).await {
-        Err(failure) if failure.is_not_found() => Err(Failure::Invalid(format!(
-            "the daemon at {} is too old for this command: upgrade it",
-            client.host()
-        ))),
-        values => Ok(values?.boxed()),
-    }
+    Ok(client.values(Query::new("/overview").with_flag("usage", usage).as_str()).await?.boxed())
 }

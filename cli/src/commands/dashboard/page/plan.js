@@ -16,7 +16,6 @@ export const dangers = (steps) => steps.flatMap((step) => [...step.Dangers, ...s
 
 // `button` gets whether a step is dangerous.
 export function planView({ Steps }, button) {
-  if (!Steps?.length) return h('p.notice.bad', 'The daemon is too old to show a plan: upgrade it.');
   const changes = Steps.flatMap((step) => step.Changes);
   const found = dangers(Steps);
   return [

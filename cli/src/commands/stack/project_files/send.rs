@@ -173,12 +173,7 @@ impl ProjectPaths<'_> {
                 )));
             }
         };
-        let image = match self.upload_archive(bytes).await {
-            Err(Failure::Daemon { status: 404 | 501, .. }) => {
-                return Ok(not_sent(path, "a manager runs an older version"));
-            }
-            image => image?,
-        };
+        let image = self.upload_archive(bytes).await?;
         let source =
             if self.node.is_some() { path.source().display().to_string() } else { shown(&path.relative) };
         // A copy that an older client has sent stays as it is until its next edit, so that no task restarts for the upgrade.
