@@ -56,7 +56,11 @@ mod tests {
         for (path, answer, is_unknown) in [
             ("/services/create", "", true),
             ("/services/create", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", true),
-            ("/services/create", "HTTP/1.1 503 No\r\n\r\nit may or may not have been made", true),
+            (
+                "/services/create",
+                "HTTP/1.1 503 No\r\n\r\n{\"message\": \"\", \"code\": \"outcome-unknown\"}",
+                true,
+            ),
             ("/services/create", "HTTP/1.1 503 No\r\n\r\nno leader", false),
             ("/stacks/shop/plan", "", false),
         ] {

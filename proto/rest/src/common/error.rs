@@ -10,7 +10,7 @@ use super::ErrorCode;
 pub struct ErrorMessage {
     /// What failed, why, and what to do.
     pub message: String,
-    /// Docker and older versions of Skep send none.
+    /// Docker sends none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub code: Option<ErrorCode>,
 }
@@ -18,7 +18,7 @@ pub struct ErrorMessage {
 impl ErrorMessage {
     /// The code of the answer that came with this status.
     pub fn code_for(&self, status: u16) -> ErrorCode {
-        self.code.unwrap_or_else(|| ErrorCode::from_legacy_answer(status, &self.message))
+        self.code.unwrap_or_else(|| ErrorCode::of_status(status))
     }
 }
 

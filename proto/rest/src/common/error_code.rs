@@ -55,19 +55,6 @@ impl ErrorCode {
             _ => Self::Internal,
         }
     }
-
-    /// Reads an answer without a code: one of Docker, or of Skep up to 0.4. These words are theirs, and never change.
-    pub fn from_legacy_answer(status: u16, message: &str) -> Self {
-        match status {
-            400 if message.contains(" is ambiguous ") => Self::Ambiguous,
-            404 if message == "page not found" => Self::NoSuchCall,
-            404 if message.contains("No such image") => Self::NoSuchImage,
-            503 if message.contains("may or may not") => Self::OutcomeUnknown,
-            _ if message.contains("executable file not found") => Self::CommandNotFound,
-            _ if message.contains("permission denied") => Self::CommandNotExecutable,
-            _ => Self::of_status(status),
-        }
-    }
 }
 
 #[cfg(test)]
@@ -76,14 +63,13 @@ mod tests {
     use crate::ErrorMessage;
 
     #[test]
-    fn a_code_counts_and_only_without_one_the_words_do() {
+    fn a_code_counts_and_only_without_one_the_status_does() {
         let code = |json: &str| serde_json::from_str::<ErrorMessage>(json).unwrap().code_for(503);
         assert_eq!(
             code(r#"{"message": "in other words", "code": "outcome-unknown"}"#),
             ErrorCode::OutcomeUnknown
         );
         assert_eq!(code(r#"{"message": "may or may not", "code": "no-quorum"}"#), ErrorCode::NoQuorum);
-        assert_eq!(code(r#"{"message": "may or may not"}"#), ErrorCode::OutcomeUnknown);
         assert_eq!(code(r#"{"message": "no leader"}"#), ErrorCode::Unavailable);
         assert_eq!(code(r#"{"message": "", "code": "from-the-future"}"#), ErrorCode::Other);
     }

@@ -37,7 +37,7 @@ pub struct Service {
     /// Docker does not have this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pre_start_status: Option<PreStartStatus>,
-    /// Docker does not have this field. It is missing until all managers have data format 10.
+    /// Docker does not have this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub release_status: Option<ReleaseStatus>,
     /// Numbers of its tasks. Only included on request.

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use skep_model::{FromLegacyText, Reason, TaskError, TaskErrorKind, TaskMessage, TaskMessageKind};
+use skep_model::{Reason, TaskErrorKind, TaskMessageKind};
 
 use crate::spec::{PortConfig, TaskSpec};
 use crate::{Version, rfc3339};
@@ -138,12 +138,11 @@ impl TaskStatus {
     }
 
     pub fn message_kind(&self) -> TaskMessageKind {
-        let known = TaskMessageKind::from_code(&self.message_code).filter(|_| !self.message_code.is_empty());
-        known.unwrap_or_else(|| TaskMessage::from_legacy_text(self.message.clone()).kind())
+        TaskMessageKind::from_code(&self.message_code).unwrap_or(TaskMessageKind::Other)
     }
 
     pub fn error_kind(&self) -> Option<TaskErrorKind> {
-        (!self.err.is_empty()).then(|| error_kind(&self.err_code, &self.err))
+        (!self.err.is_empty()).then(|| error_kind(&self.err_code))
     }
 
     /// The host-mode ports published for this task alone.
@@ -153,9 +152,9 @@ impl TaskStatus {
     }
 }
 
-/// Older daemons send no code.
-pub(super) fn error_kind(code: &str, text: &str) -> TaskErrorKind {
-    TaskErrorKind::from_code(code).unwrap_or_else(|| TaskError::from_legacy_text(text.into()).kind())
+/// A newer daemon may send a code that this version does not know.
+pub(super) fn error_kind(code: &str) -> TaskErrorKind {
+    TaskErrorKind::from_code(code).unwrap_or(TaskErrorKind::Other)
 }
 
 fn port_status(status: &skep_model::TaskStatus) -> Value {

@@ -121,7 +121,7 @@ impl From<&skep_model::UpdateStatus> for UpdateStatus {
 
 impl UpdateFailure {
     pub fn error_kind(&self) -> TaskErrorKind {
-        super::task::error_kind(&self.error_code, &self.error)
+        super::task::error_kind(&self.error_code)
     }
 }
 

@@ -15,7 +15,7 @@ pub struct VolumeProtection {
     pub schedule: String,
     pub backup: BackupStatus,
     /// How far back a recovery from backups may take it. That is before its last backup if another volume of its tasks lacks that
-    /// snapshot. Empty if it has no backup, or the daemon is older than 0.6.
+    /// snapshot. Empty if it has no backup that a recovery would use.
     pub recovery_point: String,
     pub copies_wanted: u32,
     pub copies: Vec<VolumeCopy>,
@@ -31,7 +31,7 @@ pub struct VolumeProtection {
 }
 
 impl VolumeProtection {
-    /// The recovery point, also if the daemon does not report one.
+    /// The recovery point, or else the time of its last backup.
     pub fn recovered_from(&self) -> &str {
         if self.recovery_point.is_empty() { &self.backup.last_success } else { &self.recovery_point }
     }
@@ -41,10 +41,9 @@ impl VolumeProtection {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct VolumeCopy {
-    /// Empty if the daemon is older than 0.6.
     #[serde(rename = "NodeID")]
     pub node_id: String,
-    /// Such as `ready` or `down`; empty if the daemon is older than 0.6.
+    /// Such as `ready` or `down`.
     pub node_state: String,
     pub hostname: String,
     /// It has everything that was written before; empty if it is not complete yet.
