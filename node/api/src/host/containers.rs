@@ -58,7 +58,7 @@ pub trait ContainerHost: Debug + Send + Sync {
     /// The id of the container on this node that runs or ran the task.
     fn task_container(&self, task: TaskId) -> Option<String>;
 
-    /// Where this node keeps the logs of tasks. Without such a place, only those of containers can be read.
+    /// Where this node keeps the logs of tasks. None only for a fake node without a disk.
     fn kept_logs(&self) -> Option<Arc<LogStore>>;
 
     /// The logs of the service's containers on this node.

@@ -1,7 +1,7 @@
 //! Logs of containers, tasks and services, in the formats of Docker's clients.
 //!
 //! For a service, each node searches and merges its own tasks' lines (`own_logs.rs`). The manager reads them node by node
-//! (`node_log.rs`), and merges those. Nodes of earlier versions are read container by container (`task_logs.rs`, `remote.rs`).
+//! (`node_log.rs`), and merges those.
 
 mod answer;
 mod attach;
@@ -12,10 +12,8 @@ mod merge;
 mod node_frame;
 mod node_log;
 mod own_logs;
-mod remote;
 mod request;
 mod service_log;
-mod task_logs;
 
 pub(crate) use attach::attach;
 pub(crate) use calls::{container, service, task};

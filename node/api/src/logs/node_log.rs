@@ -14,12 +14,12 @@ use tokio_util::io::StreamReader;
 
 use super::merge::{LogSource, SourceLine};
 use super::node_frame::NodeFrame;
-use super::remote::marker;
+use super::own_logs;
 use super::service_log::ServiceLog;
-use super::{own_logs, task_logs};
-use crate::host::error::HostErrorKind;
 use crate::host::logs::{LogLine, LogOrigin};
 
+/// How a line begins that is from Skep itself.
+pub(super) const MARKER: &str = "skep: ";
 /// A node that sends nothing for so long counts as silent. A host without power closes no connection.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 const RETRY: Duration = Duration::from_secs(1);
@@ -32,8 +32,6 @@ type Position = (u64, TaskId, u32);
 enum Connection {
     Closed,
     Open(Frames),
-    /// To a node that does not search its logs, such as one with an earlier version: each container is read by itself.
-    ByContainer(BoxStream<'static, SourceLine>),
     Ended,
 }
 
@@ -42,8 +40,6 @@ pub(super) struct NodeLog {
     node: NodeId,
     hostname: String,
     connection: Connection,
-    /// Whether the node has ever begun a search.
-    has_searched: bool,
     /// Interruptions and failed attempts since it last answered.
     failures: u32,
     /// Whether a line has said that it does not answer.
@@ -58,20 +54,9 @@ pub(super) struct NodeLog {
 
 impl NodeLog {
     pub(super) fn source(log: ServiceLog, node: &Node) -> LogSource {
-        let (has_searched, failures, is_reported, reached, known, attributes) = Default::default();
+        let (failures, is_reported, reached, known, attributes) = Default::default();
         let (node, hostname, connection) = (node.id, node.description.hostname.clone(), Connection::Closed);
-        let own = Self {
-            log,
-            node,
-            hostname,
-            connection,
-            has_searched,
-            failures,
-            is_reported,
-            reached,
-            known,
-            attributes,
-        };
+        let own = Self { log, node, hostname, connection, failures, is_reported, reached, known, attributes };
         LogSource::of_tasks(
             stream::unfold(Box::new(own), async |mut own| Some((own.next().await?, own))).boxed(),
         )
@@ -81,7 +66,6 @@ impl NodeLog {
         loop {
             let line = match &mut self.connection {
                 Connection::Ended => return None,
-                Connection::ByContainer(lines) => return lines.next().await,
                 Connection::Closed => Box::pin(self.connect()).await,
                 Connection::Open(frames) => {
                     let frame = match frames.next().now_or_never() {
@@ -91,7 +75,6 @@ impl NodeLog {
                     match frame {
                         Ok(Some(Ok(frame))) => self.take(frame),
                         Err(_) => self.fail(&format!("it has sent nothing for {} s", SILENCE_MAX.as_secs())),
-                        Ok(_) if !self.has_searched => self.read_by_container().await,
                         Ok(Some(Err(error))) => self.fail(&error.to_string()),
                         Ok(None) => self.fail("it has stopped answering"),
                     }
@@ -119,10 +102,15 @@ impl NodeLog {
         };
         let query = self.query();
         if own == self.node {
-            let Ok(frames) = own_logs::frames(&self.log.api, Arc::clone(&self.log.containers), query) else {
-                return self.refused().await;
-            };
-            self.connection = Connection::Open(frames.flat_map(stream::iter).map(Ok).boxed());
+            match own_logs::frames(&self.log.api, Arc::clone(&self.log.containers), query) {
+                Ok(frames) => {
+                    self.connection = Connection::Open(frames.flat_map(stream::iter).map(Ok).boxed())
+                }
+                Err(error) => {
+                    self.connection = Connection::Ended;
+                    return Some(Err(error));
+                }
+            }
             return None;
         }
         if node.status.state == NodeState::Down {
@@ -132,7 +120,6 @@ impl NodeLog {
         }
         match self.log.api.swarm.node_call(self.node, NodeCall::Report(own_logs::path(&query))).await {
             Ok(line) => self.connection = Connection::Open(decoded(line)),
-            Err(error) if error.kind == HostErrorKind::NotFound => return self.refused().await,
             Err(error) => {
                 return self.give_up(format!("lines of node {} are missing: {error}", self.hostname));
             }
@@ -152,7 +139,6 @@ impl NodeLog {
     }
 
     fn take(&mut self, frame: NodeFrame) -> Option<SourceLine> {
-        self.has_searched = true;
         match frame {
             NodeFrame::Alive if std::mem::take(&mut self.is_reported) => {
                 return self.report(&format!("node {} answers again", self.hostname));
@@ -190,16 +176,6 @@ impl NodeLog {
         Some(Ok((attributes, LogLine { at_ns: line.at_ns, origin, text: line.text.into() })))
     }
 
-    async fn refused(&mut self) -> Option<SourceLine> {
-        if self.has_searched { self.fail("it is not ready") } else { self.read_by_container().await }
-    }
-
-    async fn read_by_container(&mut self) -> Option<SourceLine> {
-        self.connection =
-            Connection::ByContainer(task_logs::on_node(self.log.clone(), self.node).await.boxed());
-        None
-    }
-
     /// A followed log says nothing of an interruption that the first attempt mends.
     fn fail(&mut self, reason: &str) -> Option<SourceLine> {
         if self.log.query.follow && self.failures == 0 {
@@ -221,7 +197,9 @@ impl NodeLog {
     }
 
     fn report(&self, text: &str) -> Option<SourceLine> {
-        Some(Ok((self.log.node_attributes(self.node)?, marker(&self.log.api, text))))
+        let at_ns = self.log.api.env.now().as_nanos();
+        let line = LogLine { at_ns, origin: LogOrigin::Stderr, text: format!("{MARKER}{text}\n").into() };
+        Some(Ok((self.log.node_attributes(self.node)?, line)))
     }
 }
 

@@ -18,7 +18,7 @@ use super::request::pattern;
 use crate::context::api::Api;
 use crate::context::uses::Uses;
 use crate::host::containers::ContainerHost;
-use crate::host::error::HostErrorKind;
+use crate::host::error::{HostError, HostErrorKind};
 use crate::http::body::streamed;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
@@ -89,14 +89,16 @@ pub(super) fn frames(
     api: &Api,
     containers: Arc<dyn ContainerHost>,
     query: LogQuery,
-) -> Result<BoxStream<'static, Vec<NodeFrame>>, Refusal> {
-    let store = containers.kept_logs().ok_or_else(|| Refusal::unsupported("keeping logs"))?;
+) -> Result<BoxStream<'static, Vec<NodeFrame>>, HostError> {
+    let store = containers
+        .kept_logs()
+        .ok_or_else(|| HostError::new(HostErrorKind::Internal, "this node keeps no logs"))?;
     let service = query.service;
     // A node that is not ready yet breaks off instead, so that it is asked again.
     if let Err(error) = containers.service_logs(service)
         && error.kind != HostErrorKind::Unavailable
     {
-        return Err(error.into());
+        return Err(error);
     }
     let list = Box::new(move || containers.service_logs(service).map_err(io::Error::other));
     let searching = Searching {

@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use skep_logstore::Pattern;
 use skep_model::Timestamp;
 
-use super::remote::MARKER;
+use super::node_log::MARKER;
 use crate::host::logs::{LogLine, LogOptions, LogOrigin};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
@@ -64,7 +64,7 @@ impl LogRequest {
         Ok(Self { options, timestamps, details, pattern, kept, stdout, stderr })
     }
 
-    /// Whether the client wants this line. Nodes search the logs of services themselves, unless they are too old for that.
+    /// Whether the client wants this line. A line from Skep itself need not match the pattern.
     pub(crate) fn wants(&self, line: &LogLine) -> bool {
         let is_marker = line.origin == LogOrigin::Stderr && line.text.starts_with(MARKER.as_bytes());
         self.wants_origin(line.origin)

@@ -8,14 +8,16 @@ use std::time::Duration;
 
 use futures::stream::{self, BoxStream, StreamExt};
 use skep_logstore::LogQuery;
-use skep_model::{Kind, Node, NodeId, ServiceId, Task, TaskId, TaskState, Timestamp};
+use skep_model::{
+    Kind, NODE_ID_LABEL, Node, NodeId, SERVICE_ID_LABEL, ServiceId, TASK_ID_LABEL, Task, TaskId, TaskState,
+    Timestamp,
+};
 use skep_rest::{LOG_SERVICE_DETAIL, LOG_SLOT_DETAIL};
 use skep_store::View;
 
 use super::merge::{LogMerge, LogSource};
 use super::node_log::NodeLog;
 use super::request::LogRequest;
-use super::task_logs::attributes;
 use crate::context::api::Api;
 use crate::host::containers::ContainerHost;
 use crate::host::logs::LogOptions;
@@ -79,7 +81,7 @@ impl ServiceLog {
     }
 
     /// Merges followed logs. Later ones are awaited only while new lines are wanted.
-    pub(super) fn live(&self, sources: Vec<LogSource>, later: BoxStream<'static, LogSource>) -> LogMerge {
+    fn live(&self, sources: Vec<LogSource>, later: BoxStream<'static, LogSource>) -> LogMerge {
         let (env, left) = (self.api.env.clone(), self.time_left());
         LogMerge::live(sources, later.take_until(async move { env.sleep(left).await }).boxed())
     }
@@ -118,7 +120,8 @@ impl ServiceLog {
 
     /// What `details` puts before the lines of a task. None if the client cannot show them.
     pub(super) fn attributes(&self, node: NodeId, task: TaskId, slot: u32) -> Option<Arc<str>> {
-        let usual = attributes(node, self.query.service, task);
+        let service = self.query.service;
+        let usual = format!("{NODE_ID_LABEL}={node},{SERVICE_ID_LABEL}={service},{TASK_ID_LABEL}={task}");
         if self.is_extended {
             return Some(
                 format!("{usual},{LOG_SERVICE_DETAIL}={},{LOG_SLOT_DETAIL}={slot}", self.name).into(),

@@ -1,5 +1,7 @@
 //! The test bench: a router with a fake node, and functions to call it.
 
+use std::fs::File;
+use std::io::Write;
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -7,8 +9,9 @@ use axum::http::{HeaderMap, Request, StatusCode};
 use axum::response::Response;
 use http_body_util::BodyExt;
 use serde_json::Value;
+use skep_logstore::{ContainerLog, LogLimits, LogStore};
 use skep_manager::ControlApi;
-use skep_model::{Change, Object, ServiceId, Task, TaskId, TaskState, TaskStatus, Transaction};
+use skep_model::{Change, Object, ServiceId, Task, TaskId, TaskState, TaskStatus, Timestamp, Transaction};
 use skep_runtime::{Env, Shutdown};
 use skep_store::StoreWriter;
 use skep_store::testing::DirectProposer;
@@ -31,6 +34,7 @@ pub(super) struct Bench {
     pub(super) api: Api,
     writer: StoreWriter,
     router: axum::Router,
+    disk: tempfile::TempDir,
     _recording: skep_runtime::Task<()>,
 }
 
@@ -63,6 +67,8 @@ impl Bench {
         let writer = DirectProposer::writer(env.clone());
         let control = ControlApi::new(env.clone(), writer.clone());
         let (host, shutdown) = (Arc::new(FakeHost::default()), Shutdown::new());
+        let disk = tempfile::tempdir().unwrap();
+        host.node().kept_logs = Some(Arc::new(LogStore::new(disk.path().join("logs"), LogLimits::default())));
         let parts = Parts::new(host.host());
         let recording = env.spawn("events", EventHistory::clone(&parts.events).record(host.clone()));
         let api = context(&parts, env.clone(), shutdown.clone());
@@ -74,6 +80,7 @@ impl Bench {
             writer,
             router: router(&api, &parts),
             api,
+            disk,
             _recording: recording,
         }
     }
@@ -97,6 +104,27 @@ impl Bench {
         let id = task.id;
         self.write(vec![Change::Create(task.into())]).await;
         id
+    }
+
+    /// Adds a line to the log of a task on this node, as the keeper does. `stream` is `stdout` or `stderr`.
+    pub(super) fn task_writes(&self, task: TaskId, second: u64, stream: &str, text: &str) {
+        let path = self.disk.path().join(format!("{task}.log"));
+        let at = skep_rest::rfc3339(Timestamp::from_nanos(second * 1_000_000_000));
+        let mut file = File::options().create(true).append(true).open(&path).unwrap();
+        file.write_all(format!("{at} {stream} F {text}\n").as_bytes()).unwrap();
+        let service = self.control.view().task(task).unwrap().service;
+        let mut node = self.host.node();
+        if node.task_logs.iter().all(|log| log.task != task) {
+            let service_name = String::new();
+            node.task_logs.push(ContainerLog {
+                service,
+                service_name,
+                task,
+                slot: 1,
+                path,
+                has_ended: false,
+            });
+        }
     }
 
     pub(super) async fn open(&self, request: Request<Body>) -> Response {

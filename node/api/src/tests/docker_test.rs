@@ -24,9 +24,10 @@ async fn docker(directory: &Path, words: &str) -> std::io::Result<(bool, String)
 async fn fill(bench: &Bench) {
     bench.service("web").await;
     for (id, container) in [(1, "c1"), (2, "c2")] {
-        bench.task("web", id).await;
-        let text = format!("line of {container}\n").into();
-        let at_ns = u64::try_from(id).unwrap() * 1_000_000_000;
+        let task = bench.task("web", id).await;
+        let second = u64::try_from(id).unwrap();
+        bench.task_writes(task, second, "stdout", &format!("line of {container}"));
+        let (at_ns, text) = (second * 1_000_000_000, format!("line of {container}\n").into());
         bench.host.writes(container, LogLine { at_ns, origin: LogOrigin::Stdout, text });
     }
     let mut node = bench.host.node();

@@ -2,14 +2,16 @@
 
 use axum::body::Body;
 use axum::http::Request;
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use http_body_util::BodyExt;
-use skep_model::{CallPiece, NodeId, NodeState};
+use skep_logstore::FoundLine;
+use skep_model::{CallPiece, NodeId, NodeState, TaskId};
 use skep_rest::ContainerSummary;
 
 use super::bench::Bench;
 use crate::host::fake::swarm::NODE;
 use crate::host::logs::{LogLine, LogOrigin};
+use crate::logs::NodeFrame;
 
 const SECOND_NS: u64 = 1_000_000_000;
 
@@ -96,13 +98,14 @@ async fn a_services_log_is_merged_by_time_and_says_where_each_line_is_from() {
     let bench = Bench::manager().await;
     let service = bench.service("web").await;
     let (first, second) = (bench.task("web", 1).await, bench.task("web", 2).await);
-    let odd = vec![line(1, LogOrigin::Stdout, "a\n"), line(3, LogOrigin::Stdout, "c\n")];
-    let even = vec![line(2, LogOrigin::Stderr, "b\n"), line(4, LogOrigin::Stdout, "d\n")];
-    bench.host.node().logs.extend([("c1".to_owned(), odd), ("c2".to_owned(), even)]);
+    bench.task_writes(first, 1, "stdout", "a");
+    bench.task_writes(second, 2, "stderr", "b");
+    bench.task_writes(first, 3, "stdout", "c");
+    bench.task_writes(second, 4, "stdout", "d");
     let path = "/services/web/logs?stdout=1&stderr=1";
     assert_eq!(frames(&bench.get(path).await.body).join(" "), "1:a 2:b 1:c 1:d");
-    let detailed = frames(&bench.get(&format!("{path}&details=1&until=2")).await.body);
-    let place = |task: skep_model::TaskId| {
+    let detailed = frames(&bench.get(&format!("{path}&details=1&until=2.5")).await.body);
+    let place = |task: TaskId| {
         format!(
             "com.docker.swarm.node.id={NODE},com.docker.swarm.service.id={service},com.docker.swarm.task.id={task}"
         )
@@ -122,22 +125,22 @@ async fn next(body: &mut Body) -> Vec<String> {
 async fn a_followed_service_shows_new_lines_and_new_tasks_and_ends_at_shutdown() {
     let bench = Bench::manager().await;
     bench.service("web").await;
-    bench.task("web", 1).await;
-    bench.host.writes("c1", line(1, LogOrigin::Stdout, "old\n"));
+    let first = bench.task("web", 1).await;
+    bench.task_writes(first, 1, "stdout", "old");
     let path = "/services/web/logs?stdout=1&follow=1";
     let mut body = bench.open(Request::get(path).body(Body::empty()).unwrap()).await.into_body();
     assert_eq!(next(&mut body).await, ["1:old"]);
-    bench.host.writes("c1", line(2, LogOrigin::Stdout, "new\n"));
+    bench.task_writes(first, 2, "stdout", "new");
     assert_eq!(next(&mut body).await, ["1:new"]);
-    bench.host.writes("c2", line(3, LogOrigin::Stdout, "other\n"));
-    bench.task("web", 2).await;
+    let second = bench.task("web", 2).await;
+    bench.task_writes(second, 3, "stdout", "other");
     assert_eq!(next(&mut body).await, ["1:other"]);
     bench.shutdown.cancel();
     assert!(body.frame().await.is_none());
 }
 
 /// Adds a task of the service `web` on another node that is in this state.
-async fn away(bench: &Bench, number: u128, node: u128, state: NodeState) -> skep_model::TaskId {
+async fn away(bench: &Bench, number: u128, node: u128, state: NodeState) -> TaskId {
     let id = bench.task("web", number).await;
     let task = bench.control.view().task(id).unwrap().clone();
     bench.host.node().tasks.remove(&id);
@@ -151,21 +154,30 @@ async fn away(bench: &Bench, number: u128, node: u128, state: NodeState) -> skep
     id
 }
 
+fn found(task: TaskId, second: u64, text: &str) -> NodeFrame {
+    let (at_ns, text) = (second * SECOND_NS, text.into());
+    NodeFrame::Line(FoundLine { task, slot: 1, at_ns, index: 0, is_stderr: false, text })
+}
+
+/// A part of another node's answer.
+fn piece(frames: &[NodeFrame]) -> CallPiece {
+    let mut bytes = BytesMut::new();
+    for frame in frames {
+        frame.write(&mut bytes);
+    }
+    CallPiece::Output { stderr: false, bytes: bytes.to_vec() }
+}
+
 #[tokio::test]
 async fn lines_come_from_all_nodes_and_those_that_are_missing_are_reported() {
     let bench = Bench::manager().await;
     bench.service("web").await;
-    bench.task("web", 1).await;
-    bench.host.writes("c1", line(2, LogOrigin::Stdout, "here\n"));
+    let here = bench.task("web", 1).await;
+    bench.task_writes(here, 2, "stdout", "here");
     let there = away(&bench, 2, 8, NodeState::Ready).await;
     away(&bench, 3, 9, NodeState::Down).await;
     away(&bench, 4, 10, NodeState::Ready).await;
-    let piece = |second: u64, text: &str| CallPiece::Line {
-        at_ns: second * SECOND_NS,
-        stderr: false,
-        text: text.into(),
-    };
-    let says = vec![piece(1, "first\n"), piece(3, "last\n")];
+    let says = vec![piece(&[found(there, 1, "first\n"), found(there, 3, "last\n"), NodeFrame::End])];
     bench.host.node().others.insert(NodeId::new(8), says);
     let mut shown = frames(&bench.get("/services/web/logs?stdout=1&stderr=1").await.body);
     let reported = shown.split_off(3);
@@ -192,7 +204,7 @@ async fn what_terminals_wrote_has_no_frames() {
     let spec_version = view.service_named("web").unwrap().spec_version;
     let current = skep_model::Task { spec_version, ..skep_model::Task::clone(view.task(task).unwrap()) };
     bench.write(vec![super::bench::update(current)]).await;
-    bench.host.writes("c1", line(1, LogOrigin::Stdout, "one\r\n"));
+    bench.task_writes(task, 1, "stdout", "one\r");
     for path in ["/services/web/logs".to_owned(), format!("/tasks/{task}/logs")] {
         let answer = bench.get(&format!("{path}?stdout=1")).await;
         assert_eq!(answer.headers["content-type"], "application/vnd.docker.raw-stream", "{path}");
@@ -206,7 +218,7 @@ async fn a_followed_log_does_not_hang_on_what_is_gone() {
     bench.service("web").await;
     bench.task("web", 1).await;
     let there = away(&bench, 2, 8, NodeState::Ready).await;
-    bench.host.node().others.insert(NodeId::new(8), Vec::new());
+    bench.host.node().others.insert(NodeId::new(8), vec![piece(&[NodeFrame::End])]);
     // The container was removed, so there is nothing to follow.
     let ended = bench.get(&format!("/tasks/{there}/logs?stdout=1&follow=1")).await;
     assert_eq!((ended.status.as_u16(), ended.body.len()), (200, 0));
@@ -221,8 +233,8 @@ async fn a_followed_log_does_not_hang_on_what_is_gone() {
 async fn a_node_that_breaks_off_is_reported_after_what_it_said() {
     let bench = Bench::manager().await;
     bench.service("web").await;
-    away(&bench, 2, 8, NodeState::Ready).await;
-    let said = CallPiece::Line { at_ns: SECOND_NS, stderr: false, text: "first\n".into() };
+    let there = away(&bench, 2, 8, NodeState::Ready).await;
+    let said = piece(&[found(there, 1, "first\n")]);
     let reason = "the connection to the node was lost".to_owned();
     let others = vec![said, CallPiece::Failed { missing: false, exit_code: None, reason }];
     bench.host.node().others.insert(NodeId::new(8), others);

@@ -52,8 +52,8 @@ impl ContainerHost for FakeHost {
         self.node().kept_logs.clone()
     }
 
-    fn service_logs(&self, _service: ServiceId) -> Result<Vec<ContainerLog>, HostError> {
-        Ok(Vec::new())
+    fn service_logs(&self, service: ServiceId) -> Result<Vec<ContainerLog>, HostError> {
+        Ok(self.node().task_logs.iter().filter(|log| log.service == service).cloned().collect())
     }
 
     async fn container_logs(&self, reference: &str, options: LogOptions) -> Result<LogStream, HostError> {

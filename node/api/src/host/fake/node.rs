@@ -41,7 +41,9 @@ pub struct FakeNode {
     pub tasks: BTreeMap<TaskId, String>,
     /// Log lines by container id.
     pub logs: BTreeMap<String, Vec<LogLine>>,
-    /// Without it, the node is like one of an earlier version.
+    /// The log files of its tasks' containers.
+    pub task_logs: Vec<skep_logstore::ContainerLog>,
+    /// Without it, the logs of services and tasks cannot be read.
     pub kept_logs: Option<Arc<skep_logstore::LogStore>>,
     /// The answers of other nodes. A node that is not listed does not answer.
     pub others: BTreeMap<NodeId, Vec<CallPiece>>,
@@ -78,6 +80,7 @@ impl Default for FakeHost {
             containers: Vec::new(),
             tasks: BTreeMap::new(),
             logs: BTreeMap::new(),
+            task_logs: Vec::new(),
             kept_logs: None,
             others: BTreeMap::new(),
             images: Vec::new(),
