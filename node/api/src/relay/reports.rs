@@ -19,7 +19,6 @@ use tokio_util::io::StreamReader;
 use tower::ServiceExt;
 
 use crate::context::api::Api;
-use crate::host::error::HostErrorKind;
 use crate::host::streams::Download;
 use crate::http::refusal::{Refusal, unavailable};
 
@@ -57,12 +56,7 @@ async fn remote(api: &Api, node: NodeId, path: &str) -> Result<Download, Refusal
     if api.managing()?.view().node(node).is_none_or(|node| !node.may_be_up()) {
         return Err(unavailable("the node is down"));
     }
-    let line = match api.swarm.node_call(node, NodeCall::Report(path.to_owned())).await {
-        Err(error) if error.kind == HostErrorKind::NotFound => {
-            return Err(unavailable("the node or the leader runs an older version of Skep"));
-        }
-        line => line?,
-    };
+    let line = api.swarm.node_call(node, NodeCall::Report(path.to_owned())).await?;
     let pieces = stream::unfold(line, |mut line| async move {
         match line.incoming.recv().await? {
             CallPiece::Output { bytes, .. } => Some((Ok(Bytes::from(bytes)), line)),

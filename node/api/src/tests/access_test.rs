@@ -39,11 +39,7 @@ fn with(mut value: Value, key: &str, more: &str) -> Value {
 async fn team() -> Bench {
     let bench = Bench::manager().await;
     let root_ca = skep_identity::new_root(bench.env.now()).unwrap();
-    let cluster = Cluster {
-        root_ca,
-        format: Cluster::FORMAT_ACCESS,
-        ..Cluster::clone(bench.control.view().cluster().unwrap())
-    };
+    let cluster = Cluster { root_ca, ..Cluster::clone(bench.control.view().cluster().unwrap()) };
     bench.write(vec![update(cluster)]).await;
     bench.control.change_grants("*", &[skep_model::Grant::disposable()], &[]).await.unwrap();
     // The first call makes the authority.

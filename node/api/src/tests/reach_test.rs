@@ -164,13 +164,6 @@ async fn another_node_that_breaks_off_is_older_or_is_down_gives_an_error() {
     says(Vec::new());
     assert_eq!(bench.ask("PUT", path, "archive").await.status, 503);
 
-    says(vec![CallPiece::Failed { missing: true, exit_code: None, reason: "No such container".into() }]);
-    let (status, message) = bench.get(path).await.message();
-    assert!(
-        status == 501 && message.starts_with("node far or the leader runs an older version"),
-        "{message}"
-    );
-
     let mut node = Node::clone(bench.control.view().node(OTHER).unwrap());
     node.status.state = NodeState::Down;
     bench.write(vec![update(node)]).await;

@@ -77,7 +77,7 @@ fn cluster() -> Cluster {
         unlock_key: UnlockKey::default(),
         http_keys: None,
         quotas: Vec::new(),
-        format: 0,
+        format: 10,
     }
 }
 

@@ -14,7 +14,6 @@ use tokio_stream::wrappers::ReceiverStream;
 
 use super::answer::TaskAccess;
 use crate::context::api::Api;
-use crate::host::error::HostErrorKind;
 use crate::http::refusal::{Refusal, unavailable};
 use crate::views::tasks::find_task;
 
@@ -54,22 +53,9 @@ impl Call {
         if !node.may_be_up() {
             return Err(unavailable(format!("task {task} is on node {name}, which is down")));
         }
-        let Duplex { incoming, outgoing } = match api
-            .swarm
-            .node_call(node.id, NodeCall::Reach(task, what))
-            .await
-        {
-            Ok(line) => line,
-            // An older version reads the call as one for the log of a task that does not exist.
-            Err(error) if error.kind == HostErrorKind::NotFound => {
-                let message = format!(
-                    "node {name} or the leader runs an older version of Skep, which cannot reach the ports and files \
-                     of tasks: upgrade it"
-                );
-                return Err(Refusal::new(StatusCode::NOT_IMPLEMENTED, message));
-            }
-            Err(error) => return Err(unavailable(format!("cannot reach node {name}: {error}"))),
-        };
+        let line = api.swarm.node_call(node.id, NodeCall::Reach(task, what)).await;
+        let Duplex { incoming, outgoing } =
+            line.map_err(|error| unavailable(format!("cannot reach node {name}: {error}")))?;
         Ok(Self {
             incoming: ReceiverStream::new(incoming).take_until(down(api.clone(), node.id)).boxed(),
             outgoing,

@@ -7,9 +7,7 @@ use axum::extract::Path;
 use skep_manager::access::may_reuse_images;
 use skep_manager::controlapi::Ticket;
 use skep_manager::health::{Shortfall, problems};
-use skep_manager::{
-    ProjectOrigin, RevisionRequest, StackRequest, current_revision, give_homes, stack_state, stores_releases,
-};
+use skep_manager::{ProjectOrigin, RevisionRequest, StackRequest, current_revision, give_homes, stack_state};
 use skep_model::Timestamp;
 use skep_rest::{
     ContentsDeployed, PlanStep, SettingChange, StackDeploy, StackDeployed, StackInspect, StackPlan,
@@ -98,8 +96,7 @@ pub(crate) async fn deploy(
     Ok(Json(deployed(done, warnings)))
 }
 
-/// `POST /stacks/{name}/plan`, with the body of a deployment. It has a path of its own, because an older daemon would
-/// ignore a parameter and deploy.
+/// `POST /stacks/{name}/plan`, with the body of a deployment.
 pub(crate) async fn plan(
     api: Api,
     daemon_host: Uses<dyn DaemonHost>,
@@ -189,12 +186,7 @@ async fn model(
     };
     let accepts_unhealthy = request.accepts_unhealthy;
     let recreate = request.recreate.clone();
-    let mut spec = request.into_spec(name)?;
-    if !stores_releases(&api.managing()?.control.view()) {
-        // Older managers cannot store it. Until all are upgraded, copies are read-only as they were.
-        let files = spec.services.iter_mut().flat_map(|service| &mut service.task.container.project_files);
-        files.for_each(|file| file.writable = None);
-    }
+    let spec = request.into_spec(name)?;
     if let Some(other) = recreate.iter().find(|name| spec.services.iter().all(|it| it.name != **name)) {
         return Err(Refusal::malformed(format!("Recreate: the request has no service {other}")));
     }

@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::Path;
-use skep_manager::{RevisionRequest, RollbackOptions, current_revision, find_revision, stores_releases};
+use skep_manager::{RevisionRequest, RollbackOptions, current_revision, find_revision};
 use skep_model::Role;
 use skep_rest::{HistoryEntry, PlanStep, StackDiff, StackRollback, StackRolledBack};
 
@@ -99,7 +99,7 @@ pub(crate) async fn rollback(
     Ok(Json(StackRolledBack {
         base_revision: current_revision(before, &name),
         revision: done.revision,
-        recorded: !dry_run && stores_releases(after) && done.revision != current_revision(before, &name),
+        recorded: !dry_run && done.revision != current_revision(before, &name),
         restores: done.restores,
         steps: between_views(before, after, &name, managing.control.now()),
         warnings: done.warnings,

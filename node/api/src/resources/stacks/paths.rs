@@ -84,7 +84,7 @@ pub(crate) async fn of_swarm(
     Ok(Json(answer))
 }
 
-/// A node that cannot tell, such as an older one, may have them all.
+/// A node that does not answer may have them all.
 async fn has_paths(api: &Api, node: &Node, paths: &[String], volume: Option<&str>) -> (String, Vec<bool>) {
     let has = match look(api, node.id, paths, volume.map(|name| ("volume", name.to_owned()))).await {
         Ok(found) => found.iter().map(|path| path.exists).collect(),

@@ -30,8 +30,7 @@ async fn import(
     body: &Incoming,
 ) -> Result<String, Refusal> {
     validate_stack_name(stack).map_err(Refusal::malformed)?;
-    if !api.reading().await?.view().cluster().is_some_and(|cluster| cluster.has_identities()) {
-        return Err(Refusal::unsupported("sending project files while a manager runs an older version"));
-    }
+    // Only a manager takes them.
+    api.reading().await?;
     Ok(image_host.files_import(body.upload(), stack).await?)
 }

@@ -102,9 +102,7 @@ async fn on_node(api: &Api, node: NodeId, name: &str, line: String) -> Result<()
     let reported = || Some(managing.view().node(node)?.volume(name)?.id);
     let (before, end) = (reported(), api.env.uptime() + limits::VOLUME_REPORT_WAIT);
     if before.is_none() {
-        return Err(conflict(format!(
-            "volume {name} is missing, or its node or a manager runs a version before 0.5"
-        )));
+        return Err(conflict(format!("volume {name} is missing on its node")));
     }
     command(api, node, &line).await?;
     while reported() == before {

@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::Path;
 use skep_manager::find_volume;
 use skep_manager::groups::Request;
-use skep_model::{BackupPlace, NodeId, Timestamp, validate_volume_name};
+use skep_model::{BackupPlace, NodeId, validate_volume_name};
 use skep_rest::{VolumeOperation, VolumeRequest};
 use skep_store::View;
 
@@ -102,17 +102,9 @@ pub(crate) async fn restore(
     if !body.path.is_empty() && body.new_name.is_empty() {
         return Err(Refusal::malformed("one path can only be restored into a new volume: use --as"));
     }
-    if !body.path.is_empty() && view.node(node).is_none_or(|own| own.description.data.is_none()) {
-        return Err(Refusal::malformed("--path needs a newer version of Skep on the node and all managers"));
-    }
-    let Sources { place, mut others, warnings } = sources(&api, &view, &name, home, &body).await?;
-    let mut place = BackupPlace { volume: into.clone(), path: body.path.clone(), ..place };
+    let Sources { place, others, warnings } = sources(&api, &view, &name, home, &body).await?;
+    let place = BackupPlace { volume: into.clone(), path: body.path.clone(), ..place };
     let at = place.until;
-    if !view.cluster().is_some_and(|cluster| cluster.has_identities()) {
-        for place in others.iter_mut().chain([&mut place]) {
-            (place.history, place.until) = (0, Timestamp::NEVER);
-        }
-    }
     let request =
         Request::Restore { place: place.into(), at, others: body.others, found: others, to: chosen };
     let begun = begin(&managing, node, into, request).await?;
