@@ -20,7 +20,7 @@ pub struct TaskLine {
     pub at: String,
     /// The id of the task.
     pub task: String,
-    /// The task's name, like `web.2`, which is known even if the task is gone. Empty if the daemon does not give it.
+    /// The task's name, like `web.2`, which is known even if the task is gone.
     pub name: String,
     pub stderr: bool,
     /// Without colours and the line end.

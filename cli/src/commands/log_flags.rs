@@ -83,7 +83,6 @@ impl LogFlags {
     }
 
     async fn print(&self, mut log: Log<'_>, mut lines: Option<ServiceLines>) -> Result<(), Failure> {
-        let client = log.request.client;
         while let Some((channel, bytes)) = log.next().await? {
             let Some(lines) = &mut lines else {
                 write(channel, &bytes)?;
@@ -95,7 +94,7 @@ impl LogFlags {
                 Channel::Error => output::stderr_has_colours(),
             };
             for line in text.split_inclusive('\n') {
-                let line = lines.shown(client, line, self.timestamps, coloured).await?;
+                let line = lines.shown(line, self.timestamps, coloured);
                 write(channel, line.as_bytes())?;
             }
         }

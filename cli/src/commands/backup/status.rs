@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use skep_client::{Client, Failure};
-use skep_rest::{BackupTarget, Node, SwarmVolume, from_rfc3339};
+use skep_rest::{BackupTarget, SwarmVolume, from_rfc3339};
 
 use crate::output::{self, Listing, ListingFlags, Row, ago};
 use crate::progress::volume::swarm_volumes;
@@ -18,12 +18,7 @@ pub(crate) struct Status {
 
 impl Status {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let (volumes, nodes) = (swarm_volumes(client).await?, client.get::<Vec<Node>>("/nodes").await?);
-        let up: Vec<&str> = nodes
-            .iter()
-            .filter(|node| node.status.state != "down")
-            .map(|node| node.description.hostname.as_str())
-            .collect();
+        let volumes = swarm_volumes(client).await?;
         let columns = &[
             ("VOLUME", "Name"),
             ("PATH", "Path"),
@@ -33,7 +28,7 @@ impl Status {
             ("RECOVERED FROM", "Source"),
             ("WOULD LOSE", "Loss"),
         ];
-        let rows = places(&volumes).into_iter().map(|(volume, users)| row(volume, &users, &up)).collect();
+        let rows = places(&volumes).into_iter().map(|(volume, users)| row(volume, &users)).collect();
         Listing { columns, rows, identity: "Name" }.print(&self.listing)?;
         warn_of_unwritten(&unwritten(client).await?);
         // Only administrators see the targets.
@@ -93,8 +88,7 @@ pub(super) fn path_of(volume: &SwarmVolume) -> Option<&String> {
     [&volume.directory, &volume.target].into_iter().find(|path| !path.is_empty())
 }
 
-/// `up` are the hosts whose copies could be used now, for a daemon that does not report the state of their nodes.
-fn row(volume: &SwarmVolume, users: &[String], up: &[&str]) -> Row {
+fn row(volume: &SwarmVolume, users: &[String]) -> Row {
     let protection = volume.protection.clone().unwrap_or_default();
     let backup = &protection.backup;
     let kind = match (backup.dump, backup.empty) {
@@ -103,10 +97,7 @@ fn row(volume: &SwarmVolume, users: &[String], up: &[&str]) -> Row {
         (false, false) => "backup",
     };
     let mut sources = vec![(protection.recovered_from().to_owned(), format!("{kind} in {}", backup.target))];
-    let copies = protection
-        .copies
-        .iter()
-        .filter(|copy| copy.node_state != "down" && up.contains(&copy.hostname.as_str()));
+    let copies = protection.copies.iter().filter(|copy| copy.node_state != "down");
     sources.extend(copies.map(|copy| (copy.time.clone(), format!("copy on {}", copy.hostname))));
     sources.retain(|(time, _)| !time.is_empty());
     let (time, source) = sources.into_iter().max_by_key(|(time, _)| from_rfc3339(time)).unwrap_or_default();
@@ -140,10 +131,9 @@ mod tests {
 
     #[test]
     fn the_loss_counts_from_the_newest_backup_or_copy_that_can_be_reached() {
-        let field =
-            |volume: &SwarmVolume, up: &[&str], name| BTreeMap::from_iter(row(volume, &[], up))[name].clone();
+        let field = |volume: &SwarmVolume, name| BTreeMap::from_iter(row(volume, &[]))[name].clone();
         let mut volume = SwarmVolume::default();
-        assert_eq!(field(&volume, &[], "Loss"), "everything");
+        assert_eq!(field(&volume, "Loss"), "everything");
         let own = volume.protection.insert(Default::default());
         (own.backup.last_success, own.backup.target) = ("2026-01-01T00:00:00Z".into(), "s3".into());
         own.copies.push(VolumeCopy {
@@ -151,11 +141,8 @@ mod tests {
             time: "2026-01-01T00:00:00.5Z".into(),
             ..VolumeCopy::default()
         });
-        assert_eq!(
-            [field(&volume, &["b"], "Source"), field(&volume, &[], "Source")],
-            ["copy on b", "backup in s3"]
-        );
+        assert_eq!(field(&volume, "Source"), "copy on b");
         volume.protection.as_mut().unwrap().copies[0].node_state = "down".into();
-        assert_eq!(field(&volume, &["b"], "Source"), "backup in s3", "b is the name of a new node");
+        assert_eq!(field(&volume, "Source"), "backup in s3");
     }
 }
