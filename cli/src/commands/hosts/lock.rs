@@ -1,6 +1,6 @@
 //! Lets one command at a time take nodes down, since two could cost the quorum.
 //!
-//! The lock is a config, which managers of every version can store. Its label `holder` names the command. Another one adds the
+//! The lock is a config. Its label `holder` names the command. Another one adds the
 //! label `asked`, which the holder removes. If that stays, the holder has died and its lock is taken over. So no clocks are
 //! compared, and a lock that nobody asks for costs no writes.
 

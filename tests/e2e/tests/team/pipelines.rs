@@ -116,7 +116,14 @@ fn a_change_whose_answer_is_lost_exits_with_7() {
     let host = skep_harness::Host::new();
     let socket = host.path("mute.sock");
     let listener = std::os::unix::net::UnixListener::bind(&socket).unwrap();
-    std::thread::spawn(move || std::io::Read::read_exact(&mut listener.accept().unwrap().0, &mut [0]));
+    std::thread::spawn(move || {
+        use std::io::{BufRead, BufReader, Read, Write};
+
+        let mut ping = listener.accept().unwrap().0;
+        BufReader::new(&ping).lines().map(Result::unwrap).find(String::is_empty);
+        ping.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n").unwrap();
+        listener.accept().unwrap().0.read_exact(&mut [0])
+    });
     let ran = host.skep(&["-H", &format!("unix://{}", socket.display()), "stack", "rm", "shop"]);
     assert_eq!(ran.code, 7, "{ran:?}");
 }
