@@ -20,7 +20,7 @@ pub struct TaskLine {
     pub at: String,
     /// The id of the task.
     pub task: String,
-    /// The task's name, like `web.2`, which is known even if the task is gone. Empty if the daemon does not give it.
+    /// The task's name, like `web.2`, which is known even if the task is gone.
     pub name: String,
     pub stderr: bool,
     /// Without colours and the line end.
@@ -58,7 +58,7 @@ impl Client {
         self.task_lines_with(path, tail, "").await
     }
 
-    /// The same for the lines that have this text, ignoring case. A daemon of an earlier version sends all.
+    /// The same for the lines that have this text, ignoring case.
     pub async fn task_lines_with(
         &self,
         path: &str,
