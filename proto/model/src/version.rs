@@ -26,7 +26,9 @@ pub enum TooOld {
     )]
     Daemon(String),
     /// The client that has called this daemon.
-    #[error("this client is older than Skep {LAST_RELEASE}, and the daemon has {VERSION}: install {VERSION} on this computer")]
+    #[error(
+        "this client is older than Skep {LAST_RELEASE}, and the daemon has {VERSION}: install {VERSION} on this computer"
+    )]
     Client,
 }
 

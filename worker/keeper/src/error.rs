@@ -107,11 +107,6 @@ impl Failure {
         Self { kind, message: message.into() }
     }
 
-    /// Whether the keeper is too old for this optional field. Such a keeper says so only in serde's words.
-    pub fn is_unknown_field(&self, field: &str) -> bool {
-        self.kind == FailureKind::Config && self.message.contains(&format!("unknown field `{field}`"))
-    }
-
     /// The container's state does not allow the request.
     pub(crate) fn state(message: impl Into<String>) -> Self {
         Self::new(FailureKind::WrongState, message)

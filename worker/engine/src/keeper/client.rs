@@ -9,8 +9,9 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
 use skep_keeper::client::{self, Client};
+use skep_keeper::config::ContainerConfig;
 use skep_keeper::keeper::Options;
-use skep_keeper::{Error, FailureKind, Result};
+use skep_keeper::{Error, Failure, FailureKind, Result};
 
 use super::lease::Lease;
 use crate::error::EngineError;
@@ -40,6 +41,8 @@ pub(crate) struct Keeper {
     retired: AtomicBool,
     /// Held while the keeper is started, so that it is started only once.
     starting: Mutex<()>,
+    /// True once the keeper has run this daemon's program. Held during the handover.
+    is_renewed: Mutex<bool>,
     pub(crate) lease: Lease,
 }
 
@@ -47,9 +50,19 @@ impl Keeper {
     /// Connects to the keeper, or starts it. One from before an upgrade then runs this daemon's program.
     pub(crate) async fn open(options: KeeperOptions) -> std::result::Result<Arc<Self>, EngineError> {
         let (idle, retired, starting) = (Mutex::default(), AtomicBool::new(false), Mutex::default());
-        let keeper = Arc::new(Self { options, idle, retired, starting, lease: Lease::new() });
+        let keeper = Arc::new(Self {
+            options,
+            idle,
+            retired,
+            starting,
+            is_renewed: Mutex::new(false),
+            lease: Lease::new(),
+        });
         let own = Arc::clone(&keeper);
-        skep_runtime::spawn_blocking(move || own.renew()).await??;
+        keeper.call(Client::list).await?;
+        if let Err(error) = skep_runtime::spawn_blocking(move || own.ensure_renewed()).await? {
+            tracing::error!(%error, "the keeper stays at its version; no container starts until it has handed over");
+        }
         Ok(keeper)
     }
 
@@ -84,8 +97,29 @@ impl Keeper {
         result
     }
 
-    /// Makes a keeper from before an upgrade run this daemon's program. Containers keep running. If it refuses, it
-    /// stays as it is: it then lacks what only this version has.
+    /// Creates a container, and returns the id of its process. Only a keeper of this version is sure to apply all its
+    /// settings, so one that has not handed over is asked again first. Blocks.
+    pub(crate) fn create(&self, config: &ContainerConfig) -> Result<i32> {
+        if let Err(error) = self.ensure_renewed() {
+            let message = format!(
+                "no container can start on this node, because the process that holds its containers (skep keeper) cannot \
+                 switch to the daemon's version: {error}. Running containers are not affected. If this lasts, reboot the host"
+            );
+            return Err(Failure::new(FailureKind::System, message).into());
+        }
+        self.blocking(|client| client.create(config))
+    }
+
+    fn ensure_renewed(&self) -> Result<()> {
+        let mut is_renewed = self.is_renewed.lock();
+        if !*is_renewed {
+            self.renew()?;
+            *is_renewed = true;
+        }
+        Ok(())
+    }
+
+    /// Makes a keeper from before an upgrade run this daemon's program. Containers keep running, also if it fails.
     fn renew(&self) -> Result<()> {
         self.blocking(Client::list)?;
         if self.is_current() {
@@ -101,15 +135,10 @@ impl Keeper {
                 {
                     std::thread::sleep(RENEWED_AGAIN);
                 }
-                Err(Error::Refused(failure)) => {
-                    tracing::warn!(reason = failure.message, "the keeper stays at its version");
-                    return Ok(());
-                }
-                Err(error) => {
-                    tracing::error!(%error, "the keeper's program was not replaced");
-                    return Ok(());
-                }
+                Err(error) => return Err(error),
                 Ok(()) => {
+                    // The handover has closed all other connections.
+                    self.idle().clear();
                     tracing::info!("the keeper runs this version now");
                     return Ok(());
                 }
@@ -117,8 +146,8 @@ impl Keeper {
         }
     }
 
-    /// Whether the keeper is known to run the same program as this daemon, so that it knows all requests.
-    pub(crate) fn is_current(&self) -> bool {
+    /// Whether the keeper is known to run the same program as this daemon.
+    fn is_current(&self) -> bool {
         let Some(keeper) = self.idle().last().map(Client::keeper_pid) else { return false };
         let program = |process: &str| {
             let file = fs::metadata(format!("/proc/{process}/exe")).ok()?;

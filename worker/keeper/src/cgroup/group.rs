@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::hierarchies::CONTROLLERS;
 use super::{Hierarchies, Setting, device_program, devices, tree, v1, v2};
-use crate::config::{DeviceRule, LaterSettings, Resources};
+use crate::config::{ContainerConfig, DeviceRule, Resources};
 use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
@@ -92,11 +92,12 @@ impl<'a> Group<'a> {
         self.update(&Resources::default(), limits)
     }
 
-    /// Applies limits that came later. The groups exist.
-    pub(crate) fn add_later(&self, later: &LaterSettings) -> Result<(), Failure> {
+    /// Applies the limits that no update changes. The groups exist.
+    pub(crate) fn apply_fixed(&self, config: &ContainerConfig) -> Result<(), Failure> {
+        let ContainerConfig { disk_weights, oom_kill_disabled, .. } = config;
         match self.hierarchies.is_v2() {
-            true => self.write_unified(&v2::later_settings(later)?),
-            false => self.write_v1(&v1::later_settings(later)),
+            true => self.write_unified(&v2::fixed_settings(disk_weights, *oom_kill_disabled)?),
+            false => self.write_v1(&v1::fixed_settings(disk_weights, *oom_kill_disabled)),
         }
     }
 

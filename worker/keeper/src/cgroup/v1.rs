@@ -1,7 +1,7 @@
 //! The files and values that set limits in version 1. Does no I/O.
 
 use super::setting::{Setting, set};
-use crate::config::{LaterSettings, Resources, Throttle};
+use crate::config::{Resources, Throttle};
 
 /// The file that limits memory and swap together.
 pub(super) const SWAP_LIMIT: &str = "memory.memsw.limit_in_bytes";
@@ -43,13 +43,13 @@ pub(super) fn settings(wanted: &Resources, memory_before: Option<i64>) -> Vec<Se
     list
 }
 
-/// The same for limits that came later.
-pub(super) fn later_settings(wanted: &LaterSettings) -> Vec<Setting> {
+/// The same for the limits that no update changes.
+pub(super) fn fixed_settings(disk_weights: &[Throttle], oom_kill_disabled: bool) -> Vec<Setting> {
     let weight = |disk: &Throttle| {
         set("blkio", "blkio.bfq.weight_device", format!("{}:{} {}", disk.major, disk.minor, disk.rate))
     };
-    let waits = wanted.oom_kill_disabled.then(|| set("memory", "memory.oom_control", 1));
-    wanted.disk_weights.iter().map(weight).chain(waits).collect()
+    let waits = oom_kill_disabled.then(|| set("memory", "memory.oom_control", 1));
+    disk_weights.iter().map(weight).chain(waits).collect()
 }
 
 fn memory(wanted: &Resources, before: Option<i64>) -> Vec<Setting> {
@@ -85,11 +85,12 @@ mod tests {
     }
 
     #[test]
-    fn limits_that_came_later() {
-        let disk_weights = vec![Throttle { major: 8, minor: 16, rate: 300 }];
-        let wanted = LaterSettings { disk_weights, oom_kill_disabled: true, ..LaterSettings::default() };
-        let text: Vec<String> =
-            later_settings(&wanted).iter().map(|one| format!("{}={}", one.file, one.value)).collect();
+    fn limits_that_no_update_changes() {
+        let disk_weights = [Throttle { major: 8, minor: 16, rate: 300 }];
+        let text: Vec<String> = fixed_settings(&disk_weights, true)
+            .iter()
+            .map(|one| format!("{}={}", one.file, one.value))
+            .collect();
         assert_eq!(text, ["blkio.bfq.weight_device=8:16 300", "memory.oom_control=1"]);
     }
 

@@ -2,7 +2,7 @@
 
 use super::setting::{Setting, set};
 use super::v1::{PERIOD_US, quota_us};
-use crate::config::{LaterSettings, Resources, Throttle};
+use crate::config::{Resources, Throttle};
 use crate::{Failure, FailureKind};
 
 /// The file that limits swap.
@@ -43,12 +43,15 @@ pub(super) fn settings(wanted: &Resources) -> Vec<Setting> {
     list
 }
 
-/// The same for limits that came later.
+/// The same for the limits that no update changes.
 ///
 /// # Errors
 /// If version 2 does not have one of them.
-pub(super) fn later_settings(wanted: &LaterSettings) -> Result<Vec<Setting>, Failure> {
-    if wanted.oom_kill_disabled {
+pub(super) fn fixed_settings(
+    disk_weights: &[Throttle],
+    oom_kill_disabled: bool,
+) -> Result<Vec<Setting>, Failure> {
+    if oom_kill_disabled {
         let message = "control groups of version 2 cannot turn off the out-of-memory killer: \
                        use --oom-score-adj -1000, which lets it kill other processes first";
         return Err(Failure::new(FailureKind::Limit, message));
@@ -57,7 +60,7 @@ pub(super) fn later_settings(wanted: &LaterSettings) -> Result<Vec<Setting>, Fai
         let weight = weight_of_disk(disk.rate);
         set("io", "io.weight", format!("{}:{} {weight}", disk.major, disk.minor))
     };
-    Ok(wanted.disk_weights.iter().map(weight).collect())
+    Ok(disk_weights.iter().map(weight).collect())
 }
 
 /// Converts a weight (10..1000) to one of version 2 (1..10000).
@@ -116,12 +119,10 @@ mod tests {
     }
 
     #[test]
-    fn limits_that_came_later() {
-        let disk_weights = vec![Throttle { major: 8, minor: 16, rate: 10 }];
-        let wanted = LaterSettings { disk_weights, ..LaterSettings::default() };
-        assert_eq!(later_settings(&wanted).unwrap(), [set("io", "io.weight", "8:16 1")]);
-        let waits = LaterSettings { oom_kill_disabled: true, ..LaterSettings::default() };
-        assert!(later_settings(&waits).unwrap_err().message.contains("--oom-score-adj"));
+    fn limits_that_no_update_changes() {
+        let disk_weights = [Throttle { major: 8, minor: 16, rate: 10 }];
+        assert_eq!(fixed_settings(&disk_weights, false).unwrap(), [set("io", "io.weight", "8:16 1")]);
+        assert!(fixed_settings(&[], true).unwrap_err().message.contains("--oom-score-adj"));
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::link::{Link, late};
 use super::{Attached, Events};
-use crate::config::{ContainerConfig, LaterSettings, Network, NodeNamespaces, ProcessConfig, Resources};
+use crate::config::{ContainerConfig, ProcessConfig, Resources};
 use crate::protocol::{Answer, Record, Request};
 use crate::{Error, Result};
 
@@ -52,40 +52,7 @@ impl Client {
     /// # Errors
     /// See [`crate::FailureKind`]; nothing is left behind.
     pub fn create(&mut self, config: &ContainerConfig) -> Result<i32> {
-        if config.later != LaterSettings::default() {
-            return self.create_with(config);
-        }
-        let (shared, config) = (config.node_namespaces, Box::new(config.clone()));
-        let request = match shared == NodeNamespaces::default() {
-            true => Request::Create(config),
-            false => Request::CreateSharing { config, shared },
-        };
-        self.created(request)
-    }
-
-    /// The same for a container that shares the network of a running one.
-    ///
-    /// # Errors
-    /// Those of [`Self::create`], and if there is no such container.
-    pub fn create_beside(&mut self, config: &ContainerConfig, other: &str) -> Result<i32> {
-        let config = ContainerConfig { network: Network::Host, ..config.clone() };
-        if config.later != LaterSettings::default() {
-            let later = LaterSettings { network_of: Some(other.to_owned()), ..config.later.clone() };
-            return self.create_with(&ContainerConfig { later, ..config });
-        }
-        let shared = config.node_namespaces;
-        self.created(Request::CreateBeside { config: Box::new(config), shared, other: other.to_owned() })
-    }
-
-    fn create_with(&mut self, config: &ContainerConfig) -> Result<i32> {
-        let later =
-            serde_json::to_string(&config.later).map_err(|error| Error::Protocol(error.to_string()))?;
-        let shared = config.node_namespaces;
-        self.created(Request::CreateWith { config: Box::new(config.clone()), shared, later })
-    }
-
-    fn created(&mut self, request: Request) -> Result<i32> {
-        match self.call("Create", request, Vec::new())? {
+        match self.call("Create", Request::Create(Box::new(config.clone())), Vec::new())? {
             (Answer::Created { pid }, _) => Ok(pid),
             _ => unexpected("Create"),
         }

@@ -6,10 +6,11 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use super::mount::RootFs;
-use super::{Device, LaterSettings, Mount, Neighbours, ProcessConfig, Resources, Seccomp};
+use super::{Device, Hook, Mount, ProcessConfig, Resources, Seccomp, Throttle};
 use crate::{Failure, FailureKind};
 
-/// Everything the keeper needs to create a container.
+/// Everything the keeper needs to create a container. The records of standalone containers store it, so a new field
+/// needs a default.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ContainerConfig {
     /// Unique name of letters, digits, `.`, `_` and `-`; also the name of its cgroups.
@@ -43,13 +44,39 @@ pub struct ContainerConfig {
     pub log: LogConfig,
     /// Network namespace.
     pub network: Network,
-    /// Which of the node's other namespaces it shares. Sent beside the configuration, so that an older keeper
-    /// still understands the rest.
-    #[serde(skip)]
+    /// Which of the node's other namespaces it shares.
+    #[serde(default)]
     pub node_namespaces: NodeNamespaces,
-    /// Settings that came later. Sent in the same way.
-    #[serde(skip)]
-    pub later: LaterSettings,
+    /// A network namespace, as a path, that becomes its own one. Without it the keeper makes one.
+    #[serde(default)]
+    pub network_at: Option<PathBuf>,
+    /// The container whose network it uses. `network` must then be the node's.
+    #[serde(default)]
+    pub network_of: Option<String>,
+    /// The container whose shared memory, semaphores and message queues it uses.
+    #[serde(default)]
+    pub ipc_of: Option<String>,
+    /// The container whose processes it sees, and with which it ends.
+    #[serde(default)]
+    pub pid_of: Option<String>,
+    /// Whether it sees all control groups of the node instead of its own.
+    #[serde(default)]
+    pub node_cgroups: bool,
+    /// Weights for sharing single disks, 10 to 1000 each.
+    #[serde(default)]
+    pub disk_weights: Vec<Throttle>,
+    /// Whether its processes wait for memory instead of being killed (cgroup version 1 only).
+    #[serde(default)]
+    pub oom_kill_disabled: bool,
+    /// Programs of the node that prepare its files before it starts, in this order.
+    #[serde(default)]
+    pub hooks: Vec<Hook>,
+    /// The AppArmor profile of all its processes, which must be loaded.
+    #[serde(default)]
+    pub apparmor: Option<String>,
+    /// Whether it may run only while the node's lease is valid.
+    #[serde(default)]
+    pub leased: bool,
     /// The processes in whose namespaces it runs. Only the keeper fills it in.
     #[serde(skip)]
     pub neighbours: Neighbours,
@@ -65,6 +92,17 @@ pub struct NodeNamespaces {
     pub ipc: bool,
     /// It shares the node's host name.
     pub uts: bool,
+}
+
+/// Process ids on the node that belong to the containers whose namespaces a container uses.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Neighbours {
+    /// In whose network namespace it runs, instead of the node's.
+    pub network: Option<i32>,
+    /// In whose IPC namespace it runs.
+    pub ipc: Option<i32>,
+    /// In whose PID namespace it runs.
+    pub pid: Option<i32>,
 }
 
 /// Log files of a container.
@@ -111,7 +149,16 @@ impl ContainerConfig {
             log,
             network: Network::New,
             node_namespaces: NodeNamespaces::default(),
-            later: LaterSettings::default(),
+            network_at: None,
+            network_of: None,
+            ipc_of: None,
+            pid_of: None,
+            node_cgroups: false,
+            disk_weights: Vec::new(),
+            oom_kill_disabled: false,
+            hooks: Vec::new(),
+            apparmor: None,
+            leased: false,
             neighbours: Neighbours::default(),
         }
     }
@@ -168,7 +215,7 @@ impl ContainerConfig {
         let network = key.starts_with("net.") && self.network == Network::New;
         let of_ipc = ipc.contains(&key) || ipc_too.contains(&key) || key.starts_with("fs.mqueue.");
         let of_name = key == "kernel.domainname" && !self.node_namespaces.uts;
-        (of_ipc && !self.node_namespaces.ipc && self.later.ipc_of.is_none()) || of_name || network
+        (of_ipc && !self.node_namespaces.ipc && self.ipc_of.is_none()) || of_name || network
     }
 }
 

@@ -3,8 +3,8 @@
 
 mod capabilities;
 mod container;
+mod hook;
 mod mount;
-mod optional_fields;
 mod process;
 mod resources;
 mod seccomp;
@@ -12,10 +12,12 @@ mod seccomp_json;
 
 pub use capabilities::{CapabilitySet, DEFAULT_CAPABILITIES};
 pub(crate) use container::is_cgroup_path;
-pub use container::{ContainerConfig, LogConfig, Network, NodeNamespaces, masked_paths, readonly_paths};
+pub use container::{
+    ContainerConfig, LogConfig, Neighbours, Network, NodeNamespaces, masked_paths, readonly_paths,
+};
+pub use hook::Hook;
 pub use mount::RootFs;
 pub use mount::{Bind, Mount, Propagation, Recursion};
-pub use optional_fields::{Hook, LaterSettings, Neighbours};
 pub use process::{Capabilities, ProcessConfig, Rlimit};
 pub use resources::{Device, DeviceKind, DeviceRule, Resources, Throttle};
 pub use seccomp::{ArgumentTest, CallAnswer, CallRule, Comparison, Seccomp, SeccompProfile};

@@ -63,7 +63,7 @@ impl Keeper {
             container.failure = Err::<(), _>(error).step(system, || "epoll").err();
             container.channel = None;
         }
-        if config.later.leased {
+        if config.leased {
             self.lease.containers.insert(config.id.clone());
         }
         self.containers.insert(config.id.clone(), container);

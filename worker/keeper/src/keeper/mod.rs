@@ -9,6 +9,7 @@ mod exits;
 mod freezes;
 mod lease;
 mod lifecycle;
+mod migration;
 mod options;
 mod output;
 mod rehearsal;

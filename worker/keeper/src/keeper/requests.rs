@@ -6,7 +6,7 @@ use super::connection::Mode;
 use super::freezes::DeferredExec;
 use super::server::Keeper;
 use super::upgrade;
-use crate::config::{ContainerConfig, LaterSettings, Neighbours};
+use crate::config::{ContainerConfig, Neighbours};
 use crate::error::StepContext;
 use crate::protocol::{Answer, Event, Record, Request, Status, VERSION};
 use crate::runtime::Runtime;
@@ -24,13 +24,6 @@ impl From<()> for ReplyTiming {
     fn from((): ()) -> Self {
         Self::Later
     }
-}
-
-fn later_settings(json: &str) -> Result<LaterSettings, Failure> {
-    serde_json::from_str(json).map_err(|error| {
-        let message = format!("the keeper is older than the daemon, and lacks a setting: {error}");
-        Failure::new(FailureKind::Config, message)
-    })
 }
 
 impl Keeper {
@@ -73,20 +66,11 @@ impl Keeper {
         descriptors: Vec<OwnedFd>,
     ) -> Result<ReplyTiming, Failure> {
         match request {
-            Request::Create(config) => return self.create(number, &config).map(Into::into),
-            Request::CreateSharing { config, shared } => {
-                let config = ContainerConfig { node_namespaces: shared, ..*config };
-                return self.create(number, &config).map(Into::into);
-            }
-            Request::CreateBeside { config, shared, other } => {
-                let later = LaterSettings { network_of: Some(other), ..LaterSettings::default() };
-                let config = ContainerConfig { node_namespaces: shared, later, ..*config };
-                return self.create_beside(number, config).map(Into::into);
-            }
-            Request::CreateWith { config, shared, later } => {
-                let later = later_settings(&later)?;
-                let config = ContainerConfig { node_namespaces: shared, later, ..*config };
-                return self.create_beside(number, config).map(Into::into);
+            Request::Create(config) => return self.create_beside(number, *config).map(Into::into),
+            Request::Reserved1 | Request::Reserved24 | Request::Reserved25 | Request::Reserved26 => {
+                let message =
+                    "the keeper is newer than the daemon: restart the daemon, so that it replaces the keeper";
+                return Err(Failure::new(FailureKind::System, message));
             }
             Request::Start { id } => return self.start_container(number, &id).map(Into::into),
             Request::Exec { id, process } => {
@@ -141,7 +125,7 @@ impl Keeper {
         Ok(ReplyTiming::Now(Answer::Done))
     }
 
-    /// Creates a container in the namespaces of others.
+    /// Creates a container, in the namespaces of the others that it names.
     fn create_beside(&mut self, number: u64, config: ContainerConfig) -> Result<(), Failure> {
         let mut pid = |other: &Option<String>| -> Result<Option<i32>, Failure> {
             let Some(other) = other else { return Ok(None) };
@@ -150,11 +134,10 @@ impl Keeper {
                 _ => Err(Failure::state(format!("container {other} has ended"))),
             }
         };
-        let later = &config.later;
         let neighbours = Neighbours {
-            network: pid(&later.network_of)?,
-            ipc: pid(&later.ipc_of)?,
-            pid: pid(&later.pid_of)?,
+            network: pid(&config.network_of)?,
+            ipc: pid(&config.ipc_of)?,
+            pid: pid(&config.pid_of)?,
         };
         self.create(number, &ContainerConfig { neighbours, ..config })
     }

@@ -20,7 +20,7 @@ use super::execs;
 use super::lease::Lease;
 use super::server::Keeper;
 use super::sources::Source;
-use super::{Options, rehearsal, seal};
+use super::{Options, migration, rehearsal, seal};
 use crate::config::LogConfig;
 use crate::error::StepContext;
 use crate::log::{LogWriter, Splitter, Stream};
@@ -175,8 +175,8 @@ pub(super) fn inherited() -> Result<Option<UpgradeState>> {
     read(&state).map(Some)
 }
 
-/// Encodes the state, followed by each container's AppArmor profile and by the lease. Older versions ignore what
-/// follows.
+/// Encodes the state, followed by each container's AppArmor profile and by the lease. A reader ignores what
+/// follows the parts that it knows.
 fn write(saved: &UpgradeState) -> postcard::Result<Vec<u8>> {
     let profiles: Vec<_> = saved.containers.iter().map(|container| &container.handle.apparmor).collect();
     postcard::to_stdvec(&(saved, profiles, &saved.lease))
@@ -186,16 +186,11 @@ fn write(saved: &UpgradeState) -> postcard::Result<Vec<u8>> {
 pub(super) fn read(state: &[u8]) -> Result<UpgradeState> {
     let unreadable = |e| Error::Protocol(format!("the previous keeper's state cannot be read: {e}"));
     let (mut saved, rest): (UpgradeState, _) = postcard::take_from_bytes(state).map_err(unreadable)?;
-    if !rest.is_empty() {
-        let (profiles, rest): (Vec<Option<String>>, _) =
-            postcard::take_from_bytes(rest).map_err(unreadable)?;
-        for (container, profile) in saved.containers.iter_mut().zip(profiles) {
-            container.handle.apparmor = profile;
-        }
-        if !rest.is_empty() {
-            saved.lease = postcard::from_bytes(rest).map_err(unreadable)?;
-        }
+    let (profiles, lease) = migration::profiles_and_lease(rest).map_err(unreadable)?;
+    for (container, profile) in saved.containers.iter_mut().zip(profiles) {
+        container.handle.apparmor = profile;
     }
+    saved.lease = lease;
     Ok(saved)
 }
 
@@ -284,6 +279,7 @@ mod tests {
         };
         let old = read(&postcard::to_stdvec(&(&saved, Vec::<Option<String>>::new())).unwrap()).unwrap();
         assert_eq!((old.number, old.lease.until), (9, None));
+        assert_eq!(read(&postcard::to_stdvec(&saved).unwrap()).unwrap().number, 9, "nor profiles");
         assert_eq!(read(&write(&saved).unwrap()).unwrap().lease.until, saved.lease.until);
     }
 }

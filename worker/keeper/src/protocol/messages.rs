@@ -6,10 +6,11 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::Failure;
-use crate::config::{ContainerConfig, NodeNamespaces, ProcessConfig, Resources};
+use crate::config::{ContainerConfig, ProcessConfig, Resources};
 use crate::log::Stream;
 
-/// A client's requests. Postcard numbers the variants, so add new ones at the end.
+/// A client's requests. Postcard numbers the variants, so add new ones at the end and remove none: a daemon asks the
+/// keeper of any version for the handover, and looks after the running containers if that fails.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum Request {
     /// First message of every connection.
@@ -17,8 +18,8 @@ pub enum Request {
         /// The client's [`super::VERSION`].
         version: u32,
     },
-    /// Creates a container whose command waits for `Start`. Answer: `Created`.
-    Create(Box<ContainerConfig>),
+    /// Refused; see [`Self::Create`].
+    Reserved1,
     /// Runs the command. Answer: `Done` once it runs.
     Start {
         /// Container.
@@ -126,31 +127,12 @@ pub enum Request {
         /// Kill running containers.
         force: bool,
     },
-    /// Like `Create`, for a container that shares namespaces with the node.
-    CreateSharing {
-        /// The container.
-        config: Box<ContainerConfig>,
-        /// The shared namespaces.
-        shared: NodeNamespaces,
-    },
-    /// Like `CreateSharing`, for a container in the network namespace of another one.
-    CreateBeside {
-        /// The container, with the node's network.
-        config: Box<ContainerConfig>,
-        /// The namespaces shared with the node.
-        shared: NodeNamespaces,
-        /// The other container.
-        other: String,
-    },
-    /// Like `CreateSharing`, with settings that came later.
-    CreateWith {
-        /// The container.
-        config: Box<ContainerConfig>,
-        /// The namespaces shared with the node.
-        shared: NodeNamespaces,
-        /// [`crate::config::LaterSettings`] as JSON.
-        later: String,
-    },
+    /// Refused; see [`Self::Create`].
+    Reserved24,
+    /// Refused; see [`Self::Create`].
+    Reserved25,
+    /// Refused; see [`Self::Create`].
+    Reserved26,
     /// Like `Attach`, and tells where in the log the output begins that this connection gets.
     AttachAfterLog {
         /// Container.
@@ -173,6 +155,11 @@ pub enum Request {
         /// Its end, on the clock of [`crate::since_boot`].
         until: Duration,
     },
+    /// Creates a container whose command waits for `Start`. Answer: `Created`.
+    ///
+    /// Only a keeper of the client's own version gets it, so the configuration may change. The reserved numbers are those
+    /// with which version 0.6 and earlier ask for a container.
+    Create(Box<ContainerConfig>),
 }
 
 /// The keeper's answers.
@@ -312,8 +299,10 @@ mod tests {
         fn number(message: &impl Serialize) -> u8 {
             postcard::to_stdvec(message).unwrap()[0]
         }
+        assert_eq!(number(&Request::Upgrade { binary: PathBuf::new() }), 22);
         assert_eq!(number(&Request::Shutdown { force: false }), 23);
         assert_eq!(number(&Request::AttachAfterLog { id: String::new() }), 27);
+        assert_eq!(number(&Request::RenewLease { until: Duration::ZERO }), 30);
         assert_eq!(number(&Answer::Refused(Failure::new(FailureKind::NotFound, ""))), 8);
         assert_eq!(number(&Answer::Attached { since_ns: 0 }), 9);
         assert_eq!(number(&Event::Output { stream: Stream::Stdout, bytes: Vec::new() }), 2);

@@ -23,7 +23,7 @@ const SHOWN_MAX: u64 = 2000;
 
 /// Runs all hooks of a container whose root is mounted, and not entered yet.
 pub(super) fn run(config: &ContainerConfig) -> Result<(), Failure> {
-    let Some(bundle) = config.rootfs.upper.parent().filter(|_| !config.later.hooks.is_empty()) else {
+    let Some(bundle) = config.rootfs.upper.parent().filter(|_| !config.hooks.is_empty()) else {
         return Ok(());
     };
     // Hooks look for the root in this file.
@@ -35,7 +35,7 @@ pub(super) fn run(config: &ContainerConfig) -> Result<(), Failure> {
     let pid: i32 = pid.to_string_lossy().parse().unwrap_or_default();
     let state =
         json!({ "ociVersion": "1.0.2", "id": config.id, "status": "creating", "pid": pid, "bundle": bundle });
-    config.later.hooks.iter().try_for_each(|hook| one(hook, &state.to_string()))
+    config.hooks.iter().try_for_each(|hook| one(hook, &state.to_string()))
 }
 
 fn one(hook: &Hook, state: &str) -> Result<(), Failure> {

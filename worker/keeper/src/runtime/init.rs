@@ -22,7 +22,7 @@ use super::user::Identity;
 use super::user_files::UserFiles;
 use super::{apparmor, attach, hooks, mounts, neighbours, overlay, paths, standard, sys, terminal, user};
 use crate::cgroup::{Group, Hierarchies};
-use crate::config::{ContainerConfig, DeviceRule, LaterSettings, Network};
+use crate::config::{ContainerConfig, DeviceRule, Network};
 use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
@@ -39,21 +39,7 @@ pub(super) struct InitPlan<'a> {
 /// Sets up the container around this process, waits for the start and runs the command.
 pub(super) fn run(plan: &InitPlan<'_>, channel: &Channel) -> Result<Infallible, Failure> {
     let config = plan.config;
-    // Without `..`, so that a new setting does not compile until something applies it.
-    let LaterSettings {
-        network_at,
-        node_cgroups,
-        apparmor,
-        // See `hooks.rs` and `Group::add_later`.
-        hooks: _,
-        disk_weights: _,
-        oom_kill_disabled: _,
-        // The keeper handles these before it starts this process.
-        network_of: _,
-        ipc_of: _,
-        pid_of: _,
-        leased: _,
-    } = &config.later;
+    let ContainerConfig { network_at, node_cgroups, apparmor, .. } = config;
     let system = FailureKind::System;
     sys::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL as libc::c_ulong)
         .step(system, || "parent death signal")?;
@@ -69,7 +55,7 @@ pub(super) fn run(plan: &InitPlan<'_>, channel: &Channel) -> Result<Infallible, 
     }
     neighbours::enter(&config.neighbours)?;
     plan.group.create_v1(&config.resources, plan.rules)?;
-    plan.group.add_later(&config.later)?;
+    plan.group.apply_fixed(config)?;
     plan.group.join_v1()?;
     if !node_cgroups {
         sys::unshare(libc::CLONE_NEWCGROUP).step(system, || "new cgroup namespace")?;

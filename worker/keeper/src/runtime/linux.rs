@@ -156,7 +156,7 @@ impl Runtime for LinuxRuntime {
             (!shared.pid && beside.pid.is_none(), libc::CLONE_NEWPID),
             (!shared.uts, libc::CLONE_NEWUTS),
             (!shared.ipc && beside.ipc.is_none(), libc::CLONE_NEWIPC),
-            (config.network == Network::New && config.later.network_at.is_none(), libc::CLONE_NEWNET),
+            (config.network == Network::New && config.network_at.is_none(), libc::CLONE_NEWNET),
         ];
         let flags =
             own.iter().filter(|(new, _)| *new).fold(libc::CLONE_NEWNS, |flags, (_, flag)| flags | flag);

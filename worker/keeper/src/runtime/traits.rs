@@ -21,7 +21,7 @@ pub struct ContainerHandle {
     pub resources: Resources,
     /// Host name, for the environment.
     pub hostname: String,
-    /// The AppArmor profile for processes run in it. An upgrade passes it on separately, since older keepers lack it.
+    /// The AppArmor profile for processes run in it. An upgrade passes it on separately.
     #[serde(skip)]
     pub apparmor: Option<String>,
 }
@@ -35,7 +35,7 @@ impl ContainerHandle {
             seccomp: config.seccomp.clone(),
             resources: config.resources.clone(),
             hostname: config.hostname.clone(),
-            apparmor: config.later.apparmor.clone(),
+            apparmor: config.apparmor.clone(),
         }
     }
 }

@@ -31,7 +31,7 @@ mod tests {
     fn the_nodes_control_groups_are_read_only() {
         let mut world = World::new();
         let mut config = world.config(&["grep", " /sys/fs/cgroup", "/proc/self/mountinfo"]);
-        config.later.node_cgroups = true;
+        config.node_cgroups = true;
         let (code, mounts) = world.output(&config);
         assert!(
             code == 0 && mounts.lines().all(|line| line.split(' ').nth(5).unwrap().starts_with("ro")),

@@ -14,7 +14,7 @@ const LONG: Duration = Duration::from_secs(600);
 
 fn sleeper(world: &mut World, leased: bool) -> ContainerConfig {
     let mut config = world.config(&["sleep", "600"]);
-    config.later.leased = leased;
+    config.leased = leased;
     config
 }
 

@@ -2,7 +2,7 @@
 
 #[cfg(test)]
 mod tests {
-    use skep_keeper::config::{Hook, LaterSettings, Seccomp, SeccompProfile};
+    use skep_keeper::config::{Hook, Seccomp, SeccompProfile};
     use skep_keeper::{Error, FailureKind};
 
     use crate::world::{World, eventually};
@@ -16,7 +16,7 @@ mod tests {
         eventually("the note is there", || {
             let mut config = world
                 .sh("cat /proc/1/comm /dev/shm/note; echo $$ | grep -c -x 1; readlink /proc/self/ns/ipc");
-            config.later = LaterSettings { pid_of: id(), ipc_of: id(), ..LaterSettings::default() };
+            (config.pid_of, config.ipc_of) = (id(), id());
             let (_, out) = world.output(&config);
             let pid = world.client.inspect(&first.id).unwrap().pid;
             let ipc = std::fs::read_link(format!("/proc/{pid}/ns/ipc")).unwrap();
@@ -26,7 +26,7 @@ mod tests {
         let config = world.sh("echo $$; ls /dev/shm");
         assert_eq!(world.output(&config).1, "1\n");
         let mut beside = world.config(&["sleep", "1000"]);
-        beside.later.pid_of = id();
+        beside.pid_of = id();
         let mut events = world.client.subscribe().unwrap();
         world.start(&beside);
         world.client.kill(&first.id, 9, false).unwrap();
@@ -36,7 +36,7 @@ mod tests {
             "it ends with the other one"
         );
         let mut late = world.config(&["true"]);
-        late.later.pid_of = id();
+        late.pid_of = id();
         match world.client.create(&late) {
             Err(Error::Refused(failure)) => assert!(failure.message.contains("has ended"), "{failure}"),
             other => panic!("{other:?}"),
@@ -54,14 +54,14 @@ mod tests {
             env: vec!["A=1".into()],
             timeout_s: Some(30),
         };
-        config.later.hooks = vec![hook(script)];
+        config.hooks = vec![hook(script)];
         let (code, out) = world.output(&config);
         assert!(code == 0 && out.starts_with("1 one {") && out.contains("\"status\":\"creating\""), "{out}");
         let bundle = std::fs::read_to_string(upper.with_file_name("config.json")).unwrap();
         assert!(bundle.contains(upper.to_str().unwrap()), "{bundle}");
 
         let mut config = world.config(&["true"]);
-        config.later.hooks = vec![hook("echo no such card >&2; exit 3")];
+        config.hooks = vec![hook("echo no such card >&2; exit 3")];
         match world.client.create(&config) {
             Err(Error::Refused(failure)) => {
                 assert_eq!(failure.message, "hook /bin/sh: exit status: 3: no such card")
@@ -77,7 +77,7 @@ mod tests {
         let mut config = world.sh(script);
         assert_eq!(world.output(&config).1, "0\n");
         config = world.sh(script);
-        config.later.node_cgroups = true;
+        config.node_cgroups = true;
         assert_ne!(world.output(&config).1, "0\n");
     }
 

@@ -232,7 +232,7 @@ mod tests {
     fn a_container_does_not_run_without_the_apparmor_profile_that_it_names() {
         let mut world = World::new();
         let mut config = world.config(&["true"]);
-        config.later.apparmor = Some("skep-test-not-loaded".into());
+        config.apparmor = Some("skep-test-not-loaded".into());
         let refused = world.client.create(&config).unwrap_err().to_string();
         assert!(refused.contains("AppArmor profile skep-test-not-loaded"), "{refused}");
     }

@@ -215,7 +215,7 @@ fn shared_memory_of_a_neighbour_is_not_followed_elsewhere() {
     symlink("/data", volume(&mut neighbour, "/dev").join("shm")).unwrap();
     world.start(&neighbour);
     let mut config = world.config(&["true"]);
-    config.later.ipc_of = Some(neighbour.id);
+    config.ipc_of = Some(neighbour.id);
     assert_refused(world.client.create(&config), "/dev/shm of another container");
 }
 

@@ -1,14 +1,13 @@
 //! What ties a container to its node and to other containers there.
 
 use skep_keeper::config::{
-    ContainerConfig, DeviceKind as KeeperKind, DeviceRule as KeeperRule, LaterSettings, Seccomp,
-    SeccompProfile,
+    ContainerConfig, DeviceKind as KeeperKind, DeviceRule as KeeperRule, Seccomp, SeccompProfile,
 };
 use skep_keeper::runtime::check_profile;
 use skep_model::{DeviceKind, DeviceRule, HostSettings, Neighbours, SharedMemory};
 
 use super::factory::ContainerFactory;
-use crate::containers::model::host_settings::{StoredDisk, StoredHostSettings};
+use crate::containers::model::host_settings::{StoredDisk, StoredHostSettings, StoredIsolation};
 use crate::error::EngineError;
 use crate::host::facts::read_host_facts;
 
@@ -65,12 +64,11 @@ impl ContainerFactory {
         self.cdi.add(&vendor_devices, &mut config.clone())?;
         let stored = StoredHostSettings {
             node_namespaces: config.node_namespaces,
-            later: LaterSettings {
+            isolation: StoredIsolation {
                 ipc_of,
                 pid_of: neighbours.pid_of.as_ref().map(id).transpose()?,
                 node_cgroups: *node_cgroups,
                 oom_kill_disabled: *oom_kill_disabled,
-                ..LaterSettings::default()
             },
             shareable: neighbours.memory == SharedMemory::Shareable,
             domain: domain.clone(),

@@ -3,8 +3,7 @@
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::sync::Arc;
 
-use skep_keeper::Error;
-use skep_keeper::config::{ContainerConfig, Mount};
+use skep_keeper::config::{ContainerConfig, Mount, Network};
 use skep_model::Ulimit;
 use skep_network::{namespace_of, new_namespace};
 use skep_runtime::{Env, Task};
@@ -74,11 +73,11 @@ impl Launcher {
         })
     }
 
-    /// Begins to make a container's network namespace, if the keeper can take it. A keeper of an earlier version cannot.
-    /// And network settings that a user wants must be there before the first link is.
+    /// Begins to make a container's network namespace, unless a user wants network settings: those must be there before
+    /// the first link is.
     pub(crate) fn begin_network(&self, info: &ContainerInfo, launch: &Launch) -> EarlyNetwork {
         let has_settings = launch.config.sysctls.keys().any(|key| key.starts_with("net."));
-        let early = info.has_own_network() && !has_settings && self.keeper.is_current();
+        let early = info.has_own_network() && !has_settings;
         early.then(|| self.env.spawn("network namespace", new_namespace()))
     }
 
@@ -157,15 +156,21 @@ impl Launcher {
         self.cdi.add(&host_settings.vendor_devices, &mut config)?;
         // The keeper opens it by its number. The caller keeps it open until then, even if nobody waits any more.
         let path = |network: &OwnedFd| format!("/proc/{}/fd/{}", std::process::id(), network.as_raw_fd());
-        config.later.network_at = network.map(|network| path(network).into());
-        config.later.leased = info.leased;
+        config.network_at = network.map(|network| path(network).into());
+        config.leased = info.leased;
         for mount in &mut config.mounts {
             if let Mount::Bind(bind) = mount {
                 bind.fill = bind.fill && !was_installed(&bind.source);
             }
         }
         config.process.env.extend(info.hidden.0.iter().cloned());
-        Ok(self.create_at_keeper(info, config, beside)?)
+        add_ulimits(&mut config.process, &self.default_ulimits);
+        config.apparmor = self.apparmor.ready(&info.apparmor);
+        if let Some(other) = beside {
+            config.network = Network::Host;
+            config.network_of = Some(other.to_owned());
+        }
+        Ok(self.keeper.create(&config)?)
     }
 
     /// Gives a container the files in /etc of the one whose network it shares. They are hard links, so both see what
@@ -193,36 +198,10 @@ impl Launcher {
         self.links.attach(sandbox::sandbox(&container.info, namespace)).await
     }
 
-    /// Creates a container at the keeper, in the network of `beside` if given. Returns the id of its process. Blocks.
-    pub(crate) fn create_at_keeper(
-        &self,
-        info: &ContainerInfo,
-        mut config: ContainerConfig,
-        beside: Option<&str>,
-    ) -> Result<i32, Error> {
-        add_ulimits(&mut config.process, &self.default_ulimits);
-        config.later.apparmor = self.apparmor.ready(&info.apparmor);
-        let create = |config: &ContainerConfig| {
-            self.keeper.blocking(|client| match beside {
-                Some(other) => client.create_beside(config, other),
-                None => client.create(config),
-            })
-        };
-        match create(&config) {
-            // A keeper that could not be upgraded still runs containers, as it did before.
-            Err(Error::Refused(failure)) if failure.is_unknown_field("apparmor") => {
-                tracing::warn!(container = info.name, "the keeper is too old for AppArmor profiles");
-                config.later.apparmor = None;
-                create(&config)
-            }
-            created => created,
-        }
-    }
-
     /// Checks that the containers run whose processes or memory this one uses.
     pub(super) fn check_neighbours(&self, host_settings: &StoredHostSettings) -> Result<(), EngineError> {
-        let later = &host_settings.later;
-        for (other, what) in [(&later.pid_of, "processes"), (&later.ipc_of, "memory")] {
+        let isolation = &host_settings.isolation;
+        for (other, what) in [(&isolation.pid_of, "processes"), (&isolation.ipc_of, "memory")] {
             let Some(other) = other else { continue };
             let found = self.table.find(other)?;
             if found.state.get().phase != Phase::Running {

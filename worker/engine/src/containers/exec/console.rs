@@ -171,9 +171,8 @@ impl Consoles {
         id: &str,
         after_log: bool,
     ) -> Result<u64, EngineError> {
-        // A keeper of an earlier version cannot tell the time.
-        let (id, exact) = (id.to_owned(), after_log && self.keeper.is_current());
-        let attach = move |client: &mut Client| match exact {
+        let id = id.to_owned();
+        let attach = move |client: &mut Client| match after_log {
             true => client.attach_after_log(&id).map(|(attached, since_ns)| (attached, Some(since_ns))),
             false => client.attach(&id).map(|attached| (attached, None)),
         };

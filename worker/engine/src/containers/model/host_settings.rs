@@ -5,7 +5,7 @@ use std::os::unix::fs::FileTypeExt;
 
 use rustix::fs::{major, minor};
 use serde::{Deserialize, Serialize};
-use skep_keeper::config::{ContainerConfig, LaterSettings, NodeNamespaces, Throttle};
+use skep_keeper::config::{ContainerConfig, NodeNamespaces, Throttle};
 use skep_model::DiskLimitKind;
 
 use crate::error::EngineError;
@@ -14,9 +14,9 @@ use crate::error::EngineError;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StoredHostSettings {
-    /// The keeper's part. Its own configuration is stored without it.
     pub(crate) node_namespaces: NodeNamespaces,
-    pub(crate) later: LaterSettings,
+    #[serde(rename = "later")]
+    pub(crate) isolation: StoredIsolation,
     /// Whether other containers may share its memory.
     pub(crate) shareable: bool,
     /// Its domain name. Records of earlier versions have it only here.
@@ -24,6 +24,16 @@ pub struct StoredHostSettings {
     pub(crate) disks: Vec<StoredDisk>,
     /// The full names of devices that files of their vendors describe.
     pub(crate) vendor_devices: Vec<String>,
+}
+
+/// The fields of [`ContainerConfig`] with these names. Version 0.6 cannot read a record that has any other here.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct StoredIsolation {
+    pub(crate) ipc_of: Option<String>,
+    pub(crate) pid_of: Option<String>,
+    pub(crate) node_cgroups: bool,
+    pub(crate) oom_kill_disabled: bool,
 }
 
 /// A limit for a disk. Its numbers may change when the node restarts, so its path is stored.
@@ -50,7 +60,11 @@ impl StoredHostSettings {
     /// When a disk is not there.
     pub(crate) fn complete(&self, mut config: ContainerConfig) -> Result<ContainerConfig, EngineError> {
         config.node_namespaces = self.node_namespaces;
-        config.later = self.later.clone();
+        let StoredIsolation { ipc_of, pid_of, node_cgroups, oom_kill_disabled } = self.isolation.clone();
+        config.ipc_of = ipc_of;
+        config.pid_of = pid_of;
+        config.node_cgroups = node_cgroups;
+        config.oom_kill_disabled = oom_kill_disabled;
         for disk in &self.disks {
             let throttle = disk.throttle()?;
             match disk.kind {
@@ -58,7 +72,7 @@ impl StoredHostSettings {
                 StoredKind::WriteBytes => config.resources.write_bps.push(throttle),
                 StoredKind::Reads => config.resources.read_iops.push(throttle),
                 StoredKind::Writes => config.resources.write_iops.push(throttle),
-                StoredKind::Weight => config.later.disk_weights.push(throttle),
+                StoredKind::Weight => config.disk_weights.push(throttle),
             }
         }
         Ok(config)

@@ -24,7 +24,7 @@ pub(super) fn apply(edits: &Edits, config: &mut ContainerConfig) -> Result<(), C
         config.mounts.push(mount(wanted)?);
     }
     for wanted in &edits.hooks {
-        config.later.hooks.push(hook(wanted)?);
+        config.hooks.push(hook(wanted)?);
     }
     Ok(())
 }
@@ -107,7 +107,7 @@ mod tests {
         assert_eq!(config.devices[1].host_path.to_str(), Some("/dev/y"));
         let Mount::Bind(bind) = &config.mounts[0] else { panic!("a bind") };
         assert_eq!((bind.readonly, bind.recursion), (true, Recursion::ReadOnly));
-        assert_eq!((config.later.hooks[0].args.len(), config.later.hooks[0].timeout_s), (2, Some(3)));
+        assert_eq!((config.hooks[0].args.len(), config.hooks[0].timeout_s), (2, Some(3)));
     }
 
     #[test]
