@@ -5,7 +5,6 @@ use std::net::Ipv4Addr;
 
 use serde_json::{Value, json};
 use skep_engine::{ContainerInfo, ContainerState, HostPort, Phase};
-use skep_image::Config;
 use skep_rest::PortSummary;
 
 /// The ports for a list of containers.
@@ -47,7 +46,7 @@ fn only_exposed(info: &ContainerInfo, state: &ContainerState) -> Vec<String> {
     if state.phase != Phase::Running || info.networks.is_empty() {
         return Vec::new();
     }
-    let exposed = info.settings(&Config::default()).exposed_ports.into_iter();
+    let exposed = info.settings.exposed_ports.iter().cloned();
     let whole = exposed.map(|port| if port.contains('/') { port } else { format!("{port}/tcp") });
     whole.filter(|exposed| info.ports.iter().all(|port| key(port) != *exposed)).collect()
 }

@@ -15,7 +15,7 @@ const NULL_FIELDS: &str = "Binds VolumesFrom CapAdd CapDrop Dns DnsOptions DnsSe
 
 /// Docker's `Config`: the container's own settings, completed with those of its image.
 pub(crate) fn config(info: &ContainerInfo) -> Value {
-    let settings = info.settings(&Config::default());
+    let settings = Config::clone(&info.settings);
     let list = |words: Vec<String>| (!words.is_empty()).then_some(words);
     let set = |keys: Vec<String>| {
         list(keys).map(|keys| keys.into_iter().map(|key| (key, json!({}))).collect::<Value>())
@@ -23,7 +23,7 @@ pub(crate) fn config(info: &ContainerInfo) -> Value {
     let stays_open = info.standalone.as_ref().is_some_and(|standalone| standalone.stdin_stays_open);
     let mut shown = object(json!({
         "Hostname": info.hostname,
-        "Domainname": info.domain(),
+        "Domainname": info.domain,
         "User": settings.user,
         "AttachStdin": false,
         "AttachStdout": false,
@@ -90,7 +90,7 @@ fn with_defaults(info: &ContainerInfo, standalone: &StandaloneRecord) -> Map<Str
     let mut shown = object(json!(HostConfig::default()));
     shown.extend(NULL_FIELDS.split(' ').map(|name| (name.to_owned(), Value::Null)));
     shown.extend(parsed(&standalone.requested));
-    // Containers of the first release have no request.
+    // Not every container has a request: those of builds have none.
     if standalone.requested.is_empty() {
         shown.extend(object(json!({ "Binds": binds(info), "PortBindings": bindings(&standalone.ports) })));
     }
@@ -124,7 +124,7 @@ fn log_driver(info: &ContainerInfo) -> &'static str {
     }
 }
 
-/// A container's settings as they were requested. Containers of old releases have only a few of them.
+/// A container's settings as they were requested. One without a request has only a few of them.
 pub(crate) fn requested(info: &ContainerInfo) -> HostConfig {
     let requested = info.standalone.as_ref().map(|standalone| standalone.requested.as_str());
     let requested =

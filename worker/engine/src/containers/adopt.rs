@@ -21,6 +21,7 @@ use super::store::damage::rescue;
 use super::store::directory::{Directories, FoundContainer};
 use super::store::records::ContainerStore;
 use super::store::table::ContainerTable;
+use crate::containers::store::migration;
 use crate::error::EngineError;
 use crate::images::Images;
 use crate::networks::{Links, Networks};
@@ -134,6 +135,11 @@ impl Adoption {
     fn all_found(&self, records: &[Record]) -> Result<Vec<FoundContainer>, EngineError> {
         let runs = |id: &str| records.iter().any(|record| record.id == id);
         let mut all = self.directories.load(runs)?;
+        let image =
+            |id: &str| self.images.store.find(id).map(|image| image.config.clone()).unwrap_or_default();
+        for found in &mut all {
+            migration::complete(&mut found.stored.info, &image);
+        }
         let known: BTreeSet<String> = all.iter().map(|found| found.stored.info.id.clone()).collect();
         for record in records.iter().filter(|record| misses_its_files(record, &known)) {
             let place = self.directories.of(&record.id).path("");

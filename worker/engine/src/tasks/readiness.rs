@@ -50,7 +50,7 @@ impl Readiness {
         if !task.spec.is_proxied() && task.spec.target_ports(Protocol::Tcp).next().is_none() {
             return None;
         }
-        let exposed = container.settings.iter().flat_map(|settings| &settings.exposed_ports);
+        let exposed = container.settings.exposed_ports.iter();
         let networks = engine.networks.swarm();
         let is_ingress = |id| networks.get(&id).is_some_and(|network| network.name == INGRESS_NAME);
         Some(Self {

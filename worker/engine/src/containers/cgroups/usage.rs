@@ -91,8 +91,7 @@ impl UsageMeter {
         (node_cpu_ns, cpus): (u64, u64),
     ) -> Result<Option<Usage>, EngineError> {
         let Some(pid) = container.state.get().pid else { return Ok(None) };
-        let interfaces =
-            if container.info.on_host_network() { Vec::new() } else { Interface::of_process(pid) };
+        let interfaces = if container.info.on_host_network { Vec::new() } else { Interface::of_process(pid) };
         let groups =
             stats(&format!("{}/{}", self.quota_groups.parent_group(&container.info), container.info.id));
         let groups = groups.map_err(EngineError::file("read the control groups"))?;

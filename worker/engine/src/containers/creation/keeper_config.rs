@@ -66,7 +66,7 @@ pub(crate) fn made_of(id: String, requested: RequestedContainer<'_>, image: &Ima
         ..ContainerInfo::default()
     };
     let programs = programs(spec, settings.healthcheck.as_ref(), &process(spec, &info));
-    ContainerInfo { programs, settings: Some(Box::new(settings)), ..info }
+    ContainerInfo { programs, settings: Box::new(settings), ..info }
 }
 
 /// The configuration for the keeper.
@@ -136,7 +136,7 @@ fn process(spec: &ContainerSpec, info: &ContainerInfo) -> ProcessConfig {
 
 /// The files of /etc that the engine writes: name and content. `of_host` is the host's resolv.conf.
 pub(crate) fn etc_files(info: &ContainerInfo, of_host: &str) -> Vec<(&'static str, String)> {
-    if info.on_host_network() {
+    if info.on_host_network {
         return host_files(info, of_host);
     }
     let mut hosts = String::from("127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n");
@@ -161,7 +161,7 @@ pub(crate) fn etc_files(info: &ContainerInfo, of_host: &str) -> Vec<(&'static st
 
 /// The container's names in its hosts(5) file: with its domain first, as programs ask for it.
 fn own_names(info: &ContainerInfo) -> String {
-    let (name, domain) = (&info.hostname, info.domain());
+    let (name, domain) = (&info.hostname, &info.domain);
     if domain.is_empty() { name.clone() } else { format!("{name}.{domain} {name}") }
 }
 
@@ -183,7 +183,7 @@ fn host_line(entry: &str, node: &str) -> String {
 
 /// A container's resolv.conf, given the host's.
 pub(super) fn resolv_conf(info: &ContainerInfo, of_host: &str) -> String {
-    if info.on_host_network() {
+    if info.on_host_network {
         return of_host.to_owned();
     }
     // The last line of either kind counts (resolv.conf(5)).

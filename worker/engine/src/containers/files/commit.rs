@@ -68,8 +68,7 @@ impl ContainerCommits {
         let (this, info) = (Arc::clone(self), container.info.clone());
         let made = skep_runtime::spawn_blocking(move || {
             let base = this.images.store.find(&info.image_id)?;
-            let commit =
-                Commit { config: info.settings(&base.config), created_by: info.command.join(" "), ..commit };
+            let commit = Commit { config: *info.settings, created_by: info.command.join(" "), ..commit };
             this.images.store.commit(&base, &this.directories.of(&info.id).path("upper"), commit, name)
         });
         let made = made.await;

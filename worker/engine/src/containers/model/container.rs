@@ -8,7 +8,6 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use skep_image::Config;
 use skep_keeper::client::Attached;
-use skep_keeper::config::Network as KeeperNetwork;
 use skep_model::{ContainerStatus, TaskId};
 use skep_runtime::Latest;
 use tokio::sync::oneshot;
@@ -44,12 +43,12 @@ pub struct ContainerInfo {
     pub user: String,
     /// Its host name.
     pub hostname: String,
-    /// The domain name that belongs to it; see [`Self::domain`].
+    /// The domain name that belongs to it; empty for none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub(crate) domain: String,
-    /// Its spec merged with its image's configuration; see [`Self::settings`].
+    pub domain: String,
+    /// Its spec merged with its image's configuration.
     #[serde(default)]
-    pub(crate) settings: Option<Box<Config>>,
+    pub settings: Box<Config>,
     pub labels: BTreeMap<String, String>,
     /// What is mounted into it.
     pub mounts: Vec<StoredMount>,
@@ -57,7 +56,7 @@ pub struct ContainerInfo {
     pub networks: Vec<NetworkConnection>,
     /// True if it may reach addresses outside its networks.
     pub egress: bool,
-    /// True if it uses the network of its node. Standalone containers of earlier versions do not say so here.
+    /// True if it uses the network of its node.
     #[serde(default)]
     pub on_host_network: bool,
     /// The id of the container whose network namespace a task shares; see [`Self::network_owner`].
@@ -87,7 +86,7 @@ pub struct ContainerInfo {
     /// The log server that its output is forwarded to.
     #[serde(default)]
     pub forward: Option<ForwardTarget>,
-    /// The AppArmor profile that it is to get. Empty for containers from versions without profiles, which get none.
+    /// The AppArmor profile that it is to get. Empty for none.
     #[serde(default)]
     pub apparmor: String,
     /// Programs that run in it besides its main process: health checks and hooks.
@@ -128,43 +127,9 @@ impl ContainerInfo {
         self.task.as_deref().and_then(|text| text.parse().ok())
     }
 
-    /// The domain name that belongs to its host name; empty for none.
-    pub fn domain(&self) -> &str {
-        self.standalone.as_ref().map_or(&self.domain, |standalone| &standalone.host_settings.domain)
-    }
-
-    /// The settings that it was made with, completed with those of its image. Records of earlier versions have only a part
-    /// of them, and `image` stands in for the rest.
-    pub fn settings(&self, image: &Config) -> Config {
-        if let Some(settings) = &self.settings {
-            return Config::clone(settings);
-        }
-        let (entrypoint, cmd) = match self.command.strip_prefix(image.entrypoint.as_slice()) {
-            Some(rest) => (image.entrypoint.clone(), rest.to_vec()),
-            None => (Vec::new(), self.command.clone()),
-        };
-        Config {
-            user: self.user.clone(),
-            env: self.environment.clone(),
-            working_dir: self.working_directory.clone(),
-            labels: self.labels.clone(),
-            stop_signal: Some(self.stop_signal.clone()).filter(|signal| !signal.is_empty()),
-            entrypoint,
-            cmd,
-            ..image.clone()
-        }
-    }
-
-    /// Whether it shares the host's network instead of having its own.
-    pub(crate) fn on_host_network(&self) -> bool {
-        let standalone = self.standalone.as_ref();
-        self.on_host_network
-            || standalone.is_some_and(|standalone| standalone.config.network == KeeperNetwork::Host)
-    }
-
     /// Whether it has a network namespace of its own, which the engine connects.
     pub(crate) fn has_own_network(&self) -> bool {
-        !self.on_host_network() && self.network_owner().is_none()
+        !self.on_host_network && self.network_owner().is_none()
     }
 
     /// The container whose network namespace it shares, if any.

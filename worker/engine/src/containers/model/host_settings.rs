@@ -19,7 +19,7 @@ pub struct StoredHostSettings {
     pub(crate) isolation: StoredIsolation,
     /// Whether other containers may share its memory.
     pub(crate) shareable: bool,
-    /// Its domain name. Records of earlier versions have it only here.
+    /// Its domain name. Version 0.6 looks for that of a standalone container only here.
     pub(crate) domain: String,
     pub(crate) disks: Vec<StoredDisk>,
     /// The full names of devices that files of their vendors describe.

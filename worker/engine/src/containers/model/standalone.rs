@@ -71,8 +71,6 @@ pub enum StoredNetwork {
     Host,
     /// The network of the container with this id.
     Container(String),
-    /// Swarm networks, each with the container's aliases there, as earlier releases wrote them.
-    Swarm(Vec<(String, Vec<String>)>),
     /// Networks of the node or the swarm.
     Named(Vec<StoredPlace>),
 }
@@ -97,9 +95,7 @@ impl StoredNetwork {
             Self::None => "none".into(),
             Self::Host => "host".into(),
             Self::Container(id) => format!("container:{id}"),
-            Self::Swarm(_) | Self::Named(_) => {
-                self.places().into_iter().next().map(|place| place.network).unwrap_or_default()
-            }
+            Self::Named(_) => self.places().into_iter().next().map(|place| place.network).unwrap_or_default(),
         }
     }
 
@@ -119,15 +115,12 @@ impl StoredNetwork {
 
     /// The networks of its own that a container is connected to.
     pub fn places(&self) -> Vec<NamedNetwork> {
-        let place = |network: &str, aliases: &[String]| NamedNetwork {
-            network: network.to_owned(),
-            aliases: aliases.to_vec(),
-            ..NamedNetwork::default()
-        };
         match self {
             Self::None | Self::Host | Self::Container(_) => Vec::new(),
-            Self::Bridge => vec![place(skep_model::limits::LOCAL_NAME, &[])],
-            Self::Swarm(places) => places.iter().map(|(network, aliases)| place(network, aliases)).collect(),
+            Self::Bridge => vec![NamedNetwork {
+                network: skep_model::limits::LOCAL_NAME.into(),
+                ..NamedNetwork::default()
+            }],
             Self::Named(places) => {
                 let named = |stored: &StoredPlace| {
                     let StoredPlace { network, aliases, address, address6, options, links } = stored.clone();
@@ -156,16 +149,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn networks_of_earlier_releases_are_read() {
-        let read = |text: &str| serde_json::from_str::<StoredNetwork>(text).unwrap();
-        let old = read(r#"{"Swarm":[["net",["a","b"]]]}"#);
+    fn networks_are_read_back() {
         let place = NamedNetwork {
             network: "net".into(),
             aliases: vec!["a".into(), "b".into()],
             ..Default::default()
         };
-        assert_eq!((old.word(), old.places()), ("net".into(), vec![place.clone()]));
         assert_eq!(StoredNetwork::named(vec![place.clone()]).places(), [place]);
-        assert_eq!(read(r#""Bridge""#).places()[0].network, "bridge");
+        assert_eq!(StoredNetwork::Bridge.places()[0].network, "bridge");
     }
 }

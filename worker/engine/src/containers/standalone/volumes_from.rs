@@ -2,11 +2,9 @@
 
 use std::path::Path;
 
-use skep_keeper::config::{Bind, Mount as KeeperMount};
 use skep_model::{ContainerSpec, Mount, MountKind, VolumeMount, VolumesFrom};
 
 use super::create::StandaloneContainers;
-use crate::containers::model::container::ContainerInfo;
 use crate::error::EngineError;
 use crate::volumes::stored_mount::StoredMount;
 
@@ -24,7 +22,7 @@ impl StandaloneContainers {
             let other = self.table.find(&from.container)?;
             for mount in &other.info.mounts {
                 let taken = spec.mounts.iter().any(|own| Path::new(&own.target) == Path::new(&mount.target));
-                let found = taken_over(&other.info, mount).filter(|_| !taken);
+                let found = taken_over(mount).filter(|_| !taken);
                 spec.mounts.extend(found.map(|kind| Mount {
                     target: mount.target.clone(),
                     kind,
@@ -37,11 +35,11 @@ impl StandaloneContainers {
 }
 
 /// The mount in a spec; none for one in memory, which no other container can have.
-fn taken_over(other: &ContainerInfo, mount: &StoredMount) -> Option<MountKind> {
+fn taken_over(mount: &StoredMount) -> Option<MountKind> {
     match mount.kind.as_str() {
         "volume" => Some(MountKind::Volume(VolumeMount {
             name: mount.name.clone(),
-            subpath: within(other, mount),
+            subpath: mount.subpath.clone(),
             ..VolumeMount::default()
         })),
         "bind" => {
@@ -50,15 +48,4 @@ fn taken_over(other: &ContainerInfo, mount: &StoredMount) -> Option<MountKind> {
         }
         _ => None,
     }
-}
-
-/// The part of a volume that the other container has mounted; empty for all of it. Records of earlier versions
-/// have it only in the keeper's configuration.
-fn within(other: &ContainerInfo, stored: &StoredMount) -> String {
-    let mounts = other.standalone.iter().flat_map(|standalone| &standalone.config.mounts);
-    let part = mounts.into_iter().find_map(|mount| match mount {
-        KeeperMount::Bind(Bind { within, target: at, .. }) if at == Path::new(&stored.target) => Some(within),
-        _ => None,
-    });
-    part.map_or_else(|| stored.subpath.clone(), |part| part.display().to_string())
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use serde_json::{Map, Value};
 use skep_model::limits;
 
+use super::migration;
 use crate::containers::model::container::StoredContainer;
 use crate::containers::model::container::{ContainerInfo, Damage};
 use crate::containers::model::state::ContainerState;
@@ -16,7 +17,7 @@ const SHORT_DIGITS: usize = 12;
 /// Reads what is still readable of a container's record. Each field is tried on its own: a record of another
 /// version differs in few of them.
 pub(crate) fn rescue(id: &str, bytes: &[u8], reason: String) -> (StoredContainer, Damage) {
-    let record: Value = serde_json::from_slice(bytes).unwrap_or_default();
+    let record = migration::parse(bytes).unwrap_or_default();
     let (info, known) = readable_fields(record.get("info").and_then(Value::as_object));
     let mut info = ContainerInfo { id: id.to_owned(), ..info };
     if info.name.is_empty() {

@@ -10,7 +10,7 @@ use std::{fs, io};
 
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 
-use super::damage;
+use super::{damage, migration};
 use crate::containers::model::container::{ContainerInfo, Damage, StoredContainer};
 use crate::error::EngineError;
 
@@ -211,7 +211,7 @@ impl Directory {
             }
             Err(error) => return damaged(&[], format!("{}: {error}", path.display())),
         };
-        match serde_json::from_slice::<StoredContainer>(&bytes) {
+        match migration::parse(&bytes).and_then(serde_json::from_value::<StoredContainer>) {
             Ok(mut stored) if stored.info.id == id => {
                 if let Some(standalone) = &mut stored.info.standalone {
                     standalone.restarts.stopped |= self.is_marked(STOPPED);

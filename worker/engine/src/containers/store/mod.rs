@@ -3,6 +3,7 @@
 pub(crate) mod damage;
 pub(crate) mod directory;
 pub(crate) mod id;
+pub(crate) mod migration;
 pub(crate) mod records;
 pub(crate) mod restart_queue;
 pub(crate) mod table;
