@@ -6,6 +6,7 @@ use skep_model::{CallPiece, ExecSpec, LogQuery, NodeCall, TaskId};
 use skep_runtime::Duplex;
 
 use crate::containers::logs::read::LogRequest;
+use crate::containers::store::id::container_id;
 use crate::engine::Engine;
 use crate::error::EngineError;
 
@@ -40,7 +41,7 @@ impl Engine {
     ) -> Result<(), EngineError> {
         let LogQuery { since_ns, until_ns, tail, follow } = query;
         let request = LogRequest { since_ns, until_ns, tail, follow };
-        let mut lines = self.containers.logs.read(&self.containers.table.id_for(task), request).await?;
+        let mut lines = self.containers.logs.read(&container_id(task), request).await?;
         if line.outgoing.send(CallPiece::Begun).await.is_err() {
             return Ok(());
         }
@@ -63,7 +64,7 @@ impl Engine {
         spec: &ExecSpec,
         line: &mut Duplex<CallPiece>,
     ) -> Result<(), EngineError> {
-        let mut own = self.containers.exec.exec(&self.containers.table.id_for(task), spec).await?;
+        let mut own = self.containers.exec.exec(&container_id(task), spec).await?;
         if line.outgoing.send(CallPiece::Begun).await.is_err() {
             return Ok(());
         }

@@ -29,6 +29,7 @@ use crate::containers::model::health::HealthStatus;
 use crate::containers::model::host_settings::Launch;
 use crate::containers::model::state::{ContainerState, Phase};
 use crate::containers::secrets::{ContentError, ContentFile};
+use crate::containers::store::id::container_id;
 use crate::engine::Engine;
 use crate::error::EngineError;
 use crate::host::disk_space::check_room;
@@ -58,7 +59,7 @@ pub(crate) struct ContainerController {
 
 impl ContainerController {
     pub(crate) fn new(engine: Arc<Engine>, assignment: TaskAssignment) -> Self {
-        let id = engine.containers.table.id_for(assignment.id);
+        let id = container_id(assignment.id);
         Self {
             containers: Arc::clone(&engine.containers),
             engine,
@@ -98,7 +99,7 @@ impl ContainerController {
     }
 
     fn network_owner(&self) -> Option<Arc<Container>> {
-        self.containers.table.get(&self.containers.table.id_for(self.assignment.network_of?))
+        self.containers.table.get(&container_id(self.assignment.network_of?))
     }
 
     /// Waits for the container whose network namespace this one is to share, if any. If that has ended, managers are
@@ -264,7 +265,7 @@ impl ContainerController {
             let bridge = NamedNetwork { network: limits::LOCAL_NAME.into(), ..NamedNetwork::default() };
             networks.extend(self.engine.networks.local.connect(&bridge).map_err(rejected)?);
         }
-        let network_of = task.network_of.map(|owner| self.containers.table.id_for(owner));
+        let network_of = task.network_of.map(|owner| container_id(owner));
         let leased = task.spec.is_leased();
         Ok(ContainerInfo {
             task: Some(task.id.to_string()),

@@ -15,6 +15,7 @@ use skep_model::{
 use skep_runtime::Duplex;
 
 use super::errors::temporary;
+use crate::containers::store::id::container_id;
 use crate::engine::Engine;
 use crate::host::disk_space::DiskSpace;
 use crate::host::facts::read_host_facts;
@@ -170,8 +171,7 @@ impl Executor for EngineExecutor {
     }
 
     async fn retain(&self, tasks: &BTreeSet<TaskId>) -> Result<(), ControllerError> {
-        let wanted: BTreeSet<String> =
-            tasks.iter().map(|task| self.engine.containers.table.id_for(*task)).collect();
+        let wanted: BTreeSet<String> = tasks.iter().map(|task| container_id(*task)).collect();
         for container in self.engine.containers.table.all() {
             if container.info.task.is_some() && !wanted.contains(&container.info.id) {
                 self.engine.containers.cleanup.destroy(&container.info.id, true).await.map_err(temporary)?;

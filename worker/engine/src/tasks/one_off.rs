@@ -7,6 +7,7 @@ use skep_runtime::Duplex;
 use crate::containers::exec::console::Console;
 use crate::containers::exec::interactive::END_OF_INPUT;
 use crate::containers::model::state::Phase;
+use crate::containers::store::id::container_id;
 use crate::engine::Engine;
 use crate::error::EngineError;
 
@@ -17,7 +18,7 @@ impl Engine {
         task: TaskId,
         line: &mut Duplex<CallPiece>,
     ) -> Result<(), EngineError> {
-        let container = self.containers.table.find(&self.containers.table.id_for(task))?;
+        let container = self.containers.table.find(&container_id(task))?;
         let Console { mut output, input, .. } =
             self.containers.consoles.console_of(&container, true, false).await?;
         let Duplex { incoming, outgoing } = line;

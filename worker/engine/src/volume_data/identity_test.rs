@@ -15,6 +15,7 @@ use super::data_test::{LONG, Node, any, options, with_group};
 use crate::StoredMount;
 use crate::containers::model::container::ContainerInfo;
 use crate::containers::model::state::{ContainerState, Phase};
+use crate::containers::store::id::container_id;
 use crate::volumes::{KEPT_FROM, volume_name};
 
 impl Node {
@@ -30,7 +31,7 @@ impl Node {
     fn start(&self, mount: StoredMount) {
         let now = self.data.volumes.now_ns();
         let info = ContainerInfo {
-            id: self.table.id_for(TaskId::new(1)),
+            id: container_id(TaskId::new(1)),
             name: "db.1.x".into(),
             task: Some("x".into()),
             image_id: "v1".into(),
@@ -61,7 +62,7 @@ impl Node {
     }
 
     async fn remove_task(&self) {
-        let container = self.table.remove(&self.table.id_for(TaskId::new(1))).unwrap();
+        let container = self.table.remove(&container_id(TaskId::new(1))).unwrap();
         self.data.volumes.leave(&container.info.mounts, true).await.unwrap();
     }
 }
@@ -217,7 +218,7 @@ async fn another_directory_in_the_place_of_the_data_begins_a_new_history() {
     node.start(StoredMount { name: "db".into(), ..StoredMount::default() });
     let refusal = node.data.check_data(vec![first.clone()]).await.unwrap_err().to_string();
     assert!(refusal.contains("while a container uses it") && node.bound("db") == first, "{refusal}");
-    node.table.remove(&node.table.id_for(TaskId::new(1)));
+    node.table.remove(&container_id(TaskId::new(1)));
     assert!(node.data.check_data(vec![first.clone()]).await.is_err(), "no backup takes it for the old data");
     node.data.check_task(&data).await.unwrap();
     assert!(node.bound("db").id.history != first.id.history && node.reported().removed == [first.id]);

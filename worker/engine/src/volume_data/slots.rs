@@ -9,6 +9,7 @@ use super::VolumeData;
 use super::data::{Result, SERVICE_LABEL};
 use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::state::Phase;
+use crate::containers::store::id::container_id;
 use crate::volumes::age::FileAge;
 use crate::volumes::stored_mount::StoredMount;
 use crate::volumes::{ANONYMOUS, CopySource, InitialContent, Owner, Volume, WritableCopy};
@@ -54,7 +55,7 @@ impl VolumeData {
     /// # Errors
     /// If the daemon is shutting down.
     pub async fn adopt(&self, task: &AdoptedTask) -> Result<()> {
-        let Some(container) = self.table.get(&self.table.id_for(task.task)) else { return Ok(()) };
+        let Some(container) = self.table.get(&container_id(task.task)) else { return Ok(()) };
         let is_kept = |mount: &&StoredMount| mount.anonymous && task.data.keeps(!mount.image_id.is_empty());
         let mounts: Vec<StoredMount> = container.info.mounts.iter().filter(is_kept).cloned().collect();
         if container.state.get().phase == Phase::Making

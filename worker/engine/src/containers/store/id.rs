@@ -6,21 +6,14 @@
 use sha2::{Digest, Sha256};
 use skep_model::TaskId;
 
-use super::table::ContainerTable;
-
 /// The id of a standalone container.
 pub(crate) fn from_random(high: u128, low: u128) -> String {
     with_letter(format!("{high:032x}{low:032x}"))
 }
 
-impl ContainerTable {
-    /// The id of a task's container. It is derived from the task, so that a restarted daemon finds the container again.
-    pub(crate) fn id_for(&self, task: TaskId) -> String {
-        let digest = Sha256::digest(format!("task {task}"));
-        let digest = hex::encode(digest);
-        // Some builds after 0.4.0 put the letter into the id.
-        Some(with_letter(digest.clone())).filter(|id| self.get(id).is_some()).unwrap_or(digest)
-    }
+/// The id of a task's container. It is derived from the task, so that a restarted daemon finds the container again.
+pub(crate) fn container_id(task: TaskId) -> String {
+    hex::encode(Sha256::digest(format!("task {task}")))
 }
 
 /// The default host name of the container with this id.
@@ -38,29 +31,18 @@ fn with_letter(mut id: String) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::containers::model::container::ContainerInfo;
-    use crate::containers::model::state::ContainerState;
 
     #[test]
     fn no_host_name_is_a_number() {
-        let table = ContainerTable::default();
-        for id in (0..2000).map(|task| table.id_for(TaskId::new(task))).chain([from_random(1, 2)]) {
+        for id in (0..2000).map(|task| container_id(TaskId::new(task))).chain([from_random(1, 2)]) {
             assert!(id.len() == 64 && host_name(&id).parse::<u64>().is_err(), "{id}");
         }
     }
 
     #[test]
-    fn an_id_is_the_digest_unless_a_container_has_it_with_a_letter() {
-        let table = ContainerTable::default();
+    fn the_id_of_a_tasks_container_is_the_digest() {
         for task in (0..2000).map(TaskId::new) {
-            let id: String = hex::encode(Sha256::digest(format!("task {task}")));
-            assert_eq!(table.id_for(task), id);
-            let id = with_letter(id);
-            table.insert(
-                ContainerInfo { id: id.clone(), ..ContainerInfo::default() },
-                ContainerState::default(),
-            );
-            assert_eq!(table.id_for(task), id);
+            assert_eq!(container_id(task), hex::encode(Sha256::digest(format!("task {task}"))));
         }
     }
 }
