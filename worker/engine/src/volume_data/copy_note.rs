@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use skep_model::{DataId, HeldCopy, Labels, Lineage, Timestamp, VolumeGroupId};
 
-/// Version 0.4.0 reads a note as the labels of each volume. No volume has one of these names, so it ignores them.
+/// A note has the labels of each volume by its name, and these entries. No volume has such a name.
 const IDS: &str = ".ids";
 const LINEAGES: &str = ".lineages";
 const SNAPSHOT: &str = ".snapshot";
@@ -18,8 +18,8 @@ pub(super) struct CopyNote {
     /// By the name of the volume.
     pub(super) labels: BTreeMap<String, Labels>,
     pub(super) lineages: Lineages,
-    /// None if the sender knows no generations.
-    pub(super) taken_at: Option<Timestamp>,
+    /// [`Timestamp::NEVER`] if it is not known.
+    pub(super) taken_at: Timestamp,
 }
 
 impl CopyNote {
@@ -31,9 +31,7 @@ impl CopyNote {
             add(IDS, name, id.to_string());
             add(LINEAGES, name, lineage.to_text());
         }
-        if let Some(time) = self.taken_at {
-            add(SNAPSHOT, TAKEN_AT, time.as_nanos().to_string());
-        }
+        add(SNAPSHOT, TAKEN_AT, self.taken_at.as_nanos().to_string());
         serde_json::to_vec(&note)
     }
 
@@ -46,12 +44,15 @@ impl CopyNote {
             let lineage = texts.get(&name).map(|text| Lineage::from_text(text)).unwrap_or_default();
             lineages.insert(name, (id.parse().unwrap_or_default(), lineage));
         }
-        let taken_at = snapshot.get(TAKEN_AT).and_then(|nanos| nanos.parse().ok()).map(Timestamp::from_nanos);
+        let taken_at = snapshot
+            .get(TAKEN_AT)
+            .and_then(|nanos| nanos.parse().ok())
+            .map_or(Timestamp::NEVER, Timestamp::from_nanos);
         Self { labels, lineages, taken_at }
     }
 
     pub(super) fn as_copy_of(&self, group: VolumeGroupId) -> HeldCopy {
         let generations = self.lineages.values().map(|(id, lineage)| lineage.newest(*id)).collect();
-        HeldCopy { group, taken_at: self.taken_at.unwrap_or_default(), generations }
+        HeldCopy { group, taken_at: self.taken_at, generations }
     }
 }

@@ -87,8 +87,7 @@ impl VolumeData {
         offer: CopyNote,
         expendable: &[Generation],
     ) -> Result<()> {
-        // An older version cannot say what its data descends from.
-        let Some(copy) = held_copy(directory)?.filter(|_| offer.taken_at.is_some()) else { return Ok(()) };
+        let Some(copy) = held_copy(directory)? else { return Ok(()) };
         let offered = Vec::from_iter(offer.lineages.into_values());
         if copy.may_be_replaced(&offered, expendable) {
             Ok(())

@@ -11,6 +11,7 @@
 //! held_copies.rs  reports the replicas, and decides when one may go
 //! commands.rs   what runs before a point in time, or in its place
 //! promotion.rs  turns a replica into volumes
+//! migration.rs  reads what earlier releases have left of that
 //! slots.rs      the data that a task starts on
 //! staging.rs    restores into a volume, and sets one aside
 //! ```
@@ -19,6 +20,7 @@ mod commands;
 mod copy_note;
 mod data;
 mod held_copies;
+mod migration;
 mod point;
 mod promotion;
 mod slots;

@@ -12,34 +12,34 @@ use serde::{Deserialize, Serialize};
 use skep_model::{BoundVolume, DataId, HeldCopy, Labels, Lineage};
 use skep_snapshot::Replica;
 
-use super::VolumeData;
 use super::copy_note::CopyNote;
 use super::data::{CopyKind, Result, are_unrelated};
+use super::{VolumeData, migration};
 use crate::error::EngineError;
 use crate::volumes::{KEPT_FROM, Replacement, rename_synced, write_lineage, write_synced};
 
 const RECORD: &str = "promotion.json";
 
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Promotion {
+pub(super) struct Promotion {
     order: String,
     label: String,
     aside_suffix: String,
-    volumes: BTreeMap<String, Labels>,
-    /// What each of the volumes is made of. Version 0.4.0 did not write it.
+    pub(super) volumes: BTreeMap<String, Labels>,
+    /// What each of the volumes is made of.
     #[serde(default)]
-    parts: BTreeMap<String, PromotedTree>,
+    pub(super) parts: BTreeMap<String, PromotedTree>,
 }
 
 /// One tree of a copy.
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct PromotedTree {
-    tree: String,
+pub(super) struct PromotedTree {
+    pub(super) tree: String,
     #[serde(with = "crate::volumes::as_text")]
-    id: DataId,
+    pub(super) id: DataId,
     /// As text.
     #[serde(default)]
-    lineage: String,
+    pub(super) lineage: String,
 }
 
 impl VolumeData {
@@ -133,26 +133,29 @@ impl VolumeData {
         let promotion: Promotion = match fs::read(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
             read => read
-                .and_then(|bytes| Ok(serde_json::from_slice(&bytes)?))
+                .and_then(|bytes| Ok(migration::promotion(&bytes)?))
                 .map_err(EngineError::file(format!("read {}", path.display())))?,
         };
         for (name, labels) in &promotion.volumes {
-            let (tree, id) =
-                promotion.parts.get(name).map_or((name, DataId::UNKNOWN), |part| (&part.tree, part.id));
-            let (tree, directory) = (Replica::tree_in(replica, tree), replica.join("promoted").join(name));
+            let Some(part) = promotion.parts.get(name) else {
+                return Err(EngineError::State(format!(
+                    "{} names no data for volume {name}",
+                    path.display()
+                )));
+            };
+            let (tree, directory) =
+                (Replica::tree_in(replica, &part.tree), replica.join("promoted").join(name));
             if tree.exists() {
                 fs::create_dir_all(&directory)
                     .map_err(EngineError::file(format!("create {}", directory.display())))?;
-                if let Some(part) = promotion.parts.get(name) {
-                    write_lineage(&directory, &Lineage::from_text(&part.lineage))?;
-                }
+                write_lineage(&directory, &Lineage::from_text(&part.lineage))?;
                 rename_synced(&tree, &directory.join("_data"))?;
             }
             if directory.exists() {
                 self.volumes.install(Replacement {
                     directory: &directory,
                     name,
-                    id,
+                    id: part.id,
                     labels: Some(labels),
                     order: &promotion.order,
                     label: &promotion.label,

@@ -71,7 +71,7 @@ impl VolumeData {
 
     /// The directories to read, and the note.
     fn prepare(&self, what: SendRequest<'_>) -> Result<(Roots, Vec<u8>)> {
-        let mut note = CopyNote { taken_at: Some(what.taken_at), ..CopyNote::default() };
+        let mut note = CopyNote { taken_at: what.taken_at, ..CopyNote::default() };
         for name in what.volumes {
             let volume = self.source(name)?;
             note.lineages.insert(name.clone(), (volume.id, volume.lineage));
