@@ -92,23 +92,12 @@ impl Table {
 
     /// What the proxy of a node must be told if it has `known`.
     pub(super) fn update_of(&self, node: NodeId, known: &Self) -> ProxyUpdate {
-        let (mut routes, routes_gone) = differences(&known.routes, &self.routes);
+        let (routes, routes_gone) = differences(&known.routes, &self.routes);
         let (certificates, certificates_gone) = differences(&known.certificates, &self.certificates);
-        let newer = routes.iter_mut().filter(|served| is_newer(&served.route));
-        let newer_routes = newer
-            .map(|served| {
-                let paused = Arc::new(ServedRoute {
-                    paused: true,
-                    backends: Vec::new(),
-                    ..ServedRoute::clone(served)
-                });
-                std::mem::replace(served, paused)
-            })
-            .collect();
         ProxyUpdate {
             version: self.version,
             routes,
-            newer_routes,
+            newer_routes: Vec::new(),
             routes_gone,
             certificates,
             certificates_gone,
@@ -244,12 +233,6 @@ pub(super) fn content(view: &View, secret: Option<&SecretReference>) -> Content 
     secret
         .and_then(|secret| Some(view.secret(secret.id?)?.versions.last()?.content.clone()))
         .unwrap_or_default()
-}
-
-/// See [`ProxyUpdate::newer_routes`].
-fn is_newer(route: &Route) -> bool {
-    let redirects_otherwise = route.redirect_status != 0 || !route.redirect_patterns.is_empty();
-    route.internal || route.forward_auth.is_some() || route.tls_to_tasks || redirects_otherwise
 }
 
 fn has_task_coming(view: &View, service: &Service) -> bool {

@@ -63,15 +63,6 @@ pub struct Route {
     pub access_log: bool,
 }
 
-impl Table {
-    /// Whether a proxy of an earlier release would serve a route without its protection.
-    pub(crate) fn has_newer_guards(&self) -> bool {
-        self.routes
-            .iter()
-            .any(|it| it.internal || it.forward_auth.is_some() || !it.redirect_patterns.is_empty())
-    }
-}
-
 /// A client may send `burst` requests at once, and gets room for another one after each `interval`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RateLimit {

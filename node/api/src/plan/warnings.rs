@@ -51,7 +51,6 @@ pub(crate) fn deployment_warnings(
         }
         warnings.extend(notes.iter().map(|note| format!("service {}: {note}", service.spec.name)));
     }
-    warnings.extend(older_nodes(after, done));
     warnings.extend(updated_for_contents(before, after, done));
     for name in &done.secrets.updated {
         let undone = before.secret_named(name).and_then(|old| undone_rotation("secret", old));
@@ -75,19 +74,6 @@ fn updated_for_contents(before: &View, after: &View, done: &StackDeployed) -> Ve
             format!("service {name}: It is updated too, because one of its secrets or configs has changed.")
         })
         .collect()
-}
-
-/// Nodes before 0.5 know neither Compose's rules nor that a path can be data.
-fn older_nodes(view: &View, done: &StackDeployed) -> Option<String> {
-    let mut changed = done.created.iter().chain(&done.updated).filter_map(|name| view.service_named(name));
-    let service = changed.find(|service| service.spec.follows_compose())?;
-    let is_older =
-        |version: &str| ["0.1.", "0.2.", "0.3.", "0.4."].iter().any(|old| version.starts_with(old));
-    let node = &view.nodes().find(|node| is_older(&node.description.engine_version))?.description;
-    Some(format!(
-        "service {}: on {}, which runs Skep {}, its tasks follow Swarm's rules and keep only named volumes. Upgrade that node.",
-        service.spec.name, node.hostname, node.engine_version
-    ))
 }
 
 /// The danger of giving a secret or config new content.

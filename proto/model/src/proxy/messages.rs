@@ -12,8 +12,7 @@ use crate::{Content, NodeId, Route, ServiceId, TaskId, Traffic};
 pub struct ProxyUpdate {
     pub version: u64,
     pub routes: Vec<Arc<ServedRoute>>,
-    /// Routes that a node from before format 9 would serve wrongly, or without their protection. It does not know this
-    /// field, and finds a paused route of the same name in `routes`.
+    /// Only a leader of version 0.6 sends routes here. Each replaces a paused one of the same name in `routes`.
     pub newer_routes: Vec<Arc<ServedRoute>>,
     /// By their names.
     pub routes_gone: Vec<String>,

@@ -31,9 +31,10 @@ pub(crate) struct Identity {
 pub(crate) enum Order {
     /// The reply comes with the two listening sockets, unless the process is retired.
     Describe,
+    /// A process that would ignore some guards of a table does not know this name, and refuses the order. A daemon of
+    /// version 0.6 also uses the other name, with the process that it replaces after a rollback.
+    #[serde(rename = "ApplyGuarded", alias = "Apply")]
     Apply(Arc<Table>),
-    /// Like `Apply`, for a table that a process of an earlier release must refuse, since it would ignore its guards.
-    ApplyGuarded(Arc<Table>),
     /// Asks for the number of open requests to a task.
     Open(IpAddr),
     Stats,

@@ -105,8 +105,7 @@ impl Processes {
     }
 
     fn send(&self, table: &Arc<Table>) -> Result<Vec<Problem>, Error> {
-        let apply = if table.has_newer_guards() { Order::ApplyGuarded } else { Order::Apply };
-        let order = apply(Arc::clone(table));
+        let order = Order::Apply(Arc::clone(table));
         // These come first, so that they get the table even if the current process has died.
         let mut failure = Ok(());
         for generation in self.earlier()? {

@@ -104,7 +104,7 @@ impl Orders {
             Order::Describe => {
                 return Reply::Described { identity: self.identity.clone(), pid: std::process::id() };
             }
-            Order::Apply(table) | Order::ApplyGuarded(table) => return Reply::Applied(self.apply(table)),
+            Order::Apply(table) => return Reply::Applied(self.apply(table)),
             Order::Open(task) => return Reply::Open(self.compiler.open_requests(*task)),
             Order::Stats => return Reply::Stats(self.stats()),
             Order::Watch => {}
