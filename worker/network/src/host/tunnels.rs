@@ -183,7 +183,7 @@ impl Tunnels {
     /// What `tunnel_plan` needs but could not be set up, with the reasons.
     pub(super) fn faults(&self, tunnel_plan: &TunnelPlan) -> Vec<String> {
         let keyless = tunnel_plan.keyless().map(|(number, address)| {
-            format!("no packets of encrypted networks can be sent to node {number} at {address}: managers do not know its key; does it run an older version without encryption?", number = number.value())
+            format!("no packets of encrypted networks can be sent to node {number} at {address}: managers do not know its key", number = number.value())
         });
         self.faults.values().cloned().chain(keyless).collect()
     }

@@ -20,7 +20,7 @@ pub(crate) struct ProbeTargets {
     pub(crate) peers: BTreeMap<NodeId, (Number, Ipv4Addr)>,
     /// Whether this node balances connections, and so must know soon which nodes are gone.
     pub(crate) has_services: bool,
-    /// Whether its containers use only the encrypted link, and all nodes answer echoes there.
+    /// Whether its containers use only the encrypted link.
     pub(crate) is_all_encrypted: bool,
 }
 

@@ -30,7 +30,7 @@ fn the_kernel_encrypts_beside_nodes_without_wireguard() {
         return;
     }
     in_lab(all_pairs_talk_also_without_daemons);
-    in_lab(the_kernel_takes_over_when_the_last_old_node_is_upgraded);
+    in_lab(the_kernel_takes_over_from_the_process_and_back);
     in_lab(no_plain_packet_gets_in_and_nothing_is_left);
     in_lab(a_handshake_that_fails_is_begun_again_by_one_node);
     in_lab(echoes_pass_through_the_kernel);
@@ -109,15 +109,16 @@ async fn all_pairs_talk_also_without_daemons(mut lab: Lab) {
     }
 }
 
-async fn the_kernel_takes_over_when_the_last_old_node_is_upgraded(mut lab: Lab) {
-    let [one, two, mut three] = mixed(&mut lab).await;
+async fn the_kernel_takes_over_from_the_process_and_back(mut lab: Lab) {
+    let [mut one, two, three] = mixed(&mut lab).await;
     let asker = one.cell("asker", vec![on(1, 5)]).await;
     let tasks = [two.cell("a", vec![on(1, 6)]).await, three.cell("b", vec![on(1, 7)]).await];
     let services = [web(&[&tasks[0], &tasks[1]])];
     follow(1, &[&one, &two, &three], &services).await;
     let mut lines = tasks.each_ref().map(|task| Line::open(&asker.namespace, (task.address(), 7), (task, 7)));
-    for (version, is_upgraded) in (2..).step_by(2).zip([false, true, false, true]) {
-        three.reads_vxlan = is_upgraded;
+    for (version, has_kernel) in (2..).step_by(2).zip([false, true, false, true]) {
+        one.set_kernel_wireguard(has_kernel);
+        one = one.restart_after(&[&asker], async {}).await;
         let nodes = [&one, &two, &three];
         // A reset would end them. Packets are sent all the time, so that some meet each step.
         std::thread::scope(|scope| {
@@ -135,11 +136,11 @@ async fn the_kernel_takes_over_when_the_last_old_node_is_upgraded(mut lab: Lab) 
             });
             drop(changing);
         });
-        assert_eq!(in_kernel(nodes).await, [is_upgraded, is_upgraded, false]);
+        assert_eq!(in_kernel(nodes).await, [has_kernel, true, false]);
         connected_by(&nodes, true).await;
         assert!(lines.iter_mut().all(|line| line.exchange().unwrap().ends_with(" hello\n")));
         assert_eq!(one.network.audit(false).await.unwrap(), []);
-        assert_eq!(one.seal_threads(), if is_upgraded { 0 } else { 2 });
+        assert_eq!(one.seal_threads(), if has_kernel { 0 } else { 2 });
     }
 }
 

@@ -40,32 +40,6 @@ fn an_encrypted_network_works_as_any_other_and_nobody_on_the_way_can_read_it() {
 }
 
 #[test]
-fn a_node_of_an_older_version_gets_bare_packets() {
-    in_lab(|lab| async move {
-        let [one, two] = Node::several(&lab).await;
-        let asker = one.cell("asker", vec![on(1, 5)]).await;
-        let task = two.cell("task", vec![on(1, 6)]).await;
-        let listener = inside(&task.namespace, || UdpSocket::bind((task.address(), 9)).unwrap());
-        listener.set_read_timeout(Some(Duration::from_secs(5))).unwrap();
-        let socket = inside(&asker.namespace, || UdpSocket::bind((asker.address(), 9)).unwrap());
-        let (nodes, services) = ([&one, &two], [web(&[&task])]);
-        follow_sealed(1, &nodes, &services).await;
-        connected(&nodes).await;
-        for (version, reads_vxlan, envelope) in [(2, false, 0), (3, true, 50)] {
-            let mut table = one.sealed_table(version, &nodes, &services);
-            table.peers[0].vxlan_in_wireguard = reads_vxlan;
-            one.network.apply(&table).await.unwrap();
-            let wire = Wire::tap(&lab);
-            socket.send_to(&[1; 1000], (task.address(), 9)).unwrap();
-            assert_eq!(listener.recv(&mut [0; 2000]).unwrap(), 1000);
-            // The headers of Ethernet, IP, UDP and WireGuard, and the inner ones of IP and UDP.
-            let length = 14 + 60 + envelope + 28 + 1000;
-            assert!(wire.end().iter().any(|frame| frame.len() == length), "{length}");
-        }
-    });
-}
-
-#[test]
 fn what_a_task_refuses_is_reported_and_not_in_the_clear() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;

@@ -13,8 +13,7 @@
 //! or are lost.
 //!
 //! The kernel's WireGuard chooses the peer by a packet's destination address, but replies to an outside client must go
-//! to whichever node the client has used. So frames travel as VXLAN inside WireGuard. Older versions read only bare IP
-//! packets; while there is such a node, all others use the process, which can send both.
+//! to whichever node the client has used. So frames travel as VXLAN inside WireGuard.
 //!
 //! Nodes learn each other's public keys from managers.
 //!

@@ -69,7 +69,7 @@ impl Seal {
         plan: Option<&SealPlan>,
         has_tap: bool,
     ) -> Result<Option<&mut Underlay>> {
-        let Some(plan) = plan.filter(|plan| plan.all_read_vxlan() && self.may_use_kernel) else {
+        let (Some(plan), true) = (plan, self.may_use_kernel) else {
             (self.kernel, self.awaited) = (None, None);
             return Ok(None);
         };

@@ -31,8 +31,6 @@ pub(crate) struct TunnelPlan {
     pub(crate) peers: BTreeMap<Number, Ipv4Addr>,
     /// Their keys, as far as managers know them.
     keys: BTreeMap<Number, TunnelKey>,
-    /// Those that read VXLAN inside WireGuard.
-    reading_vxlan: BTreeSet<Number>,
     /// Whether encrypted networks use the kernel's WireGuard.
     pub(crate) in_kernel: bool,
     /// The networks that this node knows, and the link that each uses.
@@ -64,8 +62,6 @@ struct OwnNode {
     local: Ipv4Addr,
     /// Its key, as the managers know it.
     key: Option<TunnelKey>,
-    /// Whether the managers know that it reads VXLAN inside WireGuard.
-    reads_vxlan: bool,
     /// MTU of the unencrypted link, in bytes.
     mtu: u32,
 }
@@ -89,22 +85,14 @@ impl TunnelPlan {
         };
         let port = if table.tunnel_port == 0 { TUNNEL_PORT_DEFAULT } else { table.tunnel_port };
         let outer = OuterAddress { address: own.address, port };
-        tunnel_plan.own = Some(OwnNode {
-            node: own.node,
-            number,
-            outer,
-            local: own.address,
-            key: own.key,
-            reads_vxlan: own.vxlan_in_wireguard,
-            mtu,
-        });
+        tunnel_plan.own =
+            Some(OwnNode { node: own.node, number, outer, local: own.address, key: own.key, mtu });
         for peer in &table.peers {
             match usable(peer) {
                 Some(other) if other != number && peer.node != own.node => {
                     tunnel_plan.nodes.insert(peer.node, other);
                     tunnel_plan.peers.insert(other, peer.address);
                     tunnel_plan.keys.extend(peer.key.map(|key| (other, key)));
-                    tunnel_plan.reading_vxlan.extend(peer.vxlan_in_wireguard.then_some(other));
                     tunnel_plan.without_ipv6.extend((!peer.ipv6).then_some(other));
                 }
                 _ => tracing::warn!(?peer, "the endpoint table has an invalid entry for a node"),
@@ -129,27 +117,14 @@ impl TunnelPlan {
             Kind::Encrypted if self.sealed.is_empty() => None,
             Kind::Encrypted => {
                 let inner = OuterAddress { address: number.hop(), port: INNER_PORT };
-                Some(Device {
-                    kind,
-                    number,
-                    outer: self.in_kernel.then_some(inner),
-                    mtu: self.sealed_mtu(mtu),
-                })
+                Some(Device { kind, number, outer: self.in_kernel.then_some(inner), mtu: sealed_mtu(mtu) })
             }
         }
     }
 
-    /// The MTU for encrypted networks on a path that has this MTU for unencrypted ones.
-    fn sealed_mtu(&self, unencrypted: u32) -> u32 {
-        let has_vxlan = self.own.is_some_and(|own| own.reads_vxlan) || !self.reading_vxlan.is_empty();
-        (unencrypted + if has_vxlan { 0 } else { VXLAN_HEADER_BYTES }).saturating_sub(WIREGUARD_HEADER_BYTES)
-    }
-
-    /// Whether this node knows only encrypted networks, and all nodes are new enough to answer echoes through that link.
+    /// Whether this node knows only encrypted networks.
     pub(crate) fn is_all_encrypted(&self) -> bool {
-        !self.sealed.is_empty()
-            && self.networks.values().all(|kind| *kind == Kind::Encrypted)
-            && self.reading_vxlan.len() == self.peers.len()
+        !self.sealed.is_empty() && self.networks.values().all(|kind| *kind == Kind::Encrypted)
     }
 
     /// This node's end of the tunnel.
@@ -161,16 +136,15 @@ impl TunnelPlan {
     /// possible.
     pub(crate) fn seal(&self) -> Option<SealPlan> {
         let mtu = self.device(Kind::Encrypted)?.mtu + VXLAN_HEADER_BYTES;
-        let OwnNode { number, outer, local, key, reads_vxlan, .. } = self.own?;
+        let OwnNode { number, outer, local, key, .. } = self.own?;
         let port = outer.port.checked_add(SEALED_PORT_ABOVE).unwrap_or(outer.port - SEALED_PORT_ABOVE);
         let peer = |(number, address): (&Number, &Ipv4Addr)| {
-            let reads_vxlan = self.reading_vxlan.contains(number);
-            Some((*number, SealPeer { address: *address, key: *self.keys.get(number)?, reads_vxlan }))
+            Some((*number, SealPeer { address: *address, key: *self.keys.get(number)? }))
         };
         let peers = self.peers.iter().filter_map(peer).collect();
 
         let outer = OuterAddress { address: local, port };
-        Some(SealPlan { number, outer, known_key: key, reads_vxlan, mtu, peers })
+        Some(SealPlan { number, outer, known_key: key, mtu, peers })
     }
 
     /// The other nodes that cannot be reached on encrypted networks, because managers do not know their keys.
@@ -208,7 +182,7 @@ impl TunnelPlan {
             _ if unencrypted == 0 => 0,
             Kind::Unencrypted => unencrypted,
             // Both links use the same path between the hosts.
-            Kind::Encrypted => self.sealed_mtu(unencrypted),
+            Kind::Encrypted => sealed_mtu(unencrypted),
         };
         if family == Family::V6 && mtu != 0 { mtu.max(IPV6_MTU_MIN) } else { mtu }
     }
@@ -375,6 +349,11 @@ impl TunnelPlan {
         }
         routes
     }
+}
+
+/// The MTU for encrypted networks on a path that has this MTU for unencrypted ones.
+fn sealed_mtu(unencrypted: u32) -> u32 {
+    unencrypted.saturating_sub(WIREGUARD_HEADER_BYTES)
 }
 
 /// The number of a node with a valid number and address.

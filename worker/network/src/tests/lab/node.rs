@@ -22,8 +22,6 @@ pub(crate) struct Node {
     pub(crate) namespace: OwnedFd,
     pub(crate) address: Ipv4Addr,
     pub(crate) network: Network,
-    /// False for a node of an older version.
-    pub(crate) reads_vxlan: bool,
     options: Options,
     /// Deleted with the host; none for the first host, whose state belongs to the lab.
     _directory: Option<tempfile::TempDir>,
@@ -38,15 +36,7 @@ impl Node {
             }
         });
         let (namespace, network) = (lab.host.try_clone().unwrap(), lab.open().await);
-        Self {
-            number: 1,
-            namespace,
-            address: HOST,
-            network,
-            reads_vxlan: true,
-            options: lab.options(),
-            _directory: None,
-        }
+        Self { number: 1, namespace, address: HOST, network, options: lab.options(), _directory: None }
     }
 
     /// Creates another host.
@@ -75,21 +65,18 @@ impl Node {
             ..lab.options()
         };
         let network = open(&namespace, options.clone());
-        Self {
-            number: number.into(),
-            namespace,
-            address,
-            network,
-            reads_vxlan: true,
-            options,
-            _directory: Some(directory),
-        }
+        Self { number: number.into(), namespace, address, network, options, _directory: Some(directory) }
     }
 
     /// Creates the first host and others, numbered from 1.
     pub(crate) async fn several<const N: usize>(lab: &Lab) -> [Self; N] {
         let mut first = Some(Self::first(lab).await);
         std::array::from_fn(|at| first.take().unwrap_or_else(|| Self::beside(lab, at as u8 + 1)))
+    }
+
+    /// Lets its next daemon use the kernel's WireGuard, or not.
+    pub(crate) fn set_kernel_wireguard(&mut self, is_there: bool) {
+        self.options.wireguard.prefers_kernel = is_there;
     }
 
     /// The directory with its network's state.
@@ -108,7 +95,7 @@ impl Node {
             address: self.address,
             key: Some(*self.network.tunnel_key().borrow()),
             ipv6: self.network.has_ipv6(),
-            vxlan_in_wireguard: self.reads_vxlan,
+            vxlan_in_wireguard: true,
         }
     }
 

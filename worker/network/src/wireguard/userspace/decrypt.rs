@@ -11,7 +11,7 @@ use nix::errno::Errno;
 use nix::sys::socket::{ControlMessageOwned, MsgFlags, SockaddrIn, recvmsg};
 
 use super::channel::Channel;
-use super::encrypt::{ETHERNET, IPV4, IPV6, content_type};
+use super::encrypt::{ETHERNET, content_type};
 use super::losses::count;
 use super::member::Member;
 use super::members::Members;
@@ -105,16 +105,13 @@ impl<'a> Decryptor<'a> {
             TunnResult::Done => {}
             TunnResult::WriteToTunnelV4(packet, _) => {
                 let length = packet.len();
-                match vxlan::unwrap(packet, number, self.own).map(content_type) {
-                    Some(Some(content)) => self.deliver(number, content, ENVELOPE + ETHERNET..length),
-                    Some(None) => count(&self.shared.losses.refused),
-                    None => self.deliver(number, IPV4, 0..length),
+                match vxlan::unwrap(packet, number, self.own).and_then(content_type) {
+                    Some(content) => self.deliver(number, content, ENVELOPE + ETHERNET..length),
+                    None => count(&self.shared.losses.refused),
                 }
             }
-            TunnResult::WriteToTunnelV6(packet, _) => {
-                let length = packet.len();
-                self.deliver(number, IPV6, 0..length);
-            }
+            // An envelope is always IPv4.
+            TunnResult::WriteToTunnelV6(..) => count(&self.shared.losses.refused),
             TunnResult::WriteToNetwork(answer) => {
                 send(self.socket, self.shared, member.target(self.port), answer);
                 // Packets that were waiting for the session.

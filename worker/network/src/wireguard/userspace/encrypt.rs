@@ -17,8 +17,8 @@ use crate::host::tunnel::{Kind, Number};
 /// Length of an Ethernet header, and the offset of the type of its content.
 pub(super) const ETHERNET: usize = 14;
 const CONTENT: usize = 12;
-pub(super) const IPV4: [u8; 2] = [0x08, 0x00];
-pub(super) const IPV6: [u8; 2] = [0x86, 0xdd];
+const IPV4: [u8; 2] = [0x08, 0x00];
+const IPV6: [u8; 2] = [0x86, 0xdd];
 /// Number of frames processed before other work gets a turn.
 const TURN: usize = 64;
 
@@ -68,10 +68,7 @@ impl Encryptor {
         let member = members.get(number)?;
         let way = member.way();
         split(read, (&mut self.frame, ENVELOPE), |whole| {
-            let packet = match member.reads_vxlan {
-                true => vxlan::wrap(whole, self.own, number)?,
-                false => whole.get(ENVELOPE + ETHERNET..)?,
-            };
+            let packet = vxlan::wrap(whole, self.own, number)?;
             // Without a session the packet waits in the channel, and a request for a session is sent instead.
             let sealed = way.lock().tunn.encapsulate(packet, &mut self.sealed);
             match sealed {

@@ -52,13 +52,11 @@ impl Process {
         keys: impl Iterator<Item = &'a OwnKey>,
     ) -> Result<()> {
         let (build, address, port) = (skep_process::own_build(), plan.outer.address, plan.outer.port);
-        let identity =
-            Identity { build, may_go_back: !plan.reads_vxlan, link, number: plan.number, address, port };
-        let peer = |(&number, &SealPeer { address, key, reads_vxlan }): (&Number, &SealPeer)| Peer {
+        let identity = Identity { build, link, number: plan.number, address, port };
+        let peer = |(&number, &SealPeer { address, key }): (&Number, &SealPeer)| Peer {
             number,
             address,
             key: key.0,
-            reads_vxlan,
         };
         let settings = Settings {
             secrets: keys.map(|key| key.secret().to_bytes()).collect(),
@@ -105,17 +103,13 @@ impl Process {
         let at = SocketAddrV4::new(identity.address, identity.port);
         let socket = bind(at).map_err(|source| NetworkError::Sealed { at, source })?;
         let tap = Tap::open(Kind::Encrypted.name())?;
-        tap.offload(!identity.may_go_back)?;
+        tap.offload()?;
         let start = || {
             let orders = UnixListener::bind(self.socket())?;
             fs::set_permissions(self.socket(), Permissions::from_mode(0o600))?;
             let (ours, theirs) = UnixStream::pair()?;
             channel::limit_silence(&ours, CALL_TIME)?;
-            if self.options.has_program && !identity.may_go_back {
-                start_process(&self.path, theirs)
-            } else {
-                start_thread(theirs)
-            }?;
+            if self.options.has_program { start_process(&self.path, theirs) } else { start_thread(theirs) }?;
             channel::send(&ours, identity, &[tap.as_fd(), socket.as_fd(), orders.as_fd()])?;
             channel::receive::<Reply>(&ours).map(drop)
         };

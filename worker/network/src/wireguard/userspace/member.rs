@@ -16,7 +16,6 @@ pub(super) struct Member {
     pub(super) key: TunnelKey,
     /// When we received that key.
     pub(super) since: Instant,
-    pub(super) reads_vxlan: bool,
     /// Sorted by preference: those that combine our newest key with its newest key come first.
     pub(super) channels: Vec<Arc<Channel>>,
     /// The channel on which we request a session. It uses the keys by which both nodes are known to each

@@ -107,7 +107,7 @@ impl Members {
         // Peers do not answer with a key they have not learned, so the key that they know is used.
         let active = Arc::clone(channels.iter().find(|it| Some(it.own) == known).or(channels.first())?);
         channels.extend(there.into_iter().filter(|it| it.theirs != key && it.is_connected()));
-        Some(Member { address: peer.address, key, since, reads_vxlan: peer.reads_vxlan, channels, active })
+        Some(Member { address: peer.address, key, since, channels, active })
     }
 
     fn index(&mut self) {

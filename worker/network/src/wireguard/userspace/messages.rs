@@ -18,9 +18,6 @@ pub(super) const CALL_TIME: Duration = Duration::from_secs(10);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Identity {
     pub(super) build: String,
-    /// Whether the host may get an older binary again, as it may until the swarm's format is raised. That one must
-    /// find the port free and the link without offloads, so the work is then done in threads of the daemon.
-    pub(super) may_go_back: bool,
     /// The index of the link.
     pub(super) link: u32,
     pub(super) number: Number,
@@ -68,5 +65,4 @@ pub(super) struct Peer {
     pub(super) number: Number,
     pub(super) address: Ipv4Addr,
     pub(super) key: [u8; 32],
-    pub(super) reads_vxlan: bool,
 }

@@ -65,9 +65,9 @@ impl Tap {
         kept.map(drop).map_err(|source| refused("that stays", source))
     }
 
-    /// Says whether the kernel may leave checksums and the splitting of TCP to the reader. This stays with the link.
-    pub(super) fn offload(&self, is_on: bool) -> Result<()> {
-        let flags = if is_on { libc::TUN_F_CSUM | libc::TUN_F_TSO4 | libc::TUN_F_TSO6 } else { 0 };
+    /// Lets the kernel leave checksums and the splitting of TCP to the reader. This stays with the link.
+    pub(super) fn offload(&self) -> Result<()> {
+        let flags = libc::TUN_F_CSUM | libc::TUN_F_TSO4 | libc::TUN_F_TSO6;
         #[expect(unsafe_code, reason = "an ioctl without a safe wrapper")]
         // SAFETY: the descriptor is open; there is no pointer.
         let set = unsafe { calls::set_offload(self.0.as_raw_fd(), flags.cast_signed()) };
