@@ -6,7 +6,7 @@
 
 use sled::{Batch, IVec, Tree};
 
-/// Values of this many bytes or more are split. Earlier versions refused them, and can read all shorter ones.
+/// Values of this many bytes or more are split.
 const SPLIT_BYTES: usize = 256 << 10;
 /// Size of a piece in bytes. A page of them stays in sled's main file.
 const PIECE_BYTES: usize = 4 << 10;

@@ -33,7 +33,7 @@ const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time limit for connecting.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The protocol name (ALPN) by which a manager says that a connection is for Raft. It carries HTTP/2 like all
-/// others. Older managers choose `h2` instead.
+/// others.
 const RAFT_PROTOCOL: &[u8] = b"skep-raft";
 
 /// The server's TLS settings. Clients may come without a certificate, as joining nodes do, but a certificate

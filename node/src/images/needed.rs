@@ -100,7 +100,7 @@ mod tests {
         let name = format!("ghcr.io/web@sha256:{}", "ab".repeat(32));
         let id = ImageId::of(b"{}");
         let pulled = Image { id: id.clone(), repository_digests: vec![name.clone()], ..Image::default() };
-        assert!(!naming(name.clone(), Vec::new()).may_prune(&pulled), "an older leader says nothing");
+        assert!(!naming(name.clone(), Vec::new()).may_prune(&pulled), "it is not named as spare");
         assert!(naming(name, vec![id.to_string()]).may_prune(&pulled));
         assert!(naming("other".into(), Vec::new()).may_prune(&pulled));
     }

@@ -83,7 +83,7 @@ impl Manager for Script {
 
     async fn diagnose(&self, _: SessionId, checkup: u64, report: &NodeReport) -> Result<(), SessionError> {
         self.diagnoses.update(|all| all.push((checkup, report.clone())));
-        // Managers of older versions do not know this call.
+        // The session must outlive a failure of this call.
         Err(SessionError::Unreachable("scripted".into()))
     }
 }

@@ -5,8 +5,8 @@ use skep_model::{Checkup, NodeReport, SessionId};
 use crate::manager::{Manager, SessionError};
 use crate::task_context::TaskContext;
 
-/// Sends reports until the manager no longer knows the session. Other errors do not end the session: an older
-/// manager has no use for the reports, and managers repeat a checkup that they still need.
+/// Sends reports until the manager no longer knows the session. Other errors do not end the session: managers
+/// repeat a checkup that they still need.
 ///
 /// `asked_before` is the version of the last checkup request from earlier sessions. That one has been
 /// answered or nobody waits for it any more.

@@ -100,12 +100,12 @@ impl Manager for GrpcManager {
     }
 
     async fn restarting(&self, host_id: u64) -> Result<(), SessionError> {
-        match self.client.clone().restarting(v1::RestartingRequest { host_id }).await {
-            Err(status) if status.code() == Code::Unimplemented => {
-                Err(SessionError::Refused("its version does not wait for restarts".into()))
-            }
-            answer => answer.map(drop).map_err(session_error),
-        }
+        self.client
+            .clone()
+            .restarting(v1::RestartingRequest { host_id })
+            .await
+            .map(drop)
+            .map_err(session_error)
     }
 
     async fn report(

@@ -17,7 +17,7 @@ const PERIOD_LONGEST: Duration = Duration::from_secs(300);
 const REMEMBERED: usize = 12;
 
 /// Reports whatever differs from `greeted`, the ranges with which the session was opened. Never ends: the session
-/// does not depend on it, and older managers do not know the call.
+/// does not depend on it.
 pub(crate) async fn report_ranges(
     shared: &TaskContext,
     manager: &dyn Manager,

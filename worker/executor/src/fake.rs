@@ -81,8 +81,7 @@ impl FakeExecutor {
         watched
     }
 
-    /// Makes it a machine that enforces leases by this clock, and says that it can move volumes. Otherwise it says that it
-    /// has the last version that could not.
+    /// Makes it a machine that enforces leases by this clock.
     pub fn protect_volumes(&self, env: Env) {
         self.machine.lock().lease = Some((env, Duration::ZERO));
     }
@@ -247,7 +246,7 @@ impl Executor for FakeExecutor {
             os: "linux".into(),
             nano_cpus: 4_000_000_000,
             memory_bytes: 8 << 30,
-            engine_version: if machine.lease.is_some() { "0" } else { "0.3.0" }.into(),
+            engine_version: env!("CARGO_PKG_VERSION").into(),
             engine_labels: BTreeMap::new(),
             tunnel_key: machine.tunnel_key,
             vxlan_in_wireguard: true,

@@ -5,7 +5,6 @@ use std::fmt;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use md5::{Digest, Md5};
-use reqwest::Url;
 use serde::{Deserialize, Serialize};
 
 /// MD5, the only kind that all S3 servers know. It is displayed as the header's value.
@@ -17,11 +16,6 @@ impl Checksum {
 
     pub(super) fn of(bytes: &[u8]) -> Self {
         Self(Md5::digest(bytes).into())
-    }
-
-    /// AWS refuses the header unless the signature covers it.
-    pub(super) fn is_signed(url: &Url) -> bool {
-        url.query_pairs().any(|(key, names)| key == "X-Amz-SignedHeaders" && names.contains(Self::HEADER))
     }
 }
 

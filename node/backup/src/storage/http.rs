@@ -104,9 +104,7 @@ impl Http {
         };
         let mut request = self.client.request(call.method.clone(), url.clone());
         if let Some((body, md5)) = &call.body {
-            if Checksum::is_signed(url) {
-                request = request.header(Checksum::HEADER, md5.to_string());
-            }
+            request = request.header(Checksum::HEADER, md5.to_string());
             request = request.header(CONTENT_LENGTH, body.len()).body(watched(body.clone(), moved.clone()));
         }
         if let ReadRange::Range { offset, length } = call.part {

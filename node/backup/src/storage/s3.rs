@@ -91,11 +91,7 @@ impl Storage for S3Storage {
         let md5 = Checksum::of(&bytes);
         let call =
             S3Request { action: "write", path, method: Method::PUT, body: Some((bytes, md5)), part: ANSWER };
-        let sign = || match self.signer.sign(&Request::PutWithChecksum { path: path.into(), md5 }) {
-            // The leader may be an older version.
-            Err(Error::Invalid(_)) => self.signer.sign(&Request::Put(path.into())),
-            signed => signed,
-        };
+        let sign = || self.signer.sign(&Request::PutWithChecksum { path: path.into(), md5 });
         self.http.send(&call, sign, progress).map(drop)
     }
 

@@ -32,8 +32,7 @@ impl fmt::Debug for Credentials {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Request {
     Get(String),
-    Put(String),
-    /// An upload with the header `Content-MD5`, which buckets with Object Lock demand. Version 0.4.0 refuses to sign it.
+    /// An upload with the header `Content-MD5`, which buckets with Object Lock demand.
     PutWithChecksum {
         path: String,
         md5: Checksum,
@@ -97,7 +96,6 @@ impl Signer for BucketSigner {
         let key = |path: &str| check_path(path).map(|()| format!("{}{path}", access.base));
         let url = match request {
             Request::Get(path) => bucket.get_object(Some(&credentials), &key(path)?).sign(VALIDITY),
-            Request::Put(path) => bucket.put_object(Some(&credentials), &key(path)?).sign(VALIDITY),
             Request::PutWithChecksum { path, md5 } => {
                 let key = key(path)?;
                 let mut put = bucket.put_object(Some(&credentials), &key);
@@ -189,7 +187,6 @@ mod tests {
             let owned = || path.to_owned();
             for request in [
                 Request::Get(owned()),
-                Request::Put(owned()),
                 Request::PutWithChecksum { path: owned(), md5: Checksum::of(&[]) },
                 Request::Delete(owned()),
                 list(path, None),

@@ -8,8 +8,7 @@ use std::thread;
 use std::time::Duration;
 
 use skep_backup::{
-    BucketSigner, Error, Location, Progress, ReadRange, Request, Result, RetryPolicy, S3Storage, Signer,
-    Storage,
+    BucketSigner, Error, Location, Progress, ReadRange, Result, RetryPolicy, S3Storage, Storage,
 };
 
 use crate::fixture::{Network, credentials, on_own_thread};
@@ -95,27 +94,15 @@ fn a_stall_ends_by_itself_or_when_it_is_cancelled() {
 }
 
 #[test]
-fn an_upload_has_a_checksum_if_the_leader_signs_it() {
-    struct Older(BucketSigner);
-    impl Signer for Older {
-        fn sign(&self, request: &Request) -> Result<String> {
-            match request {
-                Request::PutWithChecksum { .. } => Err(Error::Invalid("unknown variant".into())),
-                known => self.0.sign(known),
-            }
-        }
-    }
+fn an_upload_has_a_checksum() {
     on_own_thread(|| {
         let network = Network::private();
-        let checksum = |signer: Arc<dyn Signer>| {
-            let server = serve(&[answer(200, "")]);
-            let storage = S3Storage::new(network.runtime.handle().clone(), network.client.clone(), signer);
-            storage.put("file", Vec::new().into(), &Progress::default()).unwrap();
-            server.join().unwrap().into_iter().find(|line| line.starts_with("content-md5"))
-        };
+        let server = serve(&[answer(200, "")]);
         let location = Location::parse("s3+http://127.0.0.1:9000/bucket", None).unwrap();
-        let signer = BucketSigner::new(&location, credentials(), "root");
-        assert_eq!(checksum(Arc::new(signer.clone())).unwrap(), "content-md5: 1B2M2Y8AsgTpgAmY7PhCfg==");
-        assert_eq!(checksum(Arc::new(Older(signer))), None);
+        let signer = Arc::new(BucketSigner::new(&location, credentials(), "root"));
+        let storage = S3Storage::new(network.runtime.handle().clone(), network.client.clone(), signer);
+        storage.put("file", Vec::new().into(), &Progress::default()).unwrap();
+        let checksum = server.join().unwrap().into_iter().find(|line| line.starts_with("content-md5"));
+        assert_eq!(checksum.unwrap(), "content-md5: 1B2M2Y8AsgTpgAmY7PhCfg==");
     });
 }

@@ -6,8 +6,7 @@ use std::time::Duration;
 use skep_model::{Check, Finding};
 use skep_runtime::Env;
 
-/// The exit code with which `skep daemon --validate` refuses a configuration: `EX_CONFIG` of sysexits.h. Older versions fail with another
-/// one, because they lack the flag.
+/// The exit code with which `skep daemon --validate` refuses a configuration: `EX_CONFIG` of sysexits.h.
 pub const INVALID_CONFIGURATION: u8 = 78;
 /// No longer than the other checks of a node may take.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(2);

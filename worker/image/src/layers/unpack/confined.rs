@@ -24,7 +24,7 @@ pub fn unpack_main(arguments: &[String]) -> Result<(), String> {
     let create =
         |path: PathBuf| File::create(&path).map_err(|error| format!("create {}: {error}", path.display()));
     let outline = match kind {
-        UnpackKind::Layer(outline) => Some(outline.map(create).transpose()?),
+        UnpackKind::Layer(outline) => Some(create(outline)?),
         UnpackKind::Files => None,
     };
     confine(&root)?;
@@ -36,10 +36,6 @@ pub fn unpack_main(arguments: &[String]) -> Result<(), String> {
             serde_json::to_vec(&unpacked.map_err(UnpackFailure::from))
         }
         Some(outline) => {
-            let outline: Box<dyn Write> = match outline {
-                Some(file) => Box::new(file),
-                None => Box::new(io::sink()),
-            };
             serde_json::to_vec(&extract::extract(&directory, archive, outline).map_err(UnpackFailure::from))
         }
     };
@@ -53,8 +49,8 @@ pub fn unpack_main(arguments: &[String]) -> Result<(), String> {
 
 /// What is unpacked.
 enum UnpackKind {
-    /// A layer, and the file for its outline. A daemon of an older version requests no outline.
-    Layer(Option<PathBuf>),
+    /// A layer, and the file for its outline.
+    Layer(PathBuf),
     /// An archive that is no layer.
     Files,
 }
@@ -62,12 +58,11 @@ enum UnpackKind {
 /// The directory to unpack into, and what comes.
 fn request(arguments: &[String]) -> Result<(PathBuf, UnpackKind), String> {
     match arguments {
-        [flag, root] if flag == "--root" => Ok((root.into(), UnpackKind::Layer(None))),
         [flag, root, files] if flag == "--root" && files == FILES_ARGUMENT => {
             Ok((root.into(), UnpackKind::Files))
         }
         [flag, root, other, outline] if flag == "--root" && other == OUTLINE_ARGUMENT => {
-            Ok((root.into(), UnpackKind::Layer(Some(outline.into()))))
+            Ok((root.into(), UnpackKind::Layer(outline.into())))
         }
         _ => {
             Err("only the daemon starts this command, as: unpack --root DIRECTORY --outline FILE".to_owned())

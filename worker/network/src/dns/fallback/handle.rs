@@ -37,7 +37,7 @@ pub(crate) struct Fallback {
 
 impl Fallback {
     /// The process's lifeline is kept like the sockets of a container with this id. The next daemon replaces it once its own process
-    /// has all names. An older version finds no such container and drops it, so no process with old names outlives a downgrade.
+    /// has all names.
     pub(crate) const ID: &str = "fallback";
 
     /// `remembered` is the directory with a file for each attached container.
