@@ -19,9 +19,9 @@ use super::model::state::{ContainerState, Phase};
 use super::secrets::Contents;
 use super::store::damage::rescue;
 use super::store::directory::{Directories, FoundContainer};
+use super::store::migration;
 use super::store::records::ContainerStore;
 use super::store::table::ContainerTable;
-use crate::containers::store::migration;
 use crate::error::EngineError;
 use crate::images::Images;
 use crate::networks::{Links, Networks};
@@ -135,8 +135,7 @@ impl Adoption {
     fn all_found(&self, records: &[Record]) -> Result<Vec<FoundContainer>, EngineError> {
         let runs = |id: &str| records.iter().any(|record| record.id == id);
         let mut all = self.directories.load(runs)?;
-        let image =
-            |id: &str| self.images.store.find(id).map(|image| image.config.clone()).unwrap_or_default();
+        let image = |id: &str| self.images.store.find(id).map(|image| image.config).unwrap_or_default();
         for found in &mut all {
             migration::complete(&mut found.stored.info, &image);
         }

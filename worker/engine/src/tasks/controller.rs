@@ -265,7 +265,7 @@ impl ContainerController {
             let bridge = NamedNetwork { network: limits::LOCAL_NAME.into(), ..NamedNetwork::default() };
             networks.extend(self.engine.networks.local.connect(&bridge).map_err(rejected)?);
         }
-        let network_of = task.network_of.map(|owner| container_id(owner));
+        let network_of = task.network_of.map(container_id);
         let leased = task.spec.is_leased();
         Ok(ContainerInfo {
             task: Some(task.id.to_string()),

@@ -39,7 +39,8 @@ pub(crate) fn complete(info: &mut ContainerInfo, image: &dyn Fn(&str) -> Config)
     if info.domain.is_empty() {
         info.domain.clone_from(&standalone.host_settings.domain);
     }
-    for stored in info.mounts.iter_mut().filter(|stored| stored.kind == "volume") {
+    for stored in info.mounts.iter_mut().filter(|stored| stored.kind == "volume" && stored.subpath.is_empty())
+    {
         for mount in &standalone.config.mounts {
             if let Mount::Bind(bind) = mount
                 && bind.target == Path::new(&stored.target)
