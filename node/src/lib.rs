@@ -33,7 +33,7 @@ pub use daemon::process::limit_thread_caches;
 pub use daemon::purge::purge;
 pub use daemon::run::run;
 pub use error::DaemonError;
-pub use skep_engine::{FirewallMode, missing_kernel_features};
+pub use skep_engine::missing_kernel_features;
 pub use skep_logstore::LogLimits;
 pub use skep_registry::Settings as RegistrySettings;
 pub use skep_transfer::TransferSettings;

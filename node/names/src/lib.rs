@@ -2,7 +2,7 @@
 //!
 //! The C library loads the modules that `/etc/nsswitch.conf` names, and with them the host's own C library. A static
 //! program does not survive that. The program `skep` therefore replaces getaddrinfo(3) with this crate
-//! (`cli/src/bin/skep/name_service.rs`), and all other code uses the standard library or tokio as usual.
+//! (`cli/src/name_service.rs`), and all other code uses the standard library or tokio as usual.
 //!
 //! ```text
 //! resolver.rs     the order of the sources, and of the addresses found

@@ -6,7 +6,7 @@
 use std::fs::{self, File};
 use std::io::Write;
 
-use skep_engine::FirewallMode;
+use skep_engine::{FirewallMode, firewall_mode_after_upgrade};
 
 use super::directories::Directories;
 use crate::error::DaemonError;
@@ -23,7 +23,7 @@ pub(crate) fn firewall_mode(
     }
     let database = directories.database();
     let was_used = fs::read_dir(&database).map_err(DaemonError::file("read", &database))?.next().is_some();
-    let default = if was_used { FirewallMode::after_upgrade() } else { FirewallMode::Open };
+    let default = if was_used { firewall_mode_after_upgrade() } else { FirewallMode::Open };
     let store = |mut file: File| writeln!(file, "{default}").and_then(|()| file.sync_all());
     if let Err(error) = File::create(&path).and_then(store) {
         // A daemon must start on a full disk. The next one chooses again.

@@ -6,11 +6,12 @@ use std::process::Command;
 use crate::tree::root;
 
 /// All crates of this workspace that the client is made of on Linux.
-const CLIENT: [&str; 12] = [
+const CLIENT: [&str; 13] = [
     "skep",
     "skep-access",
     "skep-archive",
     "skep-client",
+    "skep-commands",
     "skep-compose",
     "skep-credentials",
     "skep-dockerfile",

@@ -83,7 +83,7 @@ pub use skep_keeper::log::{LogLine, Stream as LogOrigin};
 pub use skep_keeper::{raise_open_files, restore_open_files};
 pub use skep_network::{
     FirewallMode, UnreachableTasks, check_basics, check_client_port, check_node_ports, check_port,
-    check_published_ports, host_ranges, is_container_link,
+    check_published_ports, firewall_mode_after_upgrade, host_ranges, is_container_link,
 };
 pub use tasks::EngineExecutor;
 pub use volume_data::{

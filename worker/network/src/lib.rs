@@ -53,7 +53,7 @@ pub use check::{
 pub use dns::fuzzing;
 pub use dns::{DNS_ARGUMENT, DnsServers, run_dns};
 pub use error::{NetworkError, Result};
-pub use firewall::FirewallMode;
+pub use firewall::{FirewallMode, firewall_mode_after_upgrade};
 pub use host::{
     Applied, Deviation, GATEWAY, LINK_GROUP, Observed, ROUTE_PROTOCOL, UnreachableTasks, is_container_link,
 };

@@ -2,9 +2,11 @@
 //! calls to one node.
 
 mod call;
+mod firewall_mode;
 mod host_facts;
 mod swarm_view;
 
 pub use call::{CallPiece, ExecSpec, LogQuery, NodeCall, Reach, RelayedCall};
+pub use firewall_mode::FirewallMode;
 pub use host_facts::HostFacts;
 pub use swarm_view::SwarmView;

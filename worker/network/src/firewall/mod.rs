@@ -15,7 +15,7 @@ mod exceptions;
 mod firewalld;
 mod iptables;
 mod listing;
-mod mode;
+mod migration;
 mod permanent_zone;
 mod program;
 mod survey;
@@ -26,8 +26,9 @@ pub(crate) use exceptions::Exceptions;
 pub(crate) use firewalld::Firewalld;
 pub(crate) use iptables::{Builtin, Filter, LOCK_DIRECTORY, LOCK_NAME};
 pub(crate) use listing::Listing;
-pub use mode::FirewallMode;
+pub use migration::firewall_mode_after_upgrade;
 pub(crate) use permanent_zone::ZONE_DIRECTORY;
+pub use skep_model::FirewallMode;
 pub(crate) use survey::{DetectedFirewalls, is_known_table};
 
 /// All our links, in the notation of iptables and firewalld: those of containers, `skep-vx`, `skep-wg` and `skep-wg-vx`.

@@ -7,7 +7,9 @@ use skep_model::{Finding, Protocol, Severity};
 use crate::tests::lab::{
     CLIENT, Cell, HOST, Lab, ask, eventually, greet, in_lab, on, published, run, service, table,
 };
-use crate::{FirewallMode, Network, check_basics, check_node_ports, check_published_ports};
+use crate::{
+    FirewallMode, Network, check_basics, check_node_ports, check_published_ports, firewall_mode_after_upgrade,
+};
 
 const VARIANTS: [&str; 2] = ["iptables-nft", "iptables-legacy"];
 
@@ -119,9 +121,9 @@ fn bans_of_fail2ban_that_miss_published_ports_are_named() {
 #[test]
 fn an_upgrade_opens_no_port() {
     in_lab(|mut lab| async move {
-        assert_eq!(FirewallMode::after_upgrade(), FirewallMode::Open);
+        assert_eq!(firewall_mode_after_upgrade(), FirewallMode::Open);
         run(&lab.host, "iptables-nft -A FORWARD -j REJECT");
-        lab.firewall = FirewallMode::after_upgrade();
+        lab.firewall = firewall_mode_after_upgrade();
         let (_network, cells) = serving(&lab).await;
         assert!(containers_work(&cells) && !port_answers(&lab));
         let found = about_the_port(lab.firewall).await;
@@ -136,7 +138,7 @@ fn an_upgrade_opens_no_port() {
 fn an_upgrade_closes_no_port() {
     in_lab(|mut lab| async move {
         run(&lab.host, "iptables-nft -A INPUT -i up0 -j REJECT");
-        lab.firewall = FirewallMode::after_upgrade();
+        lab.firewall = firewall_mode_after_upgrade();
         let _serving = serving(&lab).await;
         assert!(port_answers(&lab));
     });
@@ -188,9 +190,9 @@ fn a_chain_of_nftables_is_a_fault_until_it_has_the_rules_that_the_doctor_names()
 fn firewalld_is_recognized_while_it_starts_or_reloads() {
     for table in ["firewalld", "firewalld_policy_drop"] {
         in_lab(move |lab| async move {
-            assert_eq!(FirewallMode::after_upgrade(), FirewallMode::Open);
+            assert_eq!(firewall_mode_after_upgrade(), FirewallMode::Open);
             run(&lab.host, &format!("nft add table inet {table}"));
-            assert_eq!(FirewallMode::after_upgrade(), FirewallMode::Off);
+            assert_eq!(firewall_mode_after_upgrade(), FirewallMode::Off);
         });
     }
 }

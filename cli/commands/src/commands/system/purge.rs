@@ -3,6 +3,7 @@
 use clap::Args;
 use skep_client::Failure;
 
+use crate::DaemonCode;
 use crate::commands::confirm::confirmed;
 use crate::commands::daemon::Daemon;
 
@@ -25,7 +26,7 @@ impl Purge {
         if !self.force && !self.keep_data && !confirmed(WARNING)? {
             return Err(Failure::Invalid("system purge has been cancelled".into()));
         }
-        let purged = skep_node::purge(&Daemon::usual()?, self.keep_data).await;
+        let purged = (DaemonCode::get()?.purge)(Daemon::usual()?, self.keep_data).await;
         purged.map_err(|error| Failure::Invalid(format!("skep system purge: {error}")))
     }
 }

@@ -54,7 +54,7 @@ fn the_document_shows_every_flag_and_key() {
     }
     let without: Vec<&String> = keys.iter().filter(|key| !used.contains(key)).collect();
     assert!(without.is_empty(), "keys without a flag: {without:?}");
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/daemon.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/daemon.md");
     let text = std::fs::read_to_string(&path).unwrap();
     let (before, shown) = text.split_once(MARK).expect("docs/daemon.md has lost the line before its table");
     if std::env::var_os("SKEP_RENEW_DOCS").is_some() {

@@ -8,7 +8,7 @@ use super::sources::{files, quoted_after};
 /// The JSON fields of the API's types, and the keys of the daemon's configuration file.
 pub(super) fn read() -> Surface {
     let mut all = Surface::new();
-    for (_, text) in files("../proto/rest/src") {
+    for (_, text) in files("../../proto/rest/src") {
         structs(&text, "json", &mut all);
     }
     let mut daemon = Surface::new();

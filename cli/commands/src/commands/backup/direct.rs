@@ -1,9 +1,10 @@
 //! Reads backup targets from this machine, without a daemon.
 
-use skep_api::backup_catalog;
 use skep_backup::{Address, Error, Target, TargetKey};
 use skep_client::Failure;
 use skep_rest::{BackupRepository, BackupTargetCreate};
+
+use crate::DaemonCode;
 
 /// The repositories of one volume, or all.
 pub(super) async fn repositories(
@@ -11,9 +12,8 @@ pub(super) async fn repositories(
     key: &str,
     volume: Option<String>,
 ) -> Result<Vec<BackupRepository>, Failure> {
-    let all = read_target(target, key, move |place, key| {
-        backup_catalog::repositories(place, key, &volume.unwrap_or_default(), None)
-    });
+    let list = DaemonCode::get()?.repositories;
+    let all = read_target(target, key, move |place, key| list(place, key, &volume.unwrap_or_default()));
     Ok(all.await?.into_iter().map(|own| BackupRepository { target: target.url.clone(), ..own }).collect())
 }
 

@@ -10,7 +10,7 @@ struct Line {
     daemon: Daemon,
 }
 
-fn options(words: &[&str], file: &str) -> Result<DaemonOptions, Failure> {
+fn options(words: &[&str], file: &str) -> Result<DaemonSettings, Failure> {
     let line = Line::try_parse_from(["daemon"].iter().chain(words)).unwrap();
     let file = serde_json::from_str(file).unwrap();
     line.daemon.refuse_twice(&file)?;
@@ -75,9 +75,11 @@ fn mistakes_are_reported() {
 
 #[test]
 fn the_limits_of_kept_logs_are_flags_or_keys() {
-    let file = options(&[], r#"{"log-retention": "2d", "log-budget": "5g"}"#).unwrap().log_limits;
-    assert_eq!((file.age.as_secs(), file.bytes), (2 * 24 * 3600, 5 << 30));
-    assert_eq!(options(&["--log-retention", "48h", "--log-budget", "5g"], "{}").unwrap().log_limits, file);
+    let file = options(&[], r#"{"log-retention": "2d", "log-budget": "5g"}"#).unwrap();
+    let flags = options(&["--log-retention", "48h", "--log-budget", "5g"], "{}").unwrap();
+    for set in [file, flags] {
+        assert_eq!((set.log_retention.unwrap().as_secs(), set.log_budget), (2 * 24 * 3600, Some(5 << 30)));
+    }
     let wrong = options(&[], r#"{"log-retention": "long"}"#).unwrap_err().to_string();
     assert!(wrong.starts_with("log-retention: "), "{wrong}");
 }
@@ -88,12 +90,9 @@ fn registries_are_set_as_with_dockerd() {
     let file = options(&[], text).unwrap();
     let flags = "--registry-mirror https://m --insecure-registry r:5000 --max-concurrent-downloads 2 --image-budget 5g";
     let flags = options(&flags.split(' ').collect::<Vec<_>>(), "{}").unwrap();
-    assert_eq!(
-        (&flags.registries.mirrors, &flags.registries.insecure),
-        (&file.registries.mirrors, &file.registries.insecure)
-    );
-    assert_eq!((flags.transfers, flags.image_budget), (file.transfers, file.image_budget));
-    assert_eq!((flags.transfers.downloads, flags.transfers.uploads, flags.image_budget), (2, 5, 5 << 30));
+    assert_eq!((&flags.mirrors, &flags.insecure_registries), (&file.mirrors, &file.insecure_registries));
+    assert_eq!((flags.downloads, flags.image_budget), (file.downloads, file.image_budget));
+    assert_eq!((flags.downloads, flags.uploads, flags.image_budget), (Some(2), None, 5 << 30));
     let twice = options(&["--registry-mirror", "https://n"], text).unwrap_err().to_string();
     assert!(twice.contains("registry-mirrors"), "{twice}");
 }

@@ -9,7 +9,7 @@ use super::{commands, fields, sources};
 pub(super) type Surface = BTreeMap<String, BTreeSet<String>>;
 
 const HEAD: &str = "\
-# What programs rely on: a release keeps everything that is named here. A test (cli/src/surface) fails when something is missing. To add\n\
+# What programs rely on: a release keeps everything that is named here. A test (cli/commands/src/surface) fails when something is missing. To add\n\
 # what is new: SKEP_RENEW_DOCS=1 cargo test -p skep what_a_release_had_is_there. Nothing is ever removed by that.\n";
 
 fn present() -> Surface {

@@ -1,9 +1,7 @@
-//! The daemon's setting `firewall`.
+//! The setting `firewall` of a daemon.
 
 use std::fmt;
 use std::str::FromStr;
-
-use super::{Builtin, DetectedFirewalls};
 
 /// What Skep lets through the host's other firewalls.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -15,27 +13,6 @@ pub enum FirewallMode {
     Containers,
     /// Nothing: other firewalls are left alone.
     Off,
-}
-
-impl FirewallMode {
-    /// The mode for a host on which a version without this setting has run: the widest one that neither opens nor
-    /// closes a port. Looks at the firewalls of the calling thread's network namespace.
-    pub fn after_upgrade() -> Self {
-        let survey = DetectedFirewalls::take();
-        let changes_ports = survey.filters.iter().any(|(_, filter)| {
-            filter
-                .as_ref()
-                .map_or(true, |filter| filter.refuses(Builtin::Forward) || filter.restricts_ports())
-        });
-        if survey.firewalld.is_some() {
-            // In the zone `trusted`, containers reach all ports of the host.
-            Self::Off
-        } else if changes_ports {
-            Self::Containers
-        } else {
-            Self::Open
-        }
-    }
 }
 
 impl fmt::Display for FirewallMode {

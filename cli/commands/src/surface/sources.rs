@@ -12,7 +12,7 @@ const READERS: [&str; 3] = ["params.get(", "params.all(", "params.flag("];
 /// API calls with their parameters and filters, tables, and exit codes.
 pub(super) fn read() -> Surface {
     let mut all = Surface::new();
-    for (name, text) in files("../node/api/src") {
+    for (name, text) in files("../../node/api/src") {
         if name == "server router" {
             calls(&text, &mut all);
         }

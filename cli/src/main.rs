@@ -2,6 +2,8 @@
 //! the same binary.
 
 #[cfg(feature = "daemon")]
+mod daemon_code;
+#[cfg(feature = "daemon")]
 mod entry;
 #[cfg(target_os = "linux")]
 mod name_service;
@@ -17,5 +19,7 @@ fn main() -> ExitCode {
     if let Some(code) = entry::hidden(std::env::args_os()) {
         return code;
     }
-    skep::run()
+    #[cfg(feature = "daemon")]
+    daemon_code::CODE.provide();
+    skep_commands::run()
 }

@@ -34,4 +34,4 @@ pub(crate) const REBOOT: &str =
 pub(crate) const BOOT_ID: &str = script!(text r#"echo "boot=$(cat /proc/sys/kernel/random/boot_id)""#);
 
 /// systemd's unit, as the packages have it.
-pub(crate) const UNIT: &str = include_str!("../../../../packaging/skep.service");
+pub(crate) const UNIT: &str = include_str!("../../../../../packaging/skep.service");

@@ -26,7 +26,7 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_all().build() else {
         return ExitCode::FAILURE;
     };
-    runtime.block_on(results(arguments)).iter().for_each(|line| skep::warning(line));
+    runtime.block_on(results(arguments)).iter().for_each(|line| skep_commands::warning(line));
     ExitCode::SUCCESS
 }
 

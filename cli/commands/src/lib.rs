@@ -1,6 +1,7 @@
-//! The commands of `skep`. `bin/skep` is the program around them, and `cli/client` makes their calls.
+//! The commands of `skep`. `cli/src` is the program around them, and `cli/client` makes their calls.
 //!
-//! Without the feature `daemon`, this has the commands that talk to a daemon, and none of the daemon's code.
+//! This crate needs none of the daemon's crates, so it is compiled beside them. With the feature `daemon` it also has the commands
+//! that run the daemon's code, which the program passes in as a `DaemonCode`.
 //!
 //! ```text
 //! cli.rs        global flags; commands/<noun>/<verb>.rs: one file for each command
@@ -19,6 +20,8 @@
 
 mod cli;
 mod commands;
+#[cfg(feature = "daemon")]
+mod daemon_code;
 mod exit_code;
 mod help;
 mod hints;
@@ -32,4 +35,8 @@ mod scope;
 mod surface;
 
 pub use cli::run;
+#[cfg(feature = "daemon")]
+pub use commands::{DaemonSettings, TlsPaths};
+#[cfg(feature = "daemon")]
+pub use daemon_code::{DaemonCode, SavedSwarm};
 pub use output::warning;

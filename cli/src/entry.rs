@@ -32,7 +32,9 @@ fn whoami(arguments: &[String]) -> ExitCode {
         [word] if word == "check" => skep_whoami::check(variable),
         words => {
             let words = words.join(" ");
-            skep::warning(&format!("skep whoami: unknown argument '{words}': use 'check' or no argument"));
+            skep_commands::warning(&format!(
+                "skep whoami: unknown argument '{words}': use 'check' or no argument"
+            ));
             ExitCode::FAILURE
         }
     }
@@ -44,7 +46,7 @@ fn keeper(arguments: &[String]) -> ExitCode {
     match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            skep::warning(&format!("skep keeper: {error}"));
+            skep_commands::warning(&format!("skep keeper: {error}"));
             ExitCode::FAILURE
         }
     }
@@ -55,7 +57,7 @@ fn unpack(arguments: &[String]) -> ExitCode {
     match skep_image::unpack_main(arguments) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            skep::warning(&format!("skep unpack: {error}"));
+            skep_commands::warning(&format!("skep unpack: {error}"));
             ExitCode::FAILURE
         }
     }
@@ -65,7 +67,7 @@ fn unpack(arguments: &[String]) -> ExitCode {
 fn try_kernel() -> ExitCode {
     let mut missing = skep_node::missing_kernel_features();
     missing.extend(skep_network::try_kernel().err().map(|error| format!("a network feature ({error})")));
-    missing.iter().for_each(|feature| skep::warning(&format!("lacks={feature}")));
+    missing.iter().for_each(|feature| skep_commands::warning(&format!("lacks={feature}")));
     if missing.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
@@ -78,10 +80,12 @@ fn try_firewall(published: &[String]) -> ExitCode {
     });
     if !published.is_empty() {
         for (protocol, port) in skep_network::restricted_ports(ports.collect()) {
-            skep::warning(&format!("restricted={port}/{protocol}"));
+            skep_commands::warning(&format!("restricted={port}/{protocol}"));
         }
     }
-    skep::warning("tester=");
-    skep_network::unlisted_web_ports().iter().for_each(|port| skep::warning(&format!("unlisted={port}")));
+    skep_commands::warning("tester=");
+    skep_network::unlisted_web_ports()
+        .iter()
+        .for_each(|port| skep_commands::warning(&format!("unlisted={port}")));
     ExitCode::SUCCESS
 }

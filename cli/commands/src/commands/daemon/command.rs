@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 use clap::{Args, FromArgMatches};
 use serde::Deserialize;
 use skep_client::{Failure, read_text};
-use skep_model::{GenericResource, Ulimit};
-use skep_node::{DaemonOptions, FirewallMode, RegistrySettings, TransferSettings};
+use skep_model::units::{parse_age, parse_bytes};
+use skep_model::{FirewallMode, GenericResource, Ulimit};
 
-use super::log_limits;
+use super::DaemonSettings;
 use super::tls::DaemonTls;
 use super::ulimits::{self, FileUlimit};
+use crate::DaemonCode;
 use crate::commands::service::flags::ulimit;
 
 /// The configuration file that is read if it exists and no other one is given.
@@ -20,9 +21,6 @@ const CONFIG_FILE: &str = "/etc/skep/daemon.json";
 const FILE_WORDS: &str = "the configuration file";
 const DATA_ROOT: &str = "/var/lib/skep";
 const EXEC_ROOT: &str = "/run/skep";
-/// Directories with certificates for registries, one subdirectory for each registry: Skep's own, then
-/// Docker's.
-const CERTIFICATES: [&str; 2] = ["/etc/skep/certs.d", "/etc/docker/certs.d"];
 /// Directories with CDI files, as in Docker.
 const CDI: [&str; 2] = ["/etc/cdi", "/var/run/cdi"];
 const DATA_ROOT_VARIABLE: &str = "SKEP_DATA_ROOT";
@@ -99,7 +97,7 @@ pub(crate) struct Daemon {
     #[arg(long, value_name = "BYTES", value_parser = skep_model::units::parse_bytes)]
     image_budget: Option<u64>,
     /// How long the logs of tasks are kept after their rotation or removal, e.g. 30d; 0 keeps none [default: 7d].
-    #[arg(long, value_name = "AGE", value_parser = log_limits::age)]
+    #[arg(long, value_name = "AGE", value_parser = age)]
     log_retention: Option<std::time::Duration>,
     /// Disk space for these logs, compressed. Above it, the services with the most lose their oldest [default: 1GB].
     #[arg(long, value_name = "BYTES", value_parser = skep_model::units::parse_bytes)]
@@ -155,7 +153,8 @@ struct ConfigFile {
 impl Daemon {
     /// Runs the daemon until it is stopped. `host` and `debug` are the global flags, given before `daemon`.
     pub(crate) fn run(mut self, host: Option<String>, debug: bool) -> Result<(), Failure> {
-        skep_node::limit_thread_caches();
+        let code = DaemonCode::get()?;
+        (code.prepare)();
         if self.background {
             // Fails if this process already leads a session, which is fine.
             let _ = rustix::process::setsid();
@@ -165,28 +164,26 @@ impl Daemon {
         }
         self.debug |= debug;
         if self.validate {
-            let checked = self
-                .read()
-                .and_then(|options| options.validate().map_err(|error| Failure::Invalid(error.to_string())));
+            let checked = self.read().and_then(|options| (code.validate)(options).map_err(Failure::Invalid));
             return checked.map_err(|failure| {
                 crate::output::warning(&failure.to_string());
-                Failure::Ended(skep_node::INVALID_CONFIGURATION)
+                Failure::Ended(code.invalid_configuration)
             });
         }
         let options = self.clone().read()?;
         let reread = || self.clone().read().map_err(|failure| failure.to_string());
-        skep_node::run(options, &reread).map_err(|error| Failure::Invalid(format!("skep daemon: {error}")))
+        (code.run)(options, &reread).map_err(|error| Failure::Invalid(format!("skep daemon: {error}")))
     }
 
     /// The options of a daemon without any flags.
-    pub(crate) fn usual() -> Result<DaemonOptions, Failure> {
+    pub(crate) fn usual() -> Result<DaemonSettings, Failure> {
         let command = Self::augment_args(clap::Command::new("daemon"));
         let found = command.try_get_matches_from(["daemon"]).and_then(|found| Self::from_arg_matches(&found));
         found.map_err(|error| Failure::Invalid(error.to_string()))?.read()
     }
 
     /// The options from the flags and the configuration file as it is now.
-    fn read(mut self) -> Result<DaemonOptions, Failure> {
+    fn read(mut self) -> Result<DaemonSettings, Failure> {
         if self.config_file.is_none() && Path::new(CONFIG_FILE).exists() {
             self.config_file = Some(CONFIG_FILE.into());
         }
@@ -201,7 +198,7 @@ impl Daemon {
         })
     }
 
-    fn options(self, file: ConfigFile) -> Result<DaemonOptions, Failure> {
+    fn options(self, file: ConfigFile) -> Result<DaemonSettings, Failure> {
         let exec_root = self.exec_root.or(file.exec_root).unwrap_or_else(|| EXEC_ROOT.into());
         let hosts = if self.hosts.is_empty() { file.hosts.unwrap_or_default() } else { self.hosts };
         let hosts = listening(hosts, &exec_root)?;
@@ -222,23 +219,11 @@ impl Daemon {
             true => file.cdi_spec_dirs.unwrap_or_else(|| CDI.map(PathBuf::from).to_vec()),
             false => self.cdi,
         };
-        let registries = RegistrySettings {
-            mirrors: given(self.mirrors, file.registry_mirrors),
-            insecure: given(self.insecure, file.insecure_registries),
-            certificates: CERTIFICATES.map(PathBuf::from).to_vec(),
-        };
-        let usual = TransferSettings::default();
-        let transfers = TransferSettings {
-            downloads: self
-                .max_concurrent_downloads
-                .or(file.max_concurrent_downloads)
-                .unwrap_or(usual.downloads),
-            uploads: self.max_concurrent_uploads.or(file.max_concurrent_uploads).unwrap_or(usual.uploads),
-        };
-        let budget = file.image_budget.as_deref().map(skep_model::units::parse_bytes).transpose();
-        let budget = budget.map_err(|reason| Failure::Invalid(format!("image-budget: {reason}")))?;
+        let image_budget = in_text("image-budget", file.image_budget, parse_bytes)?;
+        let log_retention = in_text("log-retention", file.log_retention, age)?;
+        let log_budget = in_text("log-budget", file.log_budget, parse_bytes)?;
         let log_format = self.log_format.or(file.log_format).unwrap_or_else(|| "text".to_owned());
-        Ok(DaemonOptions {
+        Ok(DaemonSettings {
             data_root: self.data_root.or(file.data_root).unwrap_or_else(|| DATA_ROOT.into()),
             pidfile: self.pidfile.or(file.pidfile).unwrap_or_else(|| exec_root.join("skep.pid")),
             exec_root,
@@ -249,15 +234,15 @@ impl Daemon {
             labels,
             generic,
             cdi_directories,
-            firewall: self.firewall.or(firewall(file.firewall)?),
+            firewall: self.firewall.or(in_text("firewall", file.firewall, str::parse)?),
             default_ulimits: ulimits::checked(self.ulimits, file.default_ulimits)?,
-            registries,
-            transfers,
-            image_budget: self.image_budget.or(budget).unwrap_or_default(),
-            log_limits: log_limits::of(
-                (self.log_retention, file.log_retention),
-                (self.log_budget, file.log_budget),
-            )?,
+            mirrors: given(self.mirrors, file.registry_mirrors),
+            insecure_registries: given(self.insecure, file.insecure_registries),
+            downloads: self.max_concurrent_downloads.or(file.max_concurrent_downloads),
+            uploads: self.max_concurrent_uploads.or(file.max_concurrent_uploads),
+            image_budget: self.image_budget.or(image_budget).unwrap_or_default(),
+            log_retention: self.log_retention.or(log_retention),
+            log_budget: self.log_budget.or(log_budget),
             log_level: known(
                 "log-level",
                 self.log_level.or(file.log_level),
@@ -335,10 +320,17 @@ fn listening(mut hosts: Vec<String>, exec_root: &Path) -> Result<Vec<String>, Fa
     Ok(hosts)
 }
 
-fn firewall(mode: Option<String>) -> Result<Option<FirewallMode>, Failure> {
-    mode.map(|mode| mode.parse())
-        .transpose()
-        .map_err(|reason| Failure::Invalid(format!("firewall: {reason}")))
+/// A setting that the configuration file has as text.
+fn in_text<T>(
+    key: &str,
+    text: Option<String>,
+    parse: fn(&str) -> Result<T, String>,
+) -> Result<Option<T>, Failure> {
+    text.as_deref().map(parse).transpose().map_err(|reason| Failure::Invalid(format!("{key}: {reason}")))
+}
+
+fn age(text: &str) -> Result<std::time::Duration, String> {
+    parse_age(text).ok_or_else(|| format!("'{text}' is not a duration like 7d or 12h"))
 }
 
 /// A setting that is one of a few words, ignoring case. The first is the default.

@@ -6,9 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use http_body_util::BodyExt;
-use skep_api::backup_catalog::{backups, choose};
 use skep_client::{Client, Failure, Nothing, Query, body_from};
-use skep_data::{SavedSwarm, read_swarm};
 use skep_model::{BackupTarget, DataId};
 use skep_rest::{Backup, BackupRepository, BackupTargetCreate, Info, Node, SwarmVolume, from_rfc3339};
 
@@ -18,6 +16,7 @@ use crate::commands::backup::target_add::add;
 use crate::output::{self, ago};
 use crate::progress::ProgressDisplay;
 use crate::progress::volume::{VOLUME_POLL, active, operation_line, swarm_volumes};
+use crate::{DaemonCode, SavedSwarm};
 
 /// Files that may be large go here, not into memory, unless TMPDIR says otherwise.
 const SCRATCH: &str = "/var/tmp";
@@ -86,16 +85,18 @@ impl Recovery {
         let usual = Some(std::path::PathBuf::from(SCRATCH))
             .filter(|it| it.is_dir() && std::env::var_os("TMPDIR").is_none());
         let scratch = usual.unwrap_or_else(std::env::temp_dir);
+        let read_swarm = DaemonCode::get()?.read_swarm;
         read_target(&self.address, &self.key, move |place, key| read_swarm(place, key, &id, &scratch)).await
     }
 
     async fn chosen_state(&self) -> Result<String, Failure> {
-        let all = read_target(&self.address, &self.key, |place, key| {
+        let DaemonCode { backups, choose_backup, .. } = *DaemonCode::get()?;
+        let all = read_target(&self.address, &self.key, move |place, key| {
             backups(place, key, BackupTarget::SWARM_REPOSITORY)
         })
         .await?;
         let list = format!("see \"skep backup ls --from {}\"", self.address.url);
-        let chosen = choose(&all, &self.at, from_rfc3339(&jiff::Timestamp::now().to_string()))
+        let chosen = choose_backup(&all, &self.at, from_rfc3339(&jiff::Timestamp::now().to_string()))
             .map_err(|missing| Failure::Invalid(format!("the swarm's state has {missing}: {list}")))?;
         let other = all.iter().rfind(|it| !it.swarm_id.is_empty() && it.swarm_id != chosen.swarm_id);
         if let Some(other) = other.filter(|_| self.at.is_empty()) {

@@ -62,6 +62,8 @@ mod why;
 pub(crate) use command::Command;
 #[cfg(feature = "daemon")]
 pub(crate) use daemon::refuse_other_daemon;
+#[cfg(feature = "daemon")]
+pub use daemon::{DaemonSettings, TlsPaths};
 pub(crate) use each::each;
 pub(crate) use flag_values::{pairs, some_time};
 pub(crate) use image::login_for;

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 use skep_client::Failure;
-use skep_node::TlsFiles;
+
+use super::TlsPaths;
 
 /// Certificates for the daemon's TCP ports.
 #[derive(Clone, Debug, Default, Args)]
@@ -34,14 +35,14 @@ impl DaemonTls {
         ca: Option<PathBuf>,
         cert: Option<PathBuf>,
         key: Option<PathBuf>,
-    ) -> Result<Option<TlsFiles>, Failure> {
+    ) -> Result<Option<TlsPaths>, Failure> {
         if verify == Some(false) {
             return Err(Failure::Invalid(
                 "tlsverify: clients are always verified: remove this key".to_owned(),
             ));
         }
         match (self.ca.or(ca), self.cert.or(cert), self.key.or(key)) {
-            (Some(ca), Some(cert), Some(key)) => Ok(Some(TlsFiles { ca, cert, key })),
+            (Some(ca), Some(cert), Some(key)) => Ok(Some(TlsPaths { ca, cert, key })),
             (None, None, None) => Ok(None),
             _ => Err(Failure::Invalid(
                 "tlscacert, tlscert and tlskey are needed together: set all three".to_owned(),
