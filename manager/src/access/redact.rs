@@ -43,11 +43,7 @@ pub fn redacted(object: Object, role: Role) -> Object {
         Object::ServiceRelease(own) => {
             ServiceRelease { spec: spec(&own.spec), ..ServiceRelease::clone(&own) }.into()
         }
-        Object::Stack(own) => {
-            let mut own = Stack { spec: stack(&own.spec), ..Stack::clone(&own) };
-            own.previous.iter_mut().for_each(|kept| kept.spec = stack(&kept.spec));
-            own.into()
-        }
+        Object::Stack(own) => Stack { spec: stack(&own.spec), ..Stack::clone(&own) }.into(),
         Object::Config(own) => without_content(&own),
         Object::Task(own) if role < Role::Operate => Task {
             status: quiet(&own.status),

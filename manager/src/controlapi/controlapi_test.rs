@@ -87,7 +87,7 @@ async fn a_stack_is_deployed_changed_and_removed_as_a_whole() {
         (done.revision, done.updated, done.removed),
         (4, vec!["app_a".to_owned()], vec!["app_b".to_owned()])
     );
-    assert_eq!(api.view().stack_named("app").unwrap().previous.len(), 2);
+    assert_eq!(api.view().stack_revisions("app").next_back().unwrap().revision, 4);
 
     let gone = api.remove_stack("app").await.unwrap();
     assert_eq!((gone.services.len(), gone.networks.len()), (1, 1));

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, ConfigId, Dependency, DependencyCondition, Meta, Network, NetworkId, NetworkTarget,
-    PreviousStackSpec, ReleaseState, RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service,
-    ServiceId, ServiceSpec, Stack, StackId, StackSpec, Timestamp, Transaction, limits,
+    Change, ConfigId, Dependency, DependencyCondition, Meta, Network, NetworkId, NetworkTarget, ReleaseState,
+    RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service, ServiceId, ServiceSpec, Stack, StackId,
+    StackSpec, Timestamp, Transaction, limits,
 };
 use skep_plan::{
     DeployKind, NewRevision, Transition, current_revision, defer_taken_routes, failed_for_good,
@@ -271,20 +271,11 @@ impl<'a> Deploy<'a> {
         }
         let began_at = Some(self.revision.ticket.map_or(self.now, |ticket| ticket.at));
         let Some(stack) = known else {
-            let stack = Stack { id, meta: Meta::default(), spec, revision, previous: Vec::new(), began_at };
+            let stack = Stack { id, meta: Meta::default(), spec, revision, began_at };
             return self.scratch.apply([Change::Create(stack.into())]);
         };
-        let mut previous = stack.previous.clone();
-        let before = PreviousStackSpec {
-            revision: stack.revision,
-            deployed_at: stack.meta.updated_at.max(stack.meta.created_at),
-            spec: Arc::clone(&stack.spec),
-        };
-        previous.insert(0, before);
-        previous.truncate(limits::STACK_REVISIONS_KEPT);
         let meta = Meta { updated_at: self.now, ..stack.meta };
-        self.scratch
-            .apply([Change::Update(Stack { id: stack.id, meta, spec, revision, previous, began_at }.into())]);
+        self.scratch.apply([Change::Update(Stack { id: stack.id, meta, spec, revision, began_at }.into())]);
     }
 
     /// Stores when a deployment began that changes nothing. It still has to overtake a slower pipeline,

@@ -82,9 +82,7 @@ impl View {
             };
             Some(Reference { hold, service: Some(id), spec: &release.spec })
         });
-        let deployments =
-            self.stacks().flat_map(|own| own.previous.iter().map(|kept| &kept.spec).chain([&own.spec]));
-        let of_stacks = deployments.flat_map(|stack| &stack.services);
+        let of_stacks = self.stacks().flat_map(|stack| &stack.spec.services);
         current.chain(of_tasks).chain(still_served).chain(previous).chain(of_stacks.map(|spec| Reference {
             hold: Hold::Kept,
             service: None,

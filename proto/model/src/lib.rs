@@ -79,7 +79,9 @@ pub use network::{
     AttachmentRequest, Backend, BackendChanges, EndpointNetwork, EndpointService, EndpointTable, HostRanges,
     KnownServices, Peer, PublishedPort, Subnet, Subnet6, TunnelKey, Vip,
 };
-pub use node::{CallPiece, ExecSpec, HostFacts, LogQuery, NodeCall, Reach, RelayedCall, SwarmView};
+pub use node::{
+    CallPiece, ExecSpec, FirewallMode, HostFacts, LogQuery, NodeCall, Reach, RelayedCall, SwarmView,
+};
 pub use object::{
     AcmeOrder, Alert, AlertHistory, Alerting, AttachedNetwork, Attachment, AuditClass, AuditEntry,
     AuditResult, BackupState, BackupTarget, CanaryState, CertIssuer, Certificate, CertificateRequest,
@@ -87,12 +89,12 @@ pub use object::{
     ContentVersion, Credential, CredentialKind, Deferred, Delivery, Dismissal, EarlierAccount, GroupVolume,
     HttpKeys, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, MergedGroup, Meta, Network,
     Node, NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Notice, Object, ObjectKey,
-    OneTimeRun, OpenedData, OperationKind, Period, PreStart, PreviousStackSpec, Quota, Receiver,
-    RecordedNetwork, RecordedService, Release, ReleaseCause, ReleaseEvent, ReleaseState, Releases,
-    RestartHistory, RevisionCause, RevisionOutcome, RootCa, RootRotation, RunRecord, RunResult, ScaleReset,
-    Secret, Service, ServiceEndpoint, ServiceRelease, Silence, Stack, StackAccess, StackRevision, Task,
-    TaskNetwork, TaskRecord, TaskStatus, Transaction, UnlockKey, UpdateFailure, UpdateState, UpdateStatus,
-    Volume, VolumeCopy, VolumeGroup, VolumeOperation,
+    OneTimeRun, OpenedData, OperationKind, Period, PreStart, Quota, Receiver, RecordedNetwork,
+    RecordedService, Release, ReleaseCause, ReleaseEvent, ReleaseState, Releases, RestartHistory,
+    RevisionCause, RevisionOutcome, RootCa, RootRotation, RunRecord, RunResult, ScaleReset, Secret, Service,
+    ServiceEndpoint, ServiceRelease, Silence, Stack, StackAccess, StackRevision, Task, TaskNetwork,
+    TaskRecord, TaskStatus, Transaction, UnlockKey, UpdateFailure, UpdateState, UpdateStatus, Volume,
+    VolumeCopy, VolumeGroup, VolumeOperation,
 };
 pub use proxy::{
     LeavingTask, NodeProblem, ProxyReport, ProxyStatus, ProxyUpdate, RouteBackend, RouteProblem,

@@ -20,7 +20,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1153,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1149,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );

@@ -105,7 +105,7 @@ async fn stacks_are_deployed_shown_and_removed() {
         serde_json::json!([{ "Name": "app", "Services": 1, "Revision": 2, "Status": "deployed" }])
     );
     let shown = bench.get("/stacks/app").await.json();
-    assert_eq!((&shown["Name"], &shown["Previous"][0]["Revision"]), (&"app".into(), &1.into()));
+    assert_eq!((&shown["Name"], &shown["Revision"]), (&"app".into(), &2.into()));
     assert_eq!(shown["Spec"]["Services"][0]["TaskTemplate"]["ContainerSpec"]["Image"], "web:2");
     let gone = bench.ask("DELETE", "/stacks/app", "").await.json();
     assert_eq!((&gone["Services"][0], &gone["Networks"][0]), (&"app_web".into(), &"app_default".into()));

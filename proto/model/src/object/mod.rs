@@ -58,7 +58,7 @@ pub use route_certificate::{
     AcmeOrder, Certificate, CertificateRequest, ChallengeRecord, EarlierAccount, HttpKeys,
 };
 pub use service::{JobRun, Service, ServiceEndpoint, ServiceRelease};
-pub use stack::{PreviousStackSpec, Stack};
+pub use stack::Stack;
 pub use stack_access::StackAccess;
 pub use stack_revision::{RecordedNetwork, RecordedService, RevisionCause, RevisionOutcome, StackRevision};
 pub use task::{ContainerStatus, RestartHistory, Task, TaskNetwork, TaskStatus};

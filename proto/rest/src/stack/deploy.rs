@@ -161,20 +161,6 @@ pub struct StackInspect {
     pub updated_at: String,
     /// The most recently deployed spec; none if it exists only through labels.
     pub spec: Option<StackDeploy>,
-    /// Earlier deployments, newest first.
-    pub previous: Vec<StackRevision>,
-}
-
-/// A deployment of a stack.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-pub struct StackRevision {
-    /// Number of the revision, from 1.
-    pub revision: u64,
-    /// When it was deployed.
-    pub deployed_at: String,
-    /// What was deployed.
-    pub spec: StackDeploy,
 }
 
 /// The answer to `DELETE /stacks/{name}`. All names are full names.
@@ -241,17 +227,11 @@ impl StackInspect {
     /// Describes a stack. If it exists only through labels, `stack` is none.
     pub fn new(summary: StackSummary, stack: Option<&skep_model::Stack>) -> Self {
         let meta = stack.map(|stack| stack.meta).unwrap_or_default();
-        let previous = stack.into_iter().flat_map(|stack| &stack.previous).map(|before| StackRevision {
-            revision: before.revision,
-            deployed_at: rfc3339(before.deployed_at),
-            spec: StackDeploy::shown(&before.spec),
-        });
         Self {
             summary,
             created_at: rfc3339(meta.created_at),
             updated_at: rfc3339(meta.updated_at),
             spec: stack.map(|stack| StackDeploy::shown(&stack.spec)),
-            previous: previous.collect(),
         }
     }
 }

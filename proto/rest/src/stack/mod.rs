@@ -7,7 +7,7 @@ mod plan;
 
 pub use deploy::{
     ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackOrigin, StackPlan, StackRemoved,
-    StackRevision, StackSummary, StackTicket,
+    StackSummary, StackTicket,
 };
 pub use history::{HistoryEntry, StackDiff, StackRollback, StackRolledBack, UpdatesChanged};
 pub use paths::{NodePath, StackPath};

@@ -39,8 +39,7 @@ message!(NodeStatus {
 } worded { message + message_reason });
 message!(ClonedHost { host_id, hostname, address, tried_at, confirmed });
 message!(ManagerStatus { raft_id, address });
-message!(Stack { id, revision, previous, began_at } nested { meta, spec });
-message!(PreviousStackSpec { revision, deployed_at } nested { spec });
+message!(Stack { id, revision, began_at } nested { meta, spec });
 message!(Network { id, subnet, subnet6, address_cursor, removing } nested { meta, spec });
 message!(Service { id, spec_version, previous_spec, proven, pruned, update, job, runs, pre_start, paused_routes, rebalance, registry_login } nested { meta, spec, endpoint } defaulted { releases });
 message!(ServiceEndpoint { spec_version, ports, vips, error });
