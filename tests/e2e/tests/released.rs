@@ -138,9 +138,24 @@ mod tests {
 
     #[test]
     fn data_of_format_9_open_whole() {
-        let mut host = host("695622e7.tar.gz", "/var/lib/skep");
+        the_wiki_is_whole(
+            "695622e7.tar.gz",
+            "b21018b849833de44b498780cc9cdac9243a9e2a641a5ede0264ff5334f0f8cc",
+        );
+    }
+
+    #[test]
+    fn data_of_format_10_open_whole() {
+        the_wiki_is_whole(
+            "04b37544.tar.gz",
+            "80b84c072c3c4d5c0002d8e5a49d4ecbf0ccbdbda2142f023f2a69f1747de19a",
+        );
+    }
+
+    /// Checks what the archives have had since format 9. `pages` is the wiki's anonymous volume.
+    fn the_wiki_is_whole(release: &str, pages: &str) {
+        let mut host = host(release, "/var/lib/skep");
         start_with_data_in_var_lib(&mut host);
-        let pages = "b21018b849833de44b498780cc9cdac9243a9e2a641a5ede0264ff5334f0f8cc";
         let others = [
             ("service", "blog_night 0/0 (scheduled)"),
             ("service", "blog_site 1/1"),

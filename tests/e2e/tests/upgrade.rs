@@ -1,6 +1,6 @@
 //! Tests restarting and replacing the daemons of a swarm, host by host.
 //!
-//! This is an upgrade only if `SKEP_TEST_OLDER_BINARY` names the program of an earlier release, as in `tests/long`.
+//! It is an upgrade only if `SKEP_TEST_OLDER_BINARY` names the program of an earlier release, as in `tests/long`.
 //! Otherwise the program replaces a copy of itself, which proves nothing about other versions.
 
 #[cfg(test)]
@@ -15,6 +15,7 @@ mod tests {
     use serde_json::{Value, json};
     use skep_harness::{Api, Census, Cluster, Connection, Host, Load, eventually, skep_binary, until};
     use skep_model::limits::{HEARTBEAT_PERIOD_DEFAULT, HEARTBEATS_MISSED_MAX};
+    use skep_model::version::is_supported;
 
     const PORT: u16 = 8086;
     const HOSTS: u8 = 5;
@@ -75,12 +76,7 @@ mod tests {
     fn state(cluster: &Cluster, asked: u8) -> (Vec<String>, Value) {
         let containers = (0..HOSTS).map(|number| cluster.host(number).skep(&["ps", "-q", "--no-trunc"]).ok());
         let service = cluster.host(asked).skep(&["service", "inspect", "app_web"]).ok();
-        let mut service: Value = serde_json::from_str(&service).unwrap();
-        // Version 0.2 shows limits of 0, which Docker leaves out.
-        let resources = service[0]["Spec"]["TaskTemplate"]["Resources"].as_object_mut().unwrap();
-        for part in resources.values_mut().filter_map(Value::as_object_mut) {
-            part.retain(|_, value| *value != 0);
-        }
+        let service: Value = serde_json::from_str(&service).unwrap();
         (containers.collect(), service[0]["Spec"].clone())
     }
 
@@ -260,5 +256,88 @@ mod tests {
         assert_eq!(state(&cluster, 2).1, before.1);
         // The sixth task may still be stopping there.
         until("it has the containers from before", || (state(&cluster, 2).0[2] == before.0[2]).then_some(()));
+    }
+
+    fn restart_with_this_version(cluster: &mut Cluster, numbers: &[u8]) {
+        for number in numbers {
+            cluster.host_mut(*number).stop_daemon();
+        }
+        for number in numbers {
+            cluster.host_mut(*number).install(skep_binary());
+            cluster.host_mut(*number).start();
+        }
+    }
+
+    /// What a swarm from before the last release says while only some of its daemons have this version.
+    fn the_older_nodes_are_refused(cluster: &mut Cluster, older: &Path) {
+        const ADVICE: &str = "restart all daemons";
+        let leader = cluster.leader();
+        let (first, second) = ((leader + 1) % 3, (leader + 2) % 3);
+        let ask = |program: &Path, host: &Host| {
+            let mut command = std::process::Command::new(program);
+            let ran = command
+                .arg("-H")
+                .arg(format!("unix://{}", host.socket().display()))
+                .arg("ps")
+                .output()
+                .unwrap();
+            assert!(!ran.status.success());
+            String::from_utf8(ran.stderr).unwrap()
+        };
+        assert!(ask(skep_binary(), cluster.host(first)).contains(ADVICE));
+
+        restart_with_this_version(cluster, &[first]);
+        assert!(ask(older, cluster.host(first)).contains("this client is older"));
+        let refused = cluster.host(first).skep(&["service", "scale", "-d", "app_web=4"]).failed();
+        assert!(refused.contains(ADVICE), "{refused}");
+        cluster.host(leader).skep(&["network", "create", "-d", "overlay", "meanwhile"]).ok();
+
+        restart_with_this_version(cluster, &[second]);
+        for number in [leader, 3] {
+            until("the older node is told", || {
+                cluster.host(number).daemon_log().contains(ADVICE).then_some(())
+            });
+        }
+    }
+
+    #[test]
+    fn a_swarm_of_any_release_comes_up_when_all_its_daemons_restart() {
+        let dir = tempfile::tempdir().unwrap();
+        let older = older(dir.path());
+        let mut cluster = Cluster::of(&older, 3, 1);
+        deploy(&cluster);
+        let containers = |cluster: &Cluster| {
+            Vec::from_iter((0..4).map(|number| cluster.host(number).skep(&["ps", "-q", "--no-trunc"]).ok()))
+        };
+        let before = containers(&cluster);
+        restart_with_this_version(&mut cluster, &[3, 2, 1, 0]);
+        cluster.until_whole(3);
+        assert_eq!(containers(&cluster), before);
+        cluster
+            .host(1)
+            .skep(&["service", "update", "--env-add", "NEW=1", "--update-parallelism", "0", "app_web"])
+            .ok();
+        for number in 0..4 {
+            until("the port is served", || cluster.host(number).get(PORT, "/").ok());
+        }
+    }
+
+    /// Nodes of the last release and later are not refused, and then this checks only that a mixed swarm works.
+    #[test]
+    fn a_swarm_of_any_release_comes_up_after_a_time_with_mixed_versions() {
+        let dir = tempfile::tempdir().unwrap();
+        let older = older(dir.path());
+        let mut cluster = Cluster::of(&older, 3, 1);
+        deploy(&cluster);
+        let version = cluster.host(0).skep(&["version", "--format", "{{.Server.Version}}"]).ok();
+        if is_supported(version.trim()) {
+            restart_with_this_version(&mut cluster, &[1, 2]);
+            scale(&cluster, 1, "app_web=4");
+        } else {
+            the_older_nodes_are_refused(&mut cluster, &older);
+        }
+        restart_with_this_version(&mut cluster, &[3, 2, 1, 0]);
+        cluster.until_whole(3);
+        cluster.host(0).skep(&["service", "scale", "app_web=6"]).ok();
     }
 }
