@@ -48,8 +48,13 @@ jobs:
       - run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           rustup component add clippy rustfmt
-          rustup target add aarch64-apple-darwin
-          cargo install --locked cargo-nextest
+          micromamba create --yes --prefix /opt/nextest --channel conda-forge cargo-nextest
+          echo /opt/nextest/bin >> "$GITHUB_PATH"
+      - uses: Swatinem/rust-cache@v2
+        with:
+          workspaces: |
+            .
+            tests/sim
       - run: .ci/run
 
   qualify:
@@ -58,7 +63,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, upgrade, long, compose, soak, hosts]
+        part: [tests, machines, macos, upgrade, long, compose, soak, hosts]
     container:
       image: rust:1.95-bookworm
       options: --privileged --cgroupns=host --init

@@ -42,7 +42,7 @@ use crate::witness::{self, Witness};
 pub struct Proposed {
     /// Its index in the log.
     pub index: u64,
-    /// The term in which it was proposed; 0 if an older leader has not said it.
+    /// The term in which it was proposed.
     pub term: u64,
     /// The answer of the state machine.
     pub response: Vec<u8>,

@@ -47,7 +47,7 @@ impl SnapshotReceiver {
         open.next += piece.bytes.0.len() as u64;
         if piece.last {
             let (meta, data) = snapshots.received(open.writer).map_err(lost)?;
-            // A leader of version 0.5 can mix up two snapshots. Installing that would stop Raft; after a refusal, it sends another.
+            // Installing a snapshot that is not the announced one would stop Raft. After a refusal, the leader sends another.
             if meta != piece.meta {
                 return Err(Refusal::SnapshotLost("it covers other entries than its sender said".into()));
             }

@@ -20,7 +20,7 @@ pub struct Needed {
     /// References to images, as specs write them.
     pub images: Vec<String>,
     /// The ids of this node's images from registries that it may prune all the same, because the swarm does not rely on it
-    /// for them. An older leader names none.
+    /// for them.
     pub spare_images: Vec<String>,
     /// The images that have last worked with some data. A service that is deployed again after its removal gets its own back.
     pub data_images: Vec<String>,

@@ -1,7 +1,7 @@
 //! Gives a daemon that has announced its restart more time to come back.
 //!
 //! The notice is stored as the node's status, so a new leader knows it too. The state is `Unknown`, in which a node keeps
-//! its tasks and gets no new ones. Managers of all versions can store that; an older leader only waits less.
+//! its tasks and gets no new ones.
 
 use std::time::Duration;
 

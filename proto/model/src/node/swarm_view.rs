@@ -24,8 +24,8 @@ pub struct SwarmView {
     pub has_routes: bool,
     /// Whether the node shuts down, and managers are still moving its tasks.
     pub hands_over: bool,
-    /// Whether managers have recorded that the node shuts down. An older leader never says so.
+    /// Whether managers have recorded that the node shuts down.
     pub knows_of_shutdown: bool,
-    /// None if the leader has an older version.
+    /// None if the leader has said nothing about volumes. The node then leaves its copies alone.
     pub volumes: Option<VolumeDuties>,
 }

@@ -186,7 +186,7 @@ pub struct NodeDescription {
     pub generic: Vec<GenericResource>,
     /// Its named volumes, sorted by name. Tasks that mount one are placed where it is.
     pub volumes: Vec<String>,
-    /// What they hold; none while the node or a manager runs a version before 0.5.
+    /// What they hold; none until the node has reported that.
     pub data: Option<NodeData>,
     /// Whether its disk has no room for another container.
     pub disk_full: bool,
