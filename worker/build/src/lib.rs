@@ -4,7 +4,7 @@
 //! the same time, and has the build host make the image. What a step made is found again by the content that it depends
 //! on: see [`BuildHost::remembered`].
 
-#![expect(clippy::disallowed_methods, reason = "never simulated")]
+#![cfg_attr(test, expect(clippy::disallowed_methods, reason = "never simulated"))]
 
 mod accounts;
 mod agent;
