@@ -106,7 +106,7 @@ mod tests {
     #[tokio::test]
     async fn an_old_daemon_can_be_told_to_restart() {
         let daemon = Daemon::start("Skep/0.1.0 (linux)");
-        daemon.client.for_any_version().begin("/system/restart").await.unwrap();
+        assert!(daemon.client.for_any_version().begin("/system/restart").await.is_ok());
         assert_eq!(*daemon.methods.lock(), ["POST"]);
     }
 
