@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Alerting, AuditClass, AuditEntry, AuditResult, Change, Cluster, Meta, Node, Object, Rights, Timestamp,
-    UnlockKey, limits,
+    Alerting, AuditClass, AuditEntry, AuditResult, Change, Meta, Node, Object, Rights, Timestamp, UnlockKey,
+    limits,
 };
 use skep_store::View;
 

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use skep_model::{
-    Cluster, ForwardAuth, Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Protocol, Route,
-    Service, ServiceSpec, StackAccess,
+    ForwardAuth, Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Protocol, Route, Service,
+    ServiceSpec, StackAccess,
 };
 use skep_store::View;
 

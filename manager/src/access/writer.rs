@@ -40,7 +40,8 @@ impl UserWriter {
         let admitted = |view: &View| {
             let (mut transaction, outcome) = decide(view)?;
             let claims = self.check(view, &transaction)?;
-            if !transaction.changes.is_empty() {
+            let is_recorded = !transaction.changes.is_empty();
+            if is_recorded {
                 let entry = audit::of_change(view, call, &transaction.changes, now, random);
                 audit::sign_revisions(&mut transaction.changes, &call.caller.name);
                 // A claim includes what the transaction changes in the same object.

@@ -104,7 +104,7 @@ impl Ca {
                 let token =
                     limited.map_or_else(|| format!("({role} join token)"), |token| token.name.clone());
                 let mut changes = vec![Change::Create(node.clone().into())];
-                changes.extend(limited.map(|token| used(view, token, now)).transpose()?.flatten());
+                changes.extend(limited.map(|token| used(token, now)).transpose()?.flatten());
                 changes.push(joined(&node, &token, source, now));
                 Ok((Transaction { changes }, node))
             })
@@ -239,7 +239,7 @@ fn role_of_token(view: &View, token: &str, now: Timestamp) -> Option<NodeRole> {
 }
 
 /// Records a use of a join token, and counts it if the token has a number of them.
-fn used(view: &View, token: &Credential, now: Timestamp) -> Result<Option<Change>, CaError> {
+fn used(token: &Credential, now: Timestamp) -> Result<Option<Change>, CaError> {
     let uses_left = token.uses_left.map(|left| left.checked_sub(1).ok_or(CaError::Token)).transpose()?;
     // Nodes that join at the same time should not all compete for this object.
     let recent = token.used_at.filter(|at| now.since(*at).as_secs() < 60);

@@ -3,13 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::join_all;
 use parking_lot::Mutex;
 use skep_raft::{ProposeError, Proposed};
 use skep_runtime::Env;
-use skep_wire::v1::{ProposeAllRequest, ProposeRequest, ProposeResponse};
+use skep_wire::v1::{ProposeAllRequest, ProposeResponse};
 use tokio::sync::oneshot;
-use tonic::{Code, Request, Status};
+use tonic::{Code, Status};
 
 use crate::consensus::link::RaftLink;
 use crate::consensus::status::propose_error;

@@ -4,7 +4,7 @@ use std::io::{self, Read, Write};
 use std::sync::Arc;
 
 use prost::Message;
-use skep_model::{Cluster, Kind, Object, ObjectKey, Timestamp, Transaction};
+use skep_model::{Kind, Object, ObjectKey, Timestamp, Transaction};
 use skep_raft::{Committed, SnapshotWriter, StateMachine};
 use skep_store::{Command, Reads, Refused, Store, View};
 use skep_wire::{FORMAT, Wire, WireError, needed, v1};
@@ -171,7 +171,7 @@ fn read_length(reader: &mut dyn Read) -> io::Result<Option<usize>> {
 mod tests {
     use super::*;
     use crate::ca::{FirstNode, new_swarm};
-    use skep_model::{Change, Meta, Network, NetworkId, NetworkSpec};
+    use skep_model::{Change, Cluster, Meta, Network, NetworkId, NetworkSpec};
 
     fn network(id: u128, name: &str) -> Network {
         let spec = NetworkSpec { name: name.into(), ..NetworkSpec::default() };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_model::{Change, Cluster, Node, NodeState, Transaction};
+use skep_model::{Change, Node, NodeState, Transaction};
 use skep_raft::RaftNode;
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use skep_model::{
-    AlertHistory, Alerting, Change, Channel, Cluster, Content, Receiver, Silence, Transaction, limits,
-    validate_name,
+    AlertHistory, Alerting, Change, Channel, Content, Receiver, Silence, Transaction, limits, validate_name,
 };
 use skep_store::View;
 

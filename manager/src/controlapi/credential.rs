@@ -7,8 +7,8 @@ use sha2::{Digest, Sha256};
 use skep_access::{Access, AccessError, AccessKind, Proof};
 use skep_identity::{IdentityError, join_tokens};
 use skep_model::{
-    Change, Cluster, Content, Credential, CredentialId, CredentialKind, Invalid, Meta, ObjectKey, Rights,
-    Timestamp, Transaction, limits, validate_name,
+    Change, Content, Credential, CredentialId, CredentialKind, Invalid, Meta, ObjectKey, Rights, Timestamp,
+    Transaction, limits, validate_name,
 };
 use skep_store::View;
 use subtle::ConstantTimeEq;

@@ -61,7 +61,7 @@ impl ControlApi {
                 }
                 let spec = resolve_names(view, spec)?;
                 check_ports(view, None, &spec)?;
-                Ok((Transaction { changes: create_with_login(view, id, spec, &logins, now) }, ()))
+                Ok((Transaction { changes: create_with_login(id, spec, &logins, now) }, ()))
             })
             .await?;
         Ok(id)
@@ -202,7 +202,7 @@ impl ControlApi {
                     return Err(ControlError::Precondition(text));
                 }
                 check_ports(view, Some(service.id), &spec)?;
-                let warnings = rollback_warnings(view, service, &spec, &still_restricted);
+                let warnings = rollback_warnings(service, &spec, &still_restricted);
                 let message = "manually requested rollback".into();
                 let next = if service.is_on_trial() {
                     Transition::back_after(
@@ -254,7 +254,6 @@ impl ControlApi {
 }
 
 fn rollback_warnings(
-    view: &View,
     service: &Service,
     target: &ServiceSpec,
     still_restricted: &BTreeSet<String>,
@@ -355,7 +354,6 @@ fn scaled(mode: ServiceMode, replicas: u64) -> Result<ServiceMode, ControlError>
 
 /// The changes that create a service and its first release.
 fn create_with_login(
-    view: &View,
     id: ServiceId,
     spec: ServiceSpec,
     logins: &RegistryLogins,

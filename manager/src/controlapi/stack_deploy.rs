@@ -6,7 +6,7 @@ use std::sync::Arc;
 use skep_model::{
     Change, ConfigId, Dependency, DependencyCondition, Meta, Network, NetworkId, NetworkTarget, ReleaseState,
     RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service, ServiceId, ServiceSpec, Stack, StackId,
-    StackSpec, Timestamp, Transaction, limits,
+    StackSpec, Timestamp, Transaction,
 };
 use skep_plan::{
     DeployKind, NewRevision, Transition, current_revision, defer_taken_routes, failed_for_good,

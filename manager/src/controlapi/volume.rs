@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{BackupState, Change, Cluster, GroupVolume, NodeId, Timestamp, Transaction, VolumeGroup};
+use skep_model::{BackupState, Change, GroupVolume, NodeId, Timestamp, Transaction, VolumeGroup};
 use skep_plan::groups::{Request, requested};
 use skep_store::View;
 

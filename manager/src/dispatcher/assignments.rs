@@ -100,10 +100,7 @@ pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<Se
         acknowledged = sessions.acknowledged().get_versioned().0.max(acknowledged);
         let confirmed = sessions.proxies.confirmed.get_versioned().0;
         let (now_asked, checkup) = checkups.asked().get_versioned();
-        let checkup = checkup.filter(|checkup| {
-            let is_known = || writer.view().node(node).is_some_and(|it| it.knows_routine_checkups());
-            now_asked > asked && (!checkup.routine || is_known())
-        });
+        let checkup = if now_asked > asked { checkup } else { None };
         asked = now_asked;
         let (newest, asked_calls) = calls.delta(node, calls_sent);
         calls_sent = newest;

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use skep_model::{
-    Change, Cluster, ClusterSpec, HostRanges, NodeDescription, NodeId, NodeReport, NodeSpec, NodeState,
-    PathReport, SessionId, Transaction,
+    Change, ClusterSpec, HostRanges, NodeDescription, NodeId, NodeReport, NodeSpec, NodeState, PathReport,
+    SessionId,
 };
 use skep_runtime::Env;
 use skep_store::StoreWriter;

@@ -3,12 +3,10 @@
 //! Another host may take over a node that is down, because disks are moved to new machines. It may not if the original was
 //! heard after its first attempt: then there are two.
 
-use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use parking_lot::Mutex;
-use skep_model::{BackupTarget, Change, ClonedHost, Cluster, Node, NodeData, NodeId, NodeState, Transaction};
+use skep_model::{BackupTarget, Change, ClonedHost, Node, NodeId, NodeState, Transaction};
 use skep_store::{StoreWriter, View, WriteError};
 
 use super::host_notes::WRITTEN_AT_ONCE;

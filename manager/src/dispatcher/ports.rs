@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use skep_model::{Cluster, ExpectedPorts, Protocol, ServiceSpec, Task, TaskState, TaskStatus};
+use skep_model::{ExpectedPorts, Protocol, ServiceSpec, Task, TaskState, TaskStatus};
 use skep_store::View;
 
 /// How many tasks of the slot, and of the service, are looked at. So a large service costs no more than a small one.
@@ -45,7 +45,7 @@ pub(super) fn expected(view: &View, task: &Task) -> ExpectedPorts {
 }
 
 /// Adds the known ports to a reported status. An agent forgets them when it restarts.
-pub(super) fn merge(view: &View, known: &TaskStatus, reported: &mut TaskStatus) {
+pub(super) fn merge(known: &TaskStatus, reported: &mut TaskStatus) {
     let Some(new) = &mut reported.container else { return };
     if let Some(old) = &known.container {
         if old.http_port != 0 {
@@ -129,7 +129,7 @@ mod tests {
     use skep_store::Store;
 
     use super::*;
-    use crate::objects_test::{cluster, service, task, write};
+    use crate::objects_test::{service, task, write};
 
     fn listening(open: &[u16]) -> TaskStatus {
         let container = ContainerStatus {
@@ -186,14 +186,10 @@ mod tests {
     }
 
     #[test]
-    fn ports_are_kept_but_not_stored_beside_older_managers() {
-        for (format, stored) in [(8, vec![]), (9, vec![80, 443])] {
-            let store = Store::default();
-            write(&store, vec![Change::Create(Cluster { format, ..cluster() }.into())]);
-            let mut reported = listening(&[443]);
-            merge(&store.view(), &listening(&[80]), &mut reported);
-            assert_eq!((http_port(&reported), reported.container.unwrap().open_ports), (80, stored));
-        }
+    fn ports_are_kept() {
+        let mut reported = listening(&[443]);
+        merge(&listening(&[80]), &mut reported);
+        assert_eq!((http_port(&reported), reported.container.unwrap().open_ports), (80, vec![80, 443]));
     }
 
     #[test]

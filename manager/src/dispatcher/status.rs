@@ -98,9 +98,9 @@ fn change(view: &View, task: TaskId, node: NodeId, status: &TaskStatus, now: Tim
     if same_state {
         merge_start(&known.status, &mut status);
     }
-    super::ports::merge(view, &known.status, &mut status);
+    super::ports::merge(&known.status, &mut status);
     super::ports::inherit_http_port(view, known, &mut status);
-    merge_running_time(view, &known.status, &mut status);
+    merge_running_time(&known.status, &mut status);
     let is_new = known.status.state.may_become(status.state) || (same_state && known.status != status);
     is_new.then(|| Change::Update(Object::Task(Arc::new(Task { status, ..Task::clone(known) }))))
 }
@@ -121,7 +121,7 @@ fn merge_start(known: &TaskStatus, reported: &mut TaskStatus) {
 }
 
 /// Keeps what the node has reported before: a restarted agent counts from 0.
-fn merge_running_time(view: &View, known: &TaskStatus, reported: &mut TaskStatus) {
+fn merge_running_time(known: &TaskStatus, reported: &mut TaskStatus) {
     let Some(container) = &mut reported.container else { return };
     let before = known.container.as_ref().and_then(|it| it.monitored_ms);
     let has_stopped_monitoring =

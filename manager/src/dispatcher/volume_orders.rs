@@ -1,7 +1,7 @@
 //! Stores what nodes report on their orders about volumes.
 
 use skep_model::{
-    BoundVolume, Change, Cluster, Node, NodeData, NodeId, NodeVolume, OrderReport, Transaction, VolumeGroup,
+    BoundVolume, Change, Node, NodeData, NodeId, NodeVolume, OrderReport, Transaction, VolumeGroup,
     VolumeGroupId, VolumeOrder, VolumeStep,
 };
 use skep_store::View;

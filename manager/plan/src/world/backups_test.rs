@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use skep_model::{
-    BackupPlace, BackupTarget, Change, Cluster, Mount, ObjectKey, OrderReport, Retention, ServiceSpec,
-    SnapshotCost, Timestamp, VolumeGroup, VolumePolicy, VolumeStep,
+    BackupPlace, BackupTarget, Change, Mount, ObjectKey, OrderReport, Retention, ServiceSpec, SnapshotCost,
+    Timestamp, VolumeGroup, VolumePolicy, VolumeStep,
 };
 
 use super::fixture::World;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use skep_model::{
-    Change, Cluster, DataId, Generation, HeldCopy, Lineage, ManagerStatus, Node, NodeId, NodeState,
-    OrderReport, TaskState, VolumeDuties, VolumeGroup, VolumePolicy, VolumeStep,
+    Change, DataId, Generation, HeldCopy, Lineage, ManagerStatus, Node, NodeId, NodeState, OrderReport,
+    TaskState, VolumeDuties, VolumeGroup, VolumePolicy, VolumeStep,
 };
 
 use super::fixture::World;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Availability, BackupPolicy, BackupTarget, Change, Cluster, Mount, NodeId, NodeState, ObjectKey,
-    OrderReport, ServiceSpec, TaskState, Timestamp, VolumeGroup, VolumePolicy, VolumeStep,
+    Availability, BackupPolicy, BackupTarget, Change, Mount, NodeId, NodeState, ObjectKey, OrderReport,
+    ServiceSpec, TaskState, Timestamp, VolumeGroup, VolumePolicy, VolumeStep,
 };
 
 use super::fixture::{World, is_to_run};

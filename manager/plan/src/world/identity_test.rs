@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use skep_model::{
-    Availability, BackupPlace, BackupTarget, Change, Cluster, DataId, GroupVolume, KEEP_DATA_LABEL, Mount,
-    MountKind, Node, NodeData, NodeId, NodeState, NodeVolume, ObjectKey, Service, ServiceId, ServiceMode,
-    ServiceSpec, SlotPath, TaskState, VolumeGroup, VolumeGroupId, VolumeOrder, VolumePolicy, VolumeStep,
+    Availability, BackupPlace, BackupTarget, Change, DataId, GroupVolume, KEEP_DATA_LABEL, Mount, MountKind,
+    Node, NodeData, NodeId, NodeState, NodeVolume, ObjectKey, Service, ServiceId, ServiceMode, ServiceSpec,
+    SlotPath, TaskState, VolumeGroup, VolumeGroupId, VolumeOrder, VolumePolicy, VolumeStep,
 };
 
 use super::fixture::{World, spec};

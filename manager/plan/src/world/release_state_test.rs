@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use skep_model::{
-    Change, Cluster, ContainerStatus, PortConfig, PortMode, Protocol, ReleaseState, RevisionOutcome, Route,
+    Change, ContainerStatus, PortConfig, PortMode, Protocol, ReleaseState, RevisionOutcome, Route,
     STACK_LABEL, Service, ServiceId, ServiceSpec, Task, TaskState, UpdateConfig, UpdateOrder,
 };
 

@@ -9,10 +9,7 @@ use skep_model::{
 
 use super::fixture::{World, is_to_run};
 use super::history_test::{deploy, record_deployment, service};
-use crate::{
-    NewRevision, RollbackOptions, Transition, defer_taken_routes, inherited_pauses, roll_back,
-    rollback_target,
-};
+use crate::{NewRevision, RollbackOptions, defer_taken_routes, inherited_pauses, roll_back, rollback_target};
 
 /// A `!` at the end of a URL restricts it.
 fn routed(number: u128, tag: u32, urls: &[&str]) -> ServiceSpec {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use skep_model::{
-    Availability, Change, Cluster, Mount, MountKind, NodeId, NodeState, ObjectKey, ServiceMode, ServiceSpec,
+    Availability, Change, Mount, MountKind, NodeId, NodeState, ObjectKey, ServiceMode, ServiceSpec,
     TaskState, VolumeMount,
 };
 

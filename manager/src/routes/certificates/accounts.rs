@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{Cluster, ClusterSpec, Content, EarlierAccount, HttpKeys, Timestamp};
+use skep_model::{ClusterSpec, Content, EarlierAccount, HttpKeys, Timestamp};
 use skep_runtime::Env;
 use skep_store::StoreWriter;
 

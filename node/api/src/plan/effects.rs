@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use skep_manager::{Staleness, release_state};
+use skep_manager::Staleness;
 use skep_model::{HealthTest, ReleaseState, Service, ServiceSpec, Ticks, Timestamp, UpdateOrder};
 use skep_rest::PlanStep;
 use skep_store::View;
@@ -35,8 +35,8 @@ pub(super) fn describe(
         let goes_on =
             old.and_then(|old| old.update.as_ref()).is_some_and(|update| update.shown_state().is_paused());
         let has_login = old.is_some_and(|old| old.registry_login != new.registry_login);
-        let has_failed = old.is_some_and(|old| release_state(view, old) == ReleaseState::Failed);
-        let is_retried = has_failed && release_state(view, new) != ReleaseState::Failed;
+        let has_failed = old.is_some_and(|old| old.releases.wanted.state == ReleaseState::Failed);
+        let is_retried = has_failed && new.releases.wanted.state != ReleaseState::Failed;
         if goes_on {
             step.notes.push("Its paused update continues.".into());
         } else if is_retried {

@@ -12,7 +12,7 @@ use skep_store::View;
 
 use crate::rollout::history::migrating_predecessor;
 use crate::rollout::release::{awaited_successor, is_halted, is_same_release, is_taking_route, is_unproven};
-use crate::rollout::update::{Staleness, is_interchangeable, may_have_stale_tasks};
+use crate::rollout::update::{Staleness, is_interchangeable};
 
 /// The reason why tasks of this spec must not start yet; none if they may.
 ///

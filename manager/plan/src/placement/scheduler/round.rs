@@ -12,7 +12,7 @@ use skep_store::{View, waiting_mark};
 use super::binding::{Binder, BoundSlot};
 use super::dependencies;
 use super::group::Group;
-use super::node_set::{NodeInfo, NodeSet};
+use super::node_set::NodeSet;
 use super::refusals::{Refusals, say_the_same};
 use super::shared_network::{owner_of, with_sharers};
 use crate::placement::allocator::{Addresses, prepared_node, static_places};

@@ -6,8 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{DataMount, NodeId, PROJECT_PATHS_LABEL, Task, TaskError, TaskState, Timestamp, limits};
-use skep_store::View;
+use skep_model::{DataMount, NodeId, PROJECT_PATHS_LABEL, Task, TaskError, TaskState};
 
 use super::filter::Candidate;
 use super::group::{Group, hostname};

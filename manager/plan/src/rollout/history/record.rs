@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use skep_model::{
-    AuditClass, Change, Cluster, Meta, ObjectKey, RecordedNetwork, RecordedService, Redactable, ReleaseCause,
+    AuditClass, Change, Meta, ObjectKey, RecordedNetwork, RecordedService, Redactable, ReleaseCause,
     ReleasePolicy, RevisionCause, RevisionOutcome, Service, ServiceMode, ServiceSpec, StackRevision,
     Timestamp, limits,
 };

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use skep_model::{
-    JobHistory, OneTimeRun, OperatorSettings, Redactable, Release, ReleaseCause, ReleaseEvent, ReleaseState,
-    Releases, RunResult, ScaleReset, Service, ServiceId, ServiceMode, ServiceRelease, ServiceSpec, Timestamp,
-    UpdateFailure, UpdateState, UpdateStatus,
+    JobHistory, OneTimeRun, OperatorSettings, Redactable, ReleaseCause, ReleaseEvent, ReleaseState,
+    RunResult, ScaleReset, Service, ServiceMode, ServiceRelease, ServiceSpec, Timestamp, UpdateFailure,
+    UpdateState, UpdateStatus,
 };
 use skep_store::View;
 

@@ -1,6 +1,6 @@
 //! Records the damage that a restore has found in a backup.
 
-use skep_model::{BackupPlace, BackupTarget, Change, Cluster, Timestamp, VolumeGroup, VolumeOrder};
+use skep_model::{BackupPlace, BackupTarget, Change, Timestamp, VolumeGroup, VolumeOrder};
 
 use super::group_plan::GroupPlan;
 

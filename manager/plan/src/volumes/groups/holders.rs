@@ -189,7 +189,7 @@ pub(super) fn judge_copies(view: &View, node: &Node, duties: &mut VolumeDuties) 
             continue;
         }
         let is_undecided =
-            || copy.generations.iter().any(|held| view.nodes().any(|other| may_have(view, other, *held)));
+            || copy.generations.iter().any(|held| view.nodes().any(|other| may_have(other, *held)));
         if copy.may_be_replaced(&[], &duties.expendable) || !is_undecided() {
             duties.unneeded.push(copy.clone());
         }
@@ -197,7 +197,7 @@ pub(super) fn judge_copies(view: &View, node: &Node, duties: &mut VolumeDuties) 
 }
 
 /// Whether the node may turn out to have a descendant of the snapshot.
-fn may_have(view: &View, node: &Node, held: Generation) -> bool {
+fn may_have(node: &Node, held: Generation) -> bool {
     let volumes = node.description.data.iter().flat_map(|data| &data.volumes);
     let mut related = volumes.filter(|volume| volume.id.history == held.data.history);
     let is_away = node.status.state != NodeState::Ready;

@@ -175,7 +175,7 @@ fn first_failure(service: &Service) -> Option<&UpdateFailure> {
 
 fn next(view: &View, service: &Service) -> String {
     let name = &service.spec.name;
-    let is_rotation = service.releases.as_ref().is_some_and(|it| it.wanted.cause == ReleaseCause::Rotation);
+    let is_rotation = service.releases.wanted.cause == ReleaseCause::Rotation;
     let fix = match service.spec.labels.contains_key(skep_model::KEEP_DATA_LABEL) {
         _ if is_rotation => "run skep secret update again with a correct content".to_owned(),
         true => "fix the problem in the compose file and run skep up".to_owned(),

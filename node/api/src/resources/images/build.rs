@@ -128,7 +128,7 @@ fn offer_deployed_images(view: &View, stack: &str, reuse: bool, build: &mut Imag
 
 /// The service's image if it has one of these names. That of a failed release may be what is wrong.
 fn reusable_image<'s>(service: &'s Service, names: &[String]) -> Option<&'s String> {
-    let has_failed = service.releases.as_ref().is_some_and(|it| it.wanted.state == ReleaseState::Failed);
+    let has_failed = service.releases.wanted.state == ReleaseState::Failed;
     let spec = if has_failed { service.previous_spec.as_ref()? } else { &service.spec };
     let image = &spec.task.container.image;
     names.iter().any(|name| ImageReference::is_pin_of(image, name)).then_some(image)

@@ -83,7 +83,8 @@ fn shown(view: &View, whole: &View, service: &skep_model::Service) -> Service {
             vip.addr = format!("{}/{}", vip.addr, subnet.prefix_bits);
         }
     }
-    shown.release_status = service.releases.as_deref().map(|releases| ReleaseStatus {
+    let releases = &service.releases;
+    shown.release_status = Some(ReleaseStatus {
         state: releases.wanted.state.to_string(),
         cause: releases.wanted.cause.to_string(),
         error: releases.wanted.error.to_string(),
