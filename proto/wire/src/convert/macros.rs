@@ -1,12 +1,14 @@
 //! Macros that implement conversions field by field.
 
 /// Implements the conversion of a struct whose fields have the same names on both sides. Fields that are
-/// messages are listed after `nested`, or after `defaulted` if they are left out when they have their default.
+/// messages are listed after `nested`, or after `defaulted` if they are left out when they are empty. After `optional`, one that is left
+/// out is the default of its type.
 /// A text with its meaning in a second field is listed after `worded`. `as` names the message if its name differs from the type's.
 macro_rules! message {
     (
         $type:ident as $form:ident { $($field:ident),* $(,)? }
         $(nested { $($nested:ident),* $(,)? })? $(defaulted { $($added:ident),* $(,)? })?
+        $(optional { $($optional:ident),* $(,)? })?
         $(worded { $($text:ident + $meaning:ident),* $(,)? })?
     ) => {
         impl crate::Wire for skep_model::$type {
@@ -17,6 +19,8 @@ macro_rules! message {
                     $($($nested: Some(crate::Wire::to_wire(&self.$nested)),)*)?
                     $($($added: Some(crate::Wire::to_wire(&self.$added))
                         .filter(|form| *form != Default::default()),)*)?
+                    $($($optional: (self.$optional != Default::default())
+                        .then(|| crate::Wire::to_wire(&self.$optional)),)*)?
                     $($($text: $crate::convert::Worded::text(&self.$text),
                         $meaning: $crate::convert::Worded::meaning(&self.$text),)*)?
                 }
@@ -27,6 +31,7 @@ macro_rules! message {
                     $($($nested: $crate::convert::required(
                         form.$nested, concat!(stringify!($form), ".", stringify!($nested)))?,)*)?
                     $($($added: crate::Wire::from_wire(form.$added.unwrap_or_default())?,)*)?
+                    $($($optional: form.$optional.map(crate::Wire::from_wire).transpose()?.unwrap_or_default(),)*)?
                     $($($text: $crate::convert::Worded::read(form.$text, form.$meaning),)*)?
                 })
             }

@@ -41,7 +41,7 @@ message!(ClonedHost { host_id, hostname, address, tried_at, confirmed });
 message!(ManagerStatus { raft_id, address });
 message!(Stack { id, revision, began_at } nested { meta, spec });
 message!(Network { id, subnet, subnet6, address_cursor, removing } nested { meta, spec });
-message!(Service { id, spec_version, previous_spec, proven, pruned, update, job, runs, pre_start, paused_routes, rebalance, registry_login } nested { meta, spec, endpoint } defaulted { releases });
+message!(Service { id, spec_version, previous_spec, proven, pruned, update, job, runs, pre_start, paused_routes, rebalance, registry_login } nested { meta, spec, endpoint } optional { releases });
 message!(ServiceEndpoint { spec_version, ports, vips, error });
 message!(ServiceRelease { service, spec_version } nested { meta, spec });
 message!(Task { id, service, spec_version, slot, node, desired, networks, restarts, generic, timeline, dismissed, network_of } nested { meta, status });
@@ -227,5 +227,20 @@ impl Wire for ObjectKey {
             Key::Alerting(id) => Self::Alerting(Wire::from_wire(id)?),
             Key::StackRevision(key) => Self::StackRevision((Wire::from_wire(key.stack)?, key.revision)),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_model::{Service, ServiceId, ServiceSpec, Timestamp};
+
+    use super::*;
+
+    #[test]
+    fn a_service_without_releases_is_read_and_written_as_such_until_it_is_migrated() {
+        let (service, _) = Service::new(ServiceId::new(1), ServiceSpec::default().into(), Timestamp::NEVER);
+        let old = v1::Service { releases: None, ..service.to_wire() };
+        let read = Service::from_wire(old.clone()).unwrap();
+        assert_eq!((read.releases.wanted.number, read.to_wire()), (0, old));
     }
 }
