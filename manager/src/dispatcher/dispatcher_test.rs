@@ -461,11 +461,13 @@ async fn an_agent_that_is_faster_than_its_new_leader_is_ready_at_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_is_about_to_stop_counts_as_down_until_it_returns() {
+async fn a_silent_node_that_is_about_to_stop_counts_as_down_until_it_returns() {
     let env = env();
     let writer = writer(&env).await;
     let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let state = || writer.view().node(NODE).unwrap().status.state;
+    let _silent = dispatcher.session(NODE, arrival(&env)).await.unwrap();
+    env.sleep(Duration::from_secs(20)).await;
     let leaving = Arrival { leaving: true, ..arrival(&env) };
     let mut updates = dispatcher.session(NODE, leaving).await.unwrap();
     let session = updates.next().await.unwrap().session.id;

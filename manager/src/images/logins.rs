@@ -132,11 +132,10 @@ mod tests {
     }
 
     #[test]
-    fn older_versions_find_the_login_and_unused_ones_are_not_stored() {
+    fn unused_logins_are_not_stored() {
         let logins = ["ghcr.io", "quay.io"].map(|host| (host.to_owned(), json!({ "password": host })));
         let stored = RegistryLogins::from_iter(logins).stored_for_new(&spec("ghcr.io/web"));
-        let expected =
-            json!({ "password": "ghcr.io", "registries": { "ghcr.io": { "password": "ghcr.io" } } });
+        let expected = json!({ "registries": { "ghcr.io": { "password": "ghcr.io" } } });
         assert_eq!(serde_json::from_slice::<Value>(&stored.0).unwrap(), expected);
     }
 }

@@ -100,8 +100,7 @@ impl Manager for Upstream {
             let node = world.agents.node(agent);
             let Greeting { description, clock, leaving, running_tasks } = greeting;
             let address = birth::agent_host(agent);
-            let arrival =
-                Arrival { address, description, clock, leaving, running_tasks };
+            let arrival = Arrival { address, description, clock, leaving, running_tasks };
             let updates = dispatcher.session(node, arrival).await;
             let updates = updates.map_err(session_error)?;
             let number = world.sessions.number();

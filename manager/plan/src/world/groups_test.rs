@@ -276,8 +276,10 @@ fn a_task_on_a_file_server_is_replaced_only_when_its_lease_is_over() {
 fn a_backup_that_fails_is_reported_and_tried_again() {
     let mut world = World::protected(Some(hourly()));
     assert_eq!(world.step(), None);
-    world.now = world.wake_at.unwrap();
-    world.settle();
+    while world.step().is_none() {
+        world.now = world.wake_at.unwrap();
+        world.settle();
+    }
     assert_eq!(world.group().order.as_ref().unwrap().backups[0].repository, "volumes/data/1");
     world.order_ends("the target is full");
     assert!(world.step().is_none() && world.volume_problems().contains("the target is full"));
@@ -301,8 +303,8 @@ fn a_requested_backup_takes_turns_with_copies_that_outlast_their_period() {
     for _ in 0..4 {
         if world.step().unwrap().0 == VolumeStep::Copy {
             world.request(Request::Backup(String::new())).unwrap();
+            world.wait(5 * MINUTE);
         }
-        world.wait(5 * MINUTE);
         world.order_ends("");
         steps.push(world.step().unwrap().0);
     }

@@ -148,10 +148,11 @@ fn volumes_with_a_template_in_their_name_hold_their_slots() {
 #[test]
 fn a_task_waits_for_a_drained_node_until_that_is_given_up() {
     let mut world = World::with_data();
-    world.change_node(3, |node| node.spec.availability = Availability::Drain);
+    world.change_node(3, |node| {
+        (node.spec.availability, node.status.state) = (Availability::Drain, NodeState::Down)
+    });
     world.work();
-    assert!(world.waits_for("volume data is on host3, which is drained"));
-    world.change_node(3, |node| node.status.state = NodeState::Down);
+    assert!(world.waits_for("volume data is on host3"));
     assert_eq!(world.homes(), [0], "it is shut down for maintenance");
     world.change_node(3, |node| node.status.given_up = true);
     assert_eq!(world.homes(), [1]);

@@ -72,6 +72,7 @@ async fn the_grace_period_ends_when_the_node_is_back() {
 #[tokio::test(start_paused = true)]
 async fn a_host_that_shuts_down_stays_down() {
     let dispatcher = restarting().await;
+    assert_down_after(&dispatcher, RESTART_GRACE).await;
     drop(dispatcher.session(NODE, Arrival { leaving: true, ..arrival(&dispatcher.env) }).await.unwrap());
     dispatcher.restarting(NODE).await.unwrap();
     assert_eq!(state(&dispatcher), NodeState::Down);

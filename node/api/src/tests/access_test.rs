@@ -121,13 +121,23 @@ fn request(bench: &Bench, route: &Route, stack: &str) -> (String, Value) {
     (path.replace("{*path}", "web/json") + &query + &label, body)
 }
 
-/// All objects but the audit log.
+/// All objects but the audit log, without the last use of tokens.
 fn state(bench: &Bench) -> Vec<Change> {
+    let unused = |object| match object {
+        skep_model::Object::Credential(own) => skep_model::Credential {
+            meta: Default::default(),
+            used_at: None,
+            ..skep_model::Credential::clone(&own)
+        }
+        .into(),
+        other => other,
+    };
     bench
         .control
         .view()
         .objects()
         .filter(|it| it.key().kind() != skep_model::Kind::AuditEntry)
+        .map(unused)
         .map(Change::Create)
         .collect()
 }

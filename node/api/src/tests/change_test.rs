@@ -102,7 +102,7 @@ async fn stacks_are_deployed_shown_and_removed() {
     let listed = bench.get("/stacks").await.json();
     assert_eq!(
         listed,
-        serde_json::json!([{ "Name": "app", "Services": 1, "Revision": 2, "Status": "deployed" }])
+        serde_json::json!([{ "Name": "app", "Services": 1, "Revision": 2, "Status": "deploying" }])
     );
     let shown = bench.get("/stacks/app").await.json();
     assert_eq!((&shown["Name"], &shown["Revision"]), (&"app".into(), &2.into()));

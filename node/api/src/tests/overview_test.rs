@@ -145,6 +145,7 @@ async fn a_plan_changes_nothing_and_is_what_the_deployment_then_does() {
     assert_eq!(plan.as_object_mut().unwrap().remove("MayReuseImages"), Some(json!(true)));
     let steps = plan.as_object_mut().unwrap().remove("Steps").unwrap();
     assert_eq!(steps[0]["Action"], "remove", "danger comes first: {steps}");
+    plan["Recorded"] = json!(true);
     assert_eq!(plan, bench.ask("PUT", "/stacks/s", next).await.json());
     assert_eq!(bench.post("/stacks/s/plan", &stack(["s_a", "s_a"])).await.status, 400);
 }

@@ -182,7 +182,7 @@ impl State {
         let view = self.swarm.view();
         let mut text = String::new();
         for service in view.services() {
-            let releases = service.releases;
+            let releases = &service.releases;
             let update = service.update.as_ref().map(|it| (it.state, it.slots, it.failures));
             let steps = service.pre_start.as_ref().map(|it| (it.version, it.done));
             let previous = service.previous_spec.as_deref().map(version_of);

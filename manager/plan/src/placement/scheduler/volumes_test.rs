@@ -41,7 +41,7 @@ fn a_volume_whose_data_is_elsewhere_binds_nobody() {
 }
 
 #[test]
-fn a_task_waits_for_the_node_with_its_volume_until_that_is_drained_and_down() {
+fn a_task_waits_for_the_node_with_its_volume_until_that_is_given_up() {
     let mut spec = with_volume(&[]);
     spec.task.resources.reservations.memory_bytes = 1 << 30;
     let mut world = Fixture::new(2, spec);
@@ -59,18 +59,29 @@ fn a_task_waits_for_the_node_with_its_volume_until_that_is_drained_and_down() {
     assert_eq!(world.error(task), text);
     world.change_node(2, |node| node.spec.availability = Availability::Drain);
     assert_eq!(world.schedule(), 0);
-    // Without a swarm that records volumes, it does not matter which came first.
-    world.change_node(2, |node| node.status.state = NodeState::Down);
+    world.change_node(2, |node| (node.status.state, node.status.given_up) = (NodeState::Down, true));
     assert_eq!(world.schedule(), 1);
     assert_eq!(world.node_of(task), Some(1));
+}
+
+/// Schedules a task, which has to get this node, and lets it fail. Returns its slot.
+fn fail_on(world: &mut Fixture, node: u128) -> u32 {
+    let first = world.pending(1)[0];
+    world.schedule();
+    assert_eq!(world.node_of(first), Some(node));
+    world.change_task(first, |task| {
+        (task.status.state, task.desired) = (TaskState::Failed, TaskState::Shutdown)
+    });
+    world.view().task(first).unwrap().slot
 }
 
 #[test]
 fn a_slot_goes_back_to_its_own_volume() {
     let mut world = Fixture::new(3, with_volume(&[]));
-    (1..=3).for_each(|node| has_volume(&mut world, node));
-    let first = world.on(WEB, 3, TaskState::Failed);
-    let slot = world.view().task(first).unwrap().slot;
+    has_volume(&mut world, 3);
+    let slot = fail_on(&mut world, 3);
+    has_volume(&mut world, 1);
+    has_volume(&mut world, 2);
     let next = world.task(WEB, |task| task.slot = slot);
     let new = world.task(WEB, |task| task.slot = 1_000);
     assert_eq!(world.schedule(), 2);
@@ -81,17 +92,12 @@ fn a_slot_goes_back_to_its_own_volume() {
 #[test]
 fn a_volume_that_nobody_has_reported_yet_counts() {
     let mut world = Fixture::new(2, with_volume(&[]));
-    let first = world.on(WEB, 2, TaskState::Failed);
-    let slot = world.view().task(first).unwrap().slot;
+    world.change_node(1, |node| node.spec.availability = Availability::Pause);
+    let slot = fail_on(&mut world, 2);
+    world.change_node(1, |node| node.spec.availability = Availability::Active);
     let next = world.task(WEB, |task| task.slot = slot);
     world.schedule();
     assert_eq!(world.node_of(next), Some(2));
-    world.now = world.now.plus(skep_model::limits::VOLUME_REPORT_WAIT);
-    world.change_task(next, |task| task.status.state = TaskState::Failed);
-    world.change_task(first, |task| task.desired = TaskState::Shutdown);
-    let later = world.task(WEB, |task| task.slot = slot);
-    world.schedule();
-    assert_eq!(world.node_of(later), Some(1), "the node would have told of it by now");
 }
 
 fn generic(kind: &str, value: GenericValue) -> GenericResource {

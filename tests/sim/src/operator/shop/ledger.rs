@@ -46,7 +46,7 @@ fn describe(service: &Service) -> String {
         spec.name,
         spec.mode.replicas(),
         image(spec),
-        service.releases.as_ref().map(|it| (it.wanted.cause, it.wanted.state))
+        (service.releases.wanted.cause, service.releases.wanted.state)
     )
 }
 

@@ -51,7 +51,7 @@ impl Requests {
                     it.cause == RevisionCause::Deployment && it.outcome == RevisionOutcome::InProgress
                 })
             };
-            let deferred = old.releases.as_deref().filter(|it| it.deferred.is_some());
+            let deferred = old.releases.deferred.is_some().then_some(&old.releases);
             let is_reset = deferred.is_some_and(|it| {
                 let may_reset = is_deploying(before) || is_deploying(after) || is_good(&new.spec);
                 new.spec.mode.replicas() == it.settings.replicas
