@@ -4,11 +4,11 @@
 //! the state of an older format.
 
 use skep_model::{Change, Cluster, Transaction};
-use skep_store::{StoreWriter, View, WriteError};
+use skep_store::{ProposeError, StoreWriter, View, WriteError};
 use skep_wire::OLDEST_LIVE_FORMAT;
 
-/// Maximum number of conversions in one transaction. Each has up to two specs of a service.
-const CHANGES_MAX: usize = 8;
+/// Maximum number of conversions in one transaction.
+const CHANGES_MAX: usize = 256;
 
 /// Whether the state is that of an older format, in whole or in part.
 pub(crate) fn is_due(view: &View) -> bool {
@@ -17,14 +17,18 @@ pub(crate) fn is_due(view: &View) -> bool {
 
 /// Returns when nothing is left to convert. Another leader goes on where this one has stopped.
 pub(crate) async fn run(writer: &StoreWriter) -> Result<(), WriteError> {
+    let mut room = CHANGES_MAX;
     while is_due(&writer.view()) {
-        writer.change(|view| Ok::<_, WriteError>((next_step(view), ()))).await?;
+        match writer.change(|view| Ok((next_step(view, room), ()))).await {
+            Err(WriteError::Propose(ProposeError::TooLarge { .. })) if room > 1 => room /= 2,
+            written => written?,
+        }
     }
     Ok(())
 }
 
-fn next_step(view: &View) -> Transaction {
-    let mut changes: Vec<Change> = skep_plan::migration::changes(view).take(CHANGES_MAX).collect();
+fn next_step(view: &View, room: usize) -> Transaction {
+    let mut changes: Vec<Change> = skep_plan::migration::changes(view).take(room).collect();
     if changes.is_empty()
         && let Some(cluster) = older_cluster(view)
     {
@@ -62,7 +66,7 @@ mod tests {
         assert!(!is_due(&writer.view()));
         let cluster = Cluster { format: 2, ..Cluster::clone(writer.view().cluster().unwrap()) };
         let mut changes = vec![Change::Update(cluster.into())];
-        for id in 1..=20 {
+        for id in 1..=300 {
             let spec = Arc::new(ServiceSpec { name: format!("s{id}"), ..ServiceSpec::default() });
             let (service, release) = Service::new(ServiceId::new(id), spec, env.now());
             let old = Service { releases: Box::default(), ..service };
@@ -73,6 +77,6 @@ mod tests {
         run(&writer).await.unwrap();
         let view = writer.view();
         assert_eq!(view.cluster().unwrap().format, OLDEST_LIVE_FORMAT);
-        assert_eq!(view.services().filter(|service| service.releases.wanted.number == 1).count(), 20);
+        assert_eq!(view.services().filter(|service| service.releases.wanted.number == 1).count(), 300);
     }
 }
