@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
+use skep_macros::boxed_async;
 use skep_model::version::{TooOld, is_supported};
 use skep_model::{NodeDescription, NodeId};
 use skep_raft::{RaftMessage, Transport, TransportError};
@@ -85,7 +85,7 @@ pub(crate) struct CheckedTransport {
     pub(crate) transport: Arc<dyn Transport>,
 }
 
-#[async_trait]
+#[boxed_async]
 impl Transport for CheckedTransport {
     async fn call(
         &self,
@@ -117,7 +117,7 @@ mod tests {
     /// Another manager, with the format that it reads.
     struct Other(AtomicU32);
 
-    #[async_trait]
+    #[boxed_async]
     impl LeaderCalls for Other {
         async fn propose(&self, _: &str, _: &[u8], _: Duration) -> Result<Proposed, ProposeError> {
             Err(ProposeError::Unknown)

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
 use skep_agent::{GrpcManager, Manager, Managers, SessionError};
 use skep_identity::{LiveIdentity, client_channel};
+use skep_macros::boxed_async;
 use skep_runtime::Latest;
 
 /// The known managers, tried in turn.
@@ -33,7 +33,7 @@ impl KnownManagers {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Managers for KnownManagers {
     async fn pick(&self) -> Result<Arc<dyn Manager>, SessionError> {
         let named = self.leader.lock().take();

@@ -1,9 +1,9 @@
 //! Stores the agent's assignments and endpoint table in the node's database.
 
-use async_trait::async_trait;
 use prost::Message;
 use skep_agent::{StorageError, StoredState, TaskStorage};
 use skep_durable::{Batch, Database, Tree};
+use skep_macros::boxed_async;
 use skep_model::{Content, EndpointTable, TaskAssignment, TaskError, TaskId, TaskState, TaskStatus};
 use skep_runtime::Env;
 use skep_wire::{Wire, decode, encode};
@@ -118,7 +118,7 @@ impl DurableStorage {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl TaskStorage for DurableStorage {
     async fn load(&self) -> Result<StoredState, StorageError> {
         self.run(|own| own.read()).await

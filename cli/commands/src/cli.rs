@@ -7,9 +7,10 @@ use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser};
 use skep_client::contexts::DaemonSelection;
 use skep_client::{Failure, Scope, TlsFlags};
+use skep_terminal::{exit_code, output};
 
 use crate::commands::Command;
-use crate::{exit_code, help, hints, missing, output, project_flags, scope};
+use crate::{help, hints, missing, project_flags, scope};
 
 /// Runs containers on one host or on a cluster of hosts, from your compose files.
 #[derive(Debug, Parser)]
@@ -124,7 +125,7 @@ impl Cli {
                     if self.only_reads { client.with_stale_reads(warn_of_staleness) } else { client };
                 #[cfg(feature = "daemon")]
                 if command.acts_on_this_host() && choice.names_a_daemon()? {
-                    crate::commands::refuse_other_daemon(client.host())?;
+                    skep_cluster_commands::daemon::refuse_other_daemon(client.host())?;
                 }
                 let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
                 let runtime = runtime.map_err(|error| Failure::operation("cannot start", error))?;

@@ -1,33 +1,21 @@
-//! The commands of `skep`. `cli/src` is the program around them, and `cli/client` makes their calls.
+//! The command line of `skep`. `cli/src` is the program around it, and `cli/client` makes its calls.
 //!
-//! This crate needs none of the daemon's crates, so it is compiled beside them. With the feature `daemon` it also has the commands
-//! that run the daemon's code, which the program passes in as a `DaemonCode`.
+//! Most commands are in the crates `cluster` and `workloads` below this one. None of them needs the daemon's crates, so they are
+//! compiled beside those.
 //!
 //! ```text
-//! cli.rs        global flags; commands/<noun>/<verb>.rs: one file for each command
-//! progress/     waits until the swarm has done what was asked
-//! output/       tables, JSON, templates
-//! exit_code.rs  the exit code for each failure
-//! help/         groups and examples for --help; hints/: adds flags and similar names to errors
-//! surface/      checks that what programs rely on stays as it is
+//! cli.rs     global flags; commands/command.rs: the list of all commands
+//! help/      groups and examples for --help; hints/: adds flags and similar names to errors
+//! surface/   checks that what programs rely on stays as it is
 //! ```
 
 #![expect(clippy::disallowed_methods, reason = "never simulated")]
-#![cfg_attr(
-    not(feature = "daemon"),
-    expect(dead_code, reason = "some shared code serves only the commands that need the daemon")
-)]
 
 mod cli;
 mod commands;
-#[cfg(feature = "daemon")]
-mod daemon_code;
-mod exit_code;
 mod help;
 mod hints;
 mod missing;
-mod output;
-mod progress;
 mod project_flags;
 mod scope;
 #[cfg(test)]
@@ -36,7 +24,5 @@ mod surface;
 
 pub use cli::run;
 #[cfg(feature = "daemon")]
-pub use commands::{DaemonSettings, TlsPaths};
-#[cfg(feature = "daemon")]
-pub use daemon_code::{DaemonCode, SavedSwarm};
-pub use output::warning;
+pub use skep_cluster_commands::{DaemonCode, DaemonSettings, SavedSwarm, TlsPaths};
+pub use skep_terminal::output::warning;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
+use skep_macros::boxed_async;
 
 use crate::{RaftMessage, RaftNode, Transport, TransportError};
 
@@ -63,7 +63,7 @@ impl MemoryNetwork {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Transport for MemoryNetwork {
     async fn call(
         &self,

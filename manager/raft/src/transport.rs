@@ -1,12 +1,12 @@
 //! How messages reach other managers.
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 
 use crate::message::RaftMessage;
 
 /// Sends a message and returns the answer. The receiving side passes the message to
 /// [`crate::RaftNode::receive`] and returns the resulting bytes unchanged.
-#[async_trait]
+#[boxed_async]
 pub trait Transport: Send + Sync + 'static {
     /// Sends a message to the member `target`, whose last known address is `address`. Needs no timeout of its
     /// own (the caller drops the future) and no retries.

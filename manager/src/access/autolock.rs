@@ -1,7 +1,7 @@
 //! Tells a node how the keys on a manager's disk should be locked, as required by autolock.
 //!
 //! The unlock key is part of the cluster record (`controlapi/cluster.rs`), so every manager learns it from
-//! its own replica. The node then locks its key file with it (`node/src/keys/autolock.rs`). If the keys were
+//! its own replica. The node then locks its key file with it (`node/base/src/keys/autolock.rs`). If the keys were
 //! readable before, the log gets a new key: all its files are encrypted again before the old key is
 //! forgotten. A manager that starts with locked keys runs its containers and waits for the unlock key.
 

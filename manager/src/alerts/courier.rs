@@ -1,10 +1,10 @@
 //! What managers need of the channels of alerts.
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{Notice, Receiver};
 
 /// Takes messages to receivers.
-#[async_trait]
+#[boxed_async]
 pub trait Courier: std::fmt::Debug + Send + Sync {
     /// Makes one attempt, which has a time limit.
     ///

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{AlertHistory, Alerting, Change, Transaction};
 use skep_plan::alerts::Survey;
 use skep_runtime::Env;
@@ -31,7 +31,7 @@ pub(crate) async fn while_leading(env: Env, store: Arc<Store>, slot: LeaderSlot,
 
 struct LeaderLookout(Arc<Dispatcher>);
 
-#[async_trait]
+#[boxed_async]
 impl Lookout for LeaderLookout {
     async fn survey(&self) -> Survey {
         self.0.survey().await

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{AlertHistory, Alerting, Check, Finding};
 use skep_plan::alerts::Survey;
 use skep_runtime::Env;
@@ -22,7 +22,7 @@ pub(crate) struct QuorumLookout {
     pub(crate) file: PathBuf,
 }
 
-#[async_trait]
+#[boxed_async]
 impl Lookout for QuorumLookout {
     async fn survey(&self) -> Survey {
         let Err(error) = self.quorum.catch_up().await else { return Survey::default() };

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
+use skep_macros::boxed_async;
 use skep_model::{AlertHistory, Alerting, Channel, Notice, Receiver};
 use skep_plan::alerts::{AlertPlanner, Survey};
 use skep_runtime::{Env, Task};
@@ -29,7 +29,7 @@ pub(crate) fn survey_pause(view: &View) -> Duration {
 }
 
 /// Finds problems, and keeps the history of their alerts.
-#[async_trait]
+#[boxed_async]
 pub(crate) trait Lookout: Send + Sync {
     async fn survey(&self) -> Survey;
 

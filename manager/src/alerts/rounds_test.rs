@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
+use skep_macros::boxed_async;
 use skep_model::{
     AlertHistory, Alerting, Change, Channel, Check, ClusterId, Finding, Notice, Receiver, Timestamp,
 };
@@ -28,7 +28,7 @@ struct Outside {
     attempts: Mutex<Vec<(String, String)>>,
 }
 
-#[async_trait]
+#[boxed_async]
 impl Lookout for Outside {
     async fn survey(&self) -> Survey {
         *self.surveys.lock() += 1;
@@ -52,7 +52,7 @@ impl Lookout for Outside {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Courier for Outside {
     async fn send(&self, receiver: &Receiver, notice: &Notice) -> Result<(), String> {
         self.attempts.lock().push((receiver.name.clone(), notice.id.clone()));

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{BackupTarget, Cluster, Timestamp};
 
 /// What a verification has found, by the path of each repository.
@@ -17,7 +17,7 @@ pub struct VerifiedRepository {
 }
 
 /// Derives keys, signs requests and writes to targets. Errors are written for users.
-#[async_trait]
+#[boxed_async]
 pub trait Vault: std::fmt::Debug + Send + Sync {
     /// The key that opens this repository and no other.
     ///

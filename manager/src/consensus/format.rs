@@ -85,7 +85,7 @@ async fn write(
 mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
-    use async_trait::async_trait;
+    use skep_macros::boxed_async;
     use skep_model::{ClusterSpec, ManagerStatus, NodeDescription, NodeId, NodeSpec};
     use skep_raft::{ProposeError, Proposed, ReadError};
     use skep_store::testing::DirectProposer;
@@ -96,7 +96,7 @@ mod tests {
     /// Another manager, with a changeable format version.
     struct Other(AtomicU32);
 
-    #[async_trait]
+    #[boxed_async]
     impl LeaderCalls for Other {
         async fn propose(&self, _: &str, _: &[u8], _: Duration) -> Result<Proposed, ProposeError> {
             Err(ProposeError::Unknown)

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_raft::{ProposeError, Proposed, ReadError};
 
 /// Calls from a manager to the leader or to other managers, independent of gRPC.
-#[async_trait]
+#[boxed_async]
 pub trait LeaderCalls: Send + Sync {
     /// Asks the leader at `address` (`host:port`) to replicate an encoded command.
     async fn propose(&self, address: &str, command: &[u8], limit: Duration)

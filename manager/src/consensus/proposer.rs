@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{Timestamp, deadlines};
 use skep_raft::{Proposed, RaftNode, ReadError};
 use skep_runtime::Env;
@@ -55,7 +55,7 @@ pub(crate) fn encoded(store: &Store, command: Command) -> Result<Vec<u8>, Propos
     Ok(bytes)
 }
 
-#[async_trait]
+#[boxed_async]
 impl Proposer for RaftProposer {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
         let bytes = encoded(&self.store, command)?;
@@ -152,7 +152,7 @@ impl ForwardingProposer {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Proposer for ForwardingProposer {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
         // A manager that has applied nothing yet does not know the swarm's format, and has decided on an empty state.

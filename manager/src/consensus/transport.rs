@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
 use skep_identity::{LiveIdentity, raft_channel};
+use skep_macros::boxed_async;
 use skep_raft::{ProposeError, Proposed, RaftMessage, ReadError, Transport, TransportError};
 use skep_runtime::Env;
 use skep_wire::v1::{PingRequest, RaftCall, ReadIndexRequest};
@@ -72,7 +72,7 @@ impl GrpcTransport {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Transport for GrpcTransport {
     async fn call(
         &self,
@@ -92,7 +92,7 @@ impl Transport for GrpcTransport {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl LeaderCalls for GrpcTransport {
     async fn propose(
         &self,

@@ -235,7 +235,7 @@ struct Slow {
     held: Latest<bool>,
 }
 
-#[async_trait::async_trait]
+#[skep_macros::boxed_async]
 impl Proposer for Slow {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
         self.held.wait_for(|held| !held).await;

@@ -26,7 +26,7 @@ const AT_ONCE: usize = 666;
 /// The real writer, whether it is strained, and whether it refuses the next write.
 struct Strained(StoreWriter, Latest<bool>, Latest<bool>);
 
-#[async_trait::async_trait]
+#[skep_macros::boxed_async]
 impl Proposer for Strained {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
         if self.2.get() {

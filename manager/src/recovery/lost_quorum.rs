@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use skep_log::{Keys, RealDisk};
+use skep_macros::boxed_async;
 use skep_model::{
     Change, Cluster, ClusterId, Node, NodeId, NodeMessage, NodeState, NodeStatus, Timestamp, Transaction,
 };
@@ -161,14 +161,14 @@ fn transaction(view: &View, survivor: &Survivor, now: Timestamp) -> Transaction 
 /// Stands in for the other managers, which cannot be reached.
 struct Unreachable;
 
-#[async_trait]
+#[boxed_async]
 impl Transport for Unreachable {
     async fn call(&self, _: u64, address: &str, _: RaftMessage) -> Result<Vec<u8>, TransportError> {
         Err(TransportError::Unreachable(address.to_owned()))
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl LeaderCalls for Unreachable {
     async fn propose(&self, _: &str, _: &[u8], _: Duration) -> Result<Proposed, ProposeError> {
         Err(ProposeError::NotLeader { leader: None })

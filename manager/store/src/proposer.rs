@@ -1,6 +1,6 @@
 //! The interface between the store and Raft: replicates transactions.
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{Timestamp, Transaction};
 use thiserror::Error;
 
@@ -20,7 +20,7 @@ pub struct Command {
 }
 
 /// Replicates commands to all managers.
-#[async_trait]
+#[boxed_async]
 pub trait Proposer: Send + Sync {
     /// Replicates the command, waits until it is applied here, and returns its version.
     async fn propose(&self, command: Command) -> Result<u64, ProposeError>;

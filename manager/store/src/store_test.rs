@@ -101,7 +101,7 @@ struct Lagging {
     reachable: bool,
 }
 
-#[async_trait::async_trait]
+#[skep_macros::boxed_async]
 impl Proposer for Lagging {
     async fn propose(&self, _: Command) -> Result<u64, ProposeError> {
         Err(ProposeError::NotLeader { leader: None })

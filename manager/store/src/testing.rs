@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
+use skep_macros::boxed_async;
 use skep_runtime::Env;
 
 use crate::proposer::{Command, ProposeError, Proposer};
@@ -32,7 +32,7 @@ impl DirectProposer {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Proposer for DirectProposer {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
         let mut index = self.index.lock();

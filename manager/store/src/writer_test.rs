@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{
     Change, Meta, Network, NetworkId, NetworkSpec, Object, ObjectKey, Service, ServiceId, ServiceSpec,
     Timestamp, Transaction,
@@ -15,7 +15,7 @@ use crate::{Command, ProposeError, Proposer, Scratch, Store, StoreWriter, View, 
 /// Applies a command a moment after it was proposed, as a log does.
 struct Late(Arc<Store>);
 
-#[async_trait]
+#[boxed_async]
 impl Proposer for Late {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
         tokio::task::yield_now().await;

@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use skep_api_base::http::time_parameter::parse_time;
 use skep_backup::{Error, Progress, Snapshot, Target, TargetKey};
 use skep_model::{BackupTarget, DataId, GroupVolume, Timestamp};
 use skep_rest::{Backup, BackupRepository, from_rfc3339};
-
-use crate::http::time_parameter::parse_time;
 
 /// The shortest beginning of a backup's id that is accepted, as restic shows it.
 const SHORT_ID: usize = 8;

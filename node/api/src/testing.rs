@@ -5,12 +5,12 @@ use std::sync::Arc;
 use axum::Router;
 use skep_runtime::{Env, Shutdown};
 
-pub use crate::host::fake::node::{FakeHost, FakeNode};
-pub use crate::host::fake::swarm::NODE;
-#[cfg(test)]
-pub(crate) use crate::host::fake::swarm::node;
 use crate::server::parts::Parts;
 use crate::server::router::{context, router};
+pub use skep_api_base::host::fake::node::{FakeHost, FakeNode};
+pub use skep_api_base::host::fake::swarm::NODE;
+#[cfg(test)]
+pub(crate) use skep_api_base::host::fake::swarm::node;
 
 /// The calls of the API, answered by this fake.
 pub fn calls(fake: Arc<FakeHost>, env: Env) -> Router {

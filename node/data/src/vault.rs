@@ -3,12 +3,12 @@
 use std::path::PathBuf;
 use std::sync::Weak;
 
-use async_trait::async_trait;
 use skep_backup::{
     Address, BucketSigner, CancelGuard, Error, Owner, Progress, Repository, Signer, Target, TargetKey,
 };
 use skep_engine::SwarmImages;
 use skep_image::ImageStore;
+use skep_macros::boxed_async;
 use skep_manager::backups::{Vault, Verification, VerifiedRepository};
 use skep_model::{BackupTarget, Cluster, is_builtin_image};
 use skep_runtime::{Env, Latest};
@@ -29,7 +29,7 @@ pub struct SwarmVault {
     pub scratch: PathBuf,
 }
 
-#[async_trait]
+#[boxed_async]
 impl Vault for SwarmVault {
     fn key(&self, target: &BackupTarget, repository: &str) -> Result<Vec<u8>, String> {
         Ok(key_of(target).map_err(|error| error.to_string())?.repository(repository).to_bytes())

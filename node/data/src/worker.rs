@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::{Mutex, MutexGuard};
 use skep_engine::{
     BackupCommand, EngineError, Images, Point, PointOptions, Progress, Sent, Source, Staging, VolumeData,
 };
 use skep_executor::{ShowProgress, VolumeWorker};
 use skep_identity::LiveIdentity;
+use skep_macros::boxed_async;
 use skep_manager::Contacts;
 use skep_model::{
     BackupPlace, BoundVolume, ClusterId, Generation, InboundVolumes, NodeId, OrderReport, SnapshotCost,
@@ -64,7 +64,7 @@ impl Links {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl VolumeWorker for DataWorker {
     async fn carry_out(&self, order: &VolumeOrder, show: ShowProgress<'_>) -> OrderReport {
         if matches!(

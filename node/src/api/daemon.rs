@@ -11,12 +11,12 @@ use skep_archive::ProjectArchive;
 use skep_engine::{DiskSpace, DiskUser, EngineEvent};
 use skep_macros::boxed_async;
 use skep_model::{Diagnosis, Finding, Inquiry, Notice, Protocol, Receiver};
+use skep_node_base::state::node::Node;
 use skep_rest::{Event, NodePath};
 use tokio::sync::broadcast;
 
 use super::engine::EngineAccess;
 use super::{doctor, events};
-use crate::state::node::Node;
 
 /// The daemon and its machine.
 #[derive(Debug)]

@@ -8,9 +8,8 @@ use skep_engine::{Engine, check_host, unreadable_images};
 use skep_manager::Contacts;
 use skep_manager::doctor::{ask, without_managers};
 use skep_model::{Check, Checkup, Diagnosis, Finding, Inquiry, Protocol};
-
-use crate::state::local::LocalNodeState;
-use crate::state::node::Node;
+use skep_node_base::state::local::LocalNodeState;
+use skep_node_base::state::node::Node;
 
 /// Lets all nodes run their checks; only this one if no manager can be asked.
 pub(crate) async fn check(node: &Node, inquiry: Inquiry) -> Result<Diagnosis, HostError> {

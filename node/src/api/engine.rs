@@ -4,15 +4,14 @@ use std::sync::Arc;
 
 use skep_api::{HostError, HostErrorKind};
 use skep_engine::{AttachError, Attachments, Containers, Engine, EngineError};
+use skep_node_base::member::attachments::NoAttachments;
+use skep_node_base::member::running::Member;
+use skep_node_base::state::engine::NodeEngine;
+use skep_node_base::state::local::{LocalNodeState, LocalState};
+use skep_node_base::state::node::Node;
 use skep_rest::ErrorCode;
 use skep_runtime::Env;
 use tokio::sync::oneshot;
-
-use crate::member::attachments::NoAttachments;
-use crate::member::running::Member;
-use crate::state::engine::NodeEngine;
-use crate::state::local::{LocalNodeState, LocalState};
-use crate::state::node::Node;
 
 /// The node's engine, with errors as the API shows them.
 #[derive(Clone, Debug)]

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use skep_api::Host;
+use skep_node_base::state::node::Node;
 
 use super::builds::start::NodeBuilds;
 use super::containers::exec::NodeExec;
@@ -18,7 +19,6 @@ use super::networks::NodeNetworks;
 use super::registries::calls::NodeRegistries;
 use super::swarm::NodeSwarm;
 use super::volumes::NodeVolumes;
-use crate::state::node::Node;
 
 /// This node as the API sees it.
 pub(crate) fn host(node: &Arc<Node>) -> Host {

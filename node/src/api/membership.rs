@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use skep_api::{HostError, MembershipHost, Upload};
 use skep_macros::boxed_async;
+use skep_node_base::membership::{init, join, leave, restore, unlock};
+use skep_node_base::state::node::Node;
 use skep_rest::{SwarmInit, SwarmJoin};
-
-use crate::membership::{init, join, leave, restore, unlock};
-use crate::state::node::Node;
 
 /// Changes this node's place in a swarm.
 #[derive(Debug)]

@@ -7,14 +7,14 @@ use skep_api::{HostError, HostErrorKind, MonitoringHost};
 use skep_macros::boxed_async;
 use skep_manager::{Delays, RaftMetrics};
 use skep_model::Traffic;
+use skep_node_base::config::directories::Directories;
+use skep_node_base::state::engine::NodeEngine;
+use skep_node_base::state::local::LocalState;
 use skep_rest::UsageHistory;
 use skep_runtime::{Env, Latest};
 use skep_usage::{History, Reading, Subject, Window};
 
-use crate::config::directories::Directories;
 use crate::housekeeping::usage;
-use crate::state::engine::NodeEngine;
-use crate::state::local::LocalState;
 
 /// What this node measures.
 #[derive(Debug)]

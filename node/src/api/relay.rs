@@ -3,10 +3,9 @@
 use skep_api::{HostError, HostErrorKind};
 use skep_manager::relay::{RelayCallError, call, call_directly, reads_logs};
 use skep_model::{CallPiece, NodeCall, NodeId};
+use skep_node_base::member::running::Member;
+use skep_node_base::state::local::LocalState;
 use skep_runtime::{Duplex, Env};
-
-use crate::member::running::Member;
-use crate::state::local::LocalState;
 
 /// Calls another node through the leader. Without a quorum, it asks for logs directly.
 pub(crate) async fn ask(

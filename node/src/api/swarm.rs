@@ -7,13 +7,13 @@ use skep_api::{HostError, HostErrorKind, SwarmHost, SwarmState};
 use skep_macros::boxed_async;
 use skep_manager::{LostQuorum, Manager, ProposeError, Quorum};
 use skep_model::{CallPiece, NodeCall, NodeId, ProxyStatus};
+use skep_node_base::member::running::Member;
+use skep_node_base::membership::removed::REMOVED;
+use skep_node_base::state::local::{LocalNodeState, LocalState};
+use skep_node_base::state::node::RelayedCalls;
 use skep_runtime::{Duplex, Env};
 
 use super::relay;
-use crate::member::running::Member;
-use crate::membership::removed::REMOVED;
-use crate::state::local::{LocalNodeState, LocalState};
-use crate::state::node::RelayedCalls;
 
 /// This node's place in a swarm.
 #[derive(Debug)]

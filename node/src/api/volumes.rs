@@ -7,11 +7,11 @@ use skep_api::{HostError, HostErrorKind, VolumeHost};
 use skep_engine::Engine;
 use skep_macros::boxed_async;
 use skep_model::{SlotPath, Timestamp};
+use skep_node_base::member::running::Member;
+use skep_node_base::state::local::LocalState;
 use skep_rest::{Volume, VolumeCreate, VolumeOwner, rfc3339};
 
 use super::engine::{EngineAccess, refused};
-use crate::member::running::Member;
-use crate::state::local::LocalState;
 
 /// The volumes of this node.
 #[derive(Debug)]

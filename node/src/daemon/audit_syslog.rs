@@ -10,11 +10,10 @@ use skep_api::{SwarmHost, SwarmState};
 use skep_engine::SyslogServer;
 use skep_manager::View;
 use skep_model::{AuditClass, AuditEntry, Kind};
+use skep_node_base::config::options::DaemonOptions;
+use skep_node_base::error::DaemonError;
+use skep_node_base::state::node::Node;
 use skep_runtime::{Env, Task};
-
-use crate::config::options::DaemonOptions;
-use crate::error::DaemonError;
-use crate::state::node::Node;
 
 const LOOK: Duration = Duration::from_millis(500);
 const RETRY: Duration = Duration::from_secs(5);

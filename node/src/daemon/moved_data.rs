@@ -5,9 +5,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use skep_files::PathWalk;
-
-use crate::DaemonError;
-use crate::config::directories::Directories;
+use skep_node_base::config::directories::Directories;
+use skep_node_base::error::DaemonError;
 
 const ADVICE: &str = "Go back to that directory, and follow \"Move the data directory\" in docs/daemon.md";
 

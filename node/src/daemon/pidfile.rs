@@ -5,8 +5,7 @@ use std::io::{Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
 use nix::fcntl::{Flock, FlockArg};
-
-use crate::error::DaemonError;
+use skep_node_base::error::DaemonError;
 
 /// A file with this process's id, locked while this value exists. A file left by a killed daemon is not
 /// locked and prevents nothing.

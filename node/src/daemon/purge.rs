@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, Uid};
+use skep_node_base::config::directories::{Directories, remove};
+use skep_node_base::config::options::DaemonOptions;
+use skep_node_base::error::DaemonError;
+use skep_node_base::state::node::Node;
 use skep_runtime::{Env, telemetry};
 
 use super::pidfile::PidFile;
-use crate::config::directories::{Directories, remove};
-use crate::config::options::DaemonOptions;
-use crate::error::DaemonError;
-use crate::state::node::Node;
 
 /// How often a daemon that was asked to end is looked at, and how many times at most.
 const LOOK: Duration = Duration::from_millis(50);

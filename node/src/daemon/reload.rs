@@ -1,11 +1,10 @@
 //! Applies the settings of a changed configuration file to the running daemon.
 
+use skep_node_base::config::options::DaemonOptions;
+use skep_node_base::config::options::labels;
+use skep_node_base::error::DaemonError;
+use skep_node_base::state::node::Node;
 use skep_runtime::telemetry;
-
-use crate::config::options::DaemonOptions;
-use crate::config::options::labels;
-use crate::error::DaemonError;
-use crate::state::node::Node;
 
 /// Applies what can change while the daemon runs. Returns the names of the other settings that differ from those
 /// that the daemon was started with.

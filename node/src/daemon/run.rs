@@ -9,6 +9,13 @@ use futures::{StreamExt, stream};
 use nix::unistd::Uid;
 use skep_api::{Host, RemoteClient};
 use skep_model::deadlines;
+use skep_node_base::config::directories::Directories;
+use skep_node_base::config::options::DaemonOptions;
+use skep_node_base::error::DaemonError;
+use skep_node_base::member::running::Departure;
+use skep_node_base::membership::resume::resume;
+use skep_node_base::state::node::Node;
+use skep_node_base::state::successor::Successor;
 use skep_runtime::{Env, Latest, Shutdown, Task, telemetry};
 use skep_usage::History;
 use tokio::net::TcpListener;
@@ -18,14 +25,7 @@ use super::signals::{SignalRequest, Signals};
 use super::sockets::{self, Sockets};
 use super::{audit_syslog, process, reload, systemd, tls_ports};
 use crate::api::host::host;
-use crate::config::directories::Directories;
-use crate::config::options::DaemonOptions;
-use crate::error::DaemonError;
 use crate::housekeeping::{disk, image_budget, kept_logs, old_releases, uptime, usage};
-use crate::member::running::Departure;
-use crate::membership::resume::resume;
-use crate::state::node::Node;
-use crate::state::successor::Successor;
 
 /// Number of threads for async tasks. The daemon waits more than it computes.
 const WORKER_THREADS: usize = 2;

@@ -1,9 +1,8 @@
 //! The signals that steer the daemon.
 
+use skep_node_base::error::DaemonError;
+use skep_node_base::member::running::Departure;
 use tokio::signal::unix::{Signal, SignalKind, signal};
-
-use crate::error::DaemonError;
-use crate::member::running::Departure;
 
 /// What a signal asks of the daemon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

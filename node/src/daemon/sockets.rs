@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 
 use futures::{Stream, stream};
 use nix::unistd::{Gid, chown};
+use skep_node_base::error::DaemonError;
 use tokio::net::UnixListener;
 use tokio::sync::mpsc::Receiver;
 
 use super::tls_ports;
-use crate::error::DaemonError;
 
 /// The group whose members may use the socket, if the host has it.
 const GROUP: &str = "skep";

@@ -6,10 +6,9 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use sd_notify::NotifyState;
+use skep_node_base::state::node::Node;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixStream;
-
-use crate::state::node::Node;
 
 /// Signs of life in each period that systemd waits for one. A late one does no harm then.
 const SIGNS_EACH_PERIOD: u32 = 4;

@@ -14,14 +14,13 @@ use rustls::{RootCertStore, ServerConfig};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use skep_api::RemoteClient;
+use skep_node_base::config::options::{DaemonOptions, TlsFiles};
+use skep_node_base::error::DaemonError;
 use skep_runtime::{Env, Task};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::Sender;
 use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
-
-use crate::config::options::{DaemonOptions, TlsFiles};
-use crate::error::DaemonError;
 
 /// How long a client may take for the TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);

@@ -4,9 +4,8 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use skep_engine::DiskSpace;
-
-use crate::membership::resume::resume_after_failure;
-use crate::state::node::Node;
+use skep_node_base::membership::resume::resume_after_failure;
+use skep_node_base::state::node::Node;
 
 /// How often the free space is read.
 const PERIOD: Duration = Duration::from_secs(5);

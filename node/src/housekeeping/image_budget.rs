@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use skep_engine::Engine;
 use skep_image::Image;
-
-use crate::images::needed::NeededImages;
-use crate::state::node::Node;
+use skep_node_base::images::needed::NeededImages;
+use skep_node_base::state::node::Node;
 
 /// How often the size of the images is checked.
 const PERIOD: Duration = Duration::from_secs(60);

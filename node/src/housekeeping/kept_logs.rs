@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use skep_engine::ContainerLogs;
 use skep_logstore::{LogLimits, LogStore};
-
-use crate::state::node::Node;
+use skep_node_base::state::node::Node;
 
 /// How often new files are looked for. A log that rotates through all its files in between loses lines.
 const PERIOD: Duration = Duration::from_secs(2);

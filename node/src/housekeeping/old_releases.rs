@@ -5,11 +5,11 @@ use std::sync::{Arc, Weak};
 use std::time::{Duration, UNIX_EPOCH};
 
 use skep_image::{Image, ImageId};
+use skep_node_base::images::needed::NeededImages;
+use skep_node_base::member::running::Member;
+use skep_node_base::state::node::Node;
 
 use super::image_budget::is_used;
-use crate::images::needed::NeededImages;
-use crate::member::running::Member;
-use crate::state::node::Node;
 
 /// How often the node looks for new images. Each release that comes may push out an old one.
 const LOOK: Duration = Duration::from_secs(15);

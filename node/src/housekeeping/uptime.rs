@@ -3,9 +3,8 @@
 use std::sync::Weak;
 use std::time::Duration;
 
+use skep_node_base::state::node::Node;
 use skep_runtime::Env;
-
-use crate::state::node::Node;
 
 /// How often the running services are read. The engine writes far less often.
 const PERIOD: Duration = Duration::from_secs(10);

@@ -7,11 +7,10 @@ use std::time::Duration;
 use nix::sys::statvfs::statvfs;
 use skep_engine::{Container, Interface, Usage, is_container_link};
 use skep_model::{SERVICE_ID_LABEL, STACK_LABEL, Timestamp};
+use skep_node_base::state::engine::NodeEngine;
+use skep_node_base::state::node::Node;
 use skep_runtime::Env;
 use skep_usage::{ContainerReading, Counters, History, Reading, host_counters, is_hardware_link};
-
-use crate::state::engine::NodeEngine;
-use crate::state::node::Node;
 
 /// Records the history until it is dropped.
 pub(crate) async fn record(node: Weak<Node>, env: Env, mut history: History) {

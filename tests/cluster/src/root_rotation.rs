@@ -24,7 +24,7 @@ struct Swarm {
     _directory: TempDir,
 }
 
-/// A member without an agent. The test does for it what node/src/membership/certificate.rs does for a real node.
+/// A member without an agent. The test does for it what node/base/src/membership/certificate.rs does for a real node.
 struct Member {
     identity: LiveIdentity,
     node: NodeId,

@@ -6,12 +6,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use skep_agent::{
     Agent, AgentOptions, GrpcManager, Manager as Upstream, Managers, MemoryStorage, SessionError,
 };
 use skep_executor::fake::FakeExecutor;
 use skep_identity::{LiveIdentity, NodeIdentity, client_channel, joiner_channel};
+use skep_macros::boxed_async;
 use skep_manager::ca::{FirstNode, NewSwarm, Renewal, new_swarm};
 use skep_manager::{ControlApi, LogKey, Manager, ManagerOptions};
 use skep_model::{ClusterSpec, NodeDescription, NodeSpec, ServiceMode, ServiceSpec, TaskState, Timestamp};
@@ -26,7 +26,7 @@ struct OneManager {
     address: String,
 }
 
-#[async_trait]
+#[boxed_async]
 impl Managers for OneManager {
     async fn pick(&self) -> Result<Arc<dyn Upstream>, SessionError> {
         let (identity, address) = (self.identity.clone(), self.address.clone());

@@ -340,7 +340,7 @@ impl Host {
         leftovers::cgroups(&self.instance())
     }
 
-    /// The name of this daemon's cgroups, computed as in node/src/config/directories.rs.
+    /// The name of this daemon's cgroups, computed as in node/base/src/config/directories.rs.
     fn instance(&self) -> String {
         let text = format!("{} {}", self.path("data").display(), self.path("run").display());
         hex::encode(&Sha256::digest(text)[..6])

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_manager::LeaderCalls;
 use skep_model::deadlines;
 use skep_raft::{ProposeError, Proposed, RaftNode, ReadError};
@@ -59,7 +59,7 @@ impl SimCalls {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl LeaderCalls for SimCalls {
     async fn propose(
         &self,

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use skep_agent::{MemoryStorage, StorageError, StoredState, TaskStorage};
+use skep_macros::boxed_async;
 use skep_model::{EndpointTable, TaskAssignment, TaskId, TaskStatus};
 use skep_runtime::sim::Life;
 
@@ -42,7 +42,7 @@ impl FaultyStorage {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl TaskStorage for FaultyStorage {
     async fn load(&self) -> Result<StoredState, StorageError> {
         self.kept.load().await

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Weak};
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_raft::{MessageKind, RaftMessage, Transport, TransportError};
 use skep_runtime::sim::spawn_outside;
 use tokio::sync::{mpsc, oneshot};
@@ -25,7 +25,7 @@ impl SimTransport {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Transport for SimTransport {
     async fn call(
         &self,

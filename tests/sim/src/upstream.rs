@@ -4,10 +4,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use async_trait::async_trait;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use skep_agent::{Greeting, Manager, Managers, SessionError, Updates};
+use skep_macros::boxed_async;
 use skep_manager::{Arrival, DispatchError, Dispatcher};
 use skep_model::{NodeReport, OrderReport, SessionId, TaskReport, Timestamp, VolumeGroupId};
 use skep_wire::SessionUpdate;
@@ -39,7 +39,7 @@ impl Upstreams {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Managers for Upstreams {
     async fn pick(&self) -> Result<Arc<dyn Manager>, SessionError> {
         let world = self.world.upgrade().ok_or_else(|| unreachable("the world is gone"))?;
@@ -91,7 +91,7 @@ impl Upstream {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Manager for Upstream {
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError> {
         let (agent, manager) = (self.agent, self.manager);

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
 use skep_compose::Dialect;
 use skep_executor::fake::{FakeContainer, FakeExecutor};
+use skep_macros::boxed_async;
 use skep_manager::alerts::Courier;
 use skep_model::{Alert, Channel, Notice, Receiver, TaskId, Timestamp};
 use skep_plan::health::{ServiceHealth, ServiceState, findings};
@@ -63,7 +63,7 @@ const FAILURES: [Failure; 7] = [
 #[derive(Debug, Default)]
 struct Pager(Mutex<BTreeMap<String, Alert>>);
 
-#[async_trait]
+#[boxed_async]
 impl Courier for Pager {
     async fn send(&self, _: &Receiver, notice: &Notice) -> Result<(), String> {
         self.0.lock().extend(notice.alerts.iter().map(|alert| (alert.key.clone(), alert.clone())));

@@ -6,11 +6,12 @@ use std::process::Command;
 use crate::tree::root;
 
 /// All crates of this workspace that the client is made of on Linux.
-const CLIENT: [&str; 13] = [
+const CLIENT: [&str; 16] = [
     "skep",
     "skep-access",
     "skep-archive",
     "skep-client",
+    "skep-cluster-commands",
     "skep-commands",
     "skep-compose",
     "skep-credentials",
@@ -19,7 +20,9 @@ const CLIENT: [&str; 13] = [
     "skep-model",
     "skep-names",
     "skep-rest",
+    "skep-terminal",
     "skep-tls",
+    "skep-workload-commands",
 ];
 /// Large libraries that only the daemon needs.
 const OF_THE_DAEMON: [&str; 7] = ["nix", "openraft", "prost", "rcgen", "reqwest", "sled", "tonic"];

@@ -3,9 +3,9 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use async_trait::async_trait;
 use futures::StreamExt;
 use skep_executor::fake::{FakeContainer, FakeExecutor};
+use skep_macros::boxed_async;
 use skep_model::{
     Checkup, Content, NodeId, NodeReport, ServiceId, ServiceSpec, SessionId, SwarmView, TaskAssignment,
     TaskId, TaskReport, TaskState, Timestamp, TunnelKey,
@@ -39,7 +39,7 @@ pub(crate) struct Script {
     pub(crate) notices: Latest<usize>,
 }
 
-#[async_trait]
+#[boxed_async]
 impl Manager for Script {
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError> {
         self.error.get().map_or(Ok(()), Err)?;
@@ -88,7 +88,7 @@ impl Manager for Script {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Managers for Arc<Script> {
     async fn pick(&self) -> Result<Arc<dyn Manager>, SessionError> {
         self.picked.update(|count| *count += 1);

@@ -4,8 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use futures::StreamExt;
+use skep_macros::boxed_async;
 use skep_model::{
     CallId, CallPiece, HostRanges, NodeReport, OrderReport, SessionId, TaskReport, Timestamp, VolumeGroupId,
     deadlines,
@@ -49,7 +49,7 @@ impl GrpcManager {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Manager for GrpcManager {
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError> {
         let Greeting { description, clock, leaving, running_tasks } = greeting;

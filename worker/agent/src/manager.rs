@@ -4,9 +4,9 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use futures::Stream;
 use skep_executor::ControllerError;
+use skep_macros::boxed_async;
 use skep_model::{
     CallId, CallPiece, HostRanges, NodeDescription, NodeReport, OrderReport, SessionId, TaskId, TaskReport,
     Timestamp, VolumeGroupId,
@@ -58,7 +58,7 @@ pub struct Greeting {
 }
 
 /// One manager.
-#[async_trait]
+#[boxed_async]
 pub trait Manager: Send + Sync {
     /// Opens a session. The stream returns the node's assignments.
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError>;
@@ -116,7 +116,7 @@ pub trait Manager: Send + Sync {
 }
 
 /// The known managers of the swarm.
-#[async_trait]
+#[boxed_async]
 pub trait Managers: Send + Sync {
     /// Returns a manager that may be the leader. After a failure, the next call returns another one if there
     /// is any.

@@ -1,6 +1,6 @@
 //! The interface to the agent's storage on disk.
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{EndpointTable, TaskAssignment, TaskId, TaskStatus};
 use thiserror::Error;
 
@@ -19,7 +19,7 @@ pub struct StoredState {
 }
 
 /// Stores assignments and the endpoint table. What a call has confirmed survives a power failure.
-#[async_trait]
+#[boxed_async]
 pub trait TaskStorage: Send + Sync {
     /// Reads everything that is stored.
     async fn load(&self) -> Result<StoredState, StorageError>;
@@ -61,7 +61,7 @@ impl MemoryStorage {
 }
 
 #[cfg(any(test, feature = "testing"))]
-#[async_trait]
+#[boxed_async]
 impl TaskStorage for MemoryStorage {
     async fn load(&self) -> Result<StoredState, StorageError> {
         let state = self.state.lock().map_err(|error| StorageError(error.to_string().into()))?;

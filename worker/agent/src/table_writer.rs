@@ -87,7 +87,7 @@ impl TableWriter {
 mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
-    use async_trait::async_trait;
+    use skep_macros::boxed_async;
     use skep_model::{NetworkId, TaskAssignment, TaskId, TaskStatus};
 
     use super::*;
@@ -101,7 +101,7 @@ mod tests {
         writes: AtomicU32,
     }
 
-    #[async_trait]
+    #[boxed_async]
     impl TaskStorage for Failing {
         async fn load(&self) -> Result<StoredState, StorageError> {
             self.kept.load().await

@@ -4,8 +4,8 @@ use std::fmt::{self, Debug, Formatter};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use async_trait::async_trait;
 use skep_dockerfile::Network;
+use skep_macros::boxed_async;
 
 use crate::{BuildError, Secret, StepOutput};
 
@@ -13,7 +13,7 @@ use crate::{BuildError, Secret, StepOutput};
 ///
 /// Layers that it returned, or that [`BuildHost::has`] confirmed, must stay until the build ends. A build is stopped by
 /// dropping its future: commands that run for it must end then.
-#[async_trait]
+#[boxed_async]
 pub trait BuildHost: Send + Sync {
     /// An image by its name. It is pulled if this node lacks it, and always if `fresh`.
     async fn base(&self, name: &str, fresh: bool, output: &StepOutput<'_>) -> Result<Base, BuildError>;

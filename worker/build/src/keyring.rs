@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug, Formatter};
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use tokio::net::UnixStream;
 
 use crate::Secret;
 
 /// The secrets and logins of whoever asked for a build. Each is asked for only when it is needed.
-#[async_trait]
+#[boxed_async]
 pub trait Keyring: Send + Sync {
     /// The secret with this id.
     async fn secret(&self, id: &str) -> Option<Secret>;
@@ -33,7 +33,7 @@ impl Debug for dyn Keyring {
 }
 
 /// Secrets by their ids, and no logins.
-#[async_trait]
+#[boxed_async]
 impl Keyring for BTreeMap<String, Secret> {
     async fn secret(&self, id: &str) -> Option<Secret> {
         self.get(id).cloned()

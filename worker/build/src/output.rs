@@ -2,10 +2,10 @@
 
 use std::fmt::{self, Debug, Display, Formatter};
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 
 /// Receives the progress of a build, from several stages at once.
-#[async_trait]
+#[boxed_async]
 pub trait Output: Send + Sync {
     /// Takes note of something. The step waits meanwhile, so a slow reader slows the build.
     async fn report(&self, progress: Progress<'_>);

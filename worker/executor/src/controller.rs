@@ -1,13 +1,13 @@
 //! The interface to the container of one task.
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{ContainerStatus, TaskMessage};
 
 use crate::ControllerError;
 
 /// Controls the container of one task. After a restart of the daemon each call may be repeated; it then finds
 /// what exists already.
-#[async_trait]
+#[boxed_async]
 pub trait Controller: Send + Sync {
     /// Pulls the image and creates the container and its network, without starting it.
     async fn prepare(&self) -> Result<(), ControllerError>;

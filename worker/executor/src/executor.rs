@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{
     AssignedContent, CallPiece, Checkup, ContentKey, EndpointTable, HostRanges, NodeCall, NodeDescription,
     NodeReport, PathReport, TaskAssignment, TaskId,
@@ -13,7 +13,7 @@ use skep_runtime::Duplex;
 use crate::{Controller, ControllerError};
 
 /// A machine that runs tasks and provides their network.
-#[async_trait]
+#[boxed_async]
 pub trait Executor: Send + Sync {
     /// Describes the machine: its resources, platform and capabilities.
     async fn describe(&self) -> Result<NodeDescription, ControllerError>;

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
+use skep_macros::boxed_async;
 use skep_model::{
     ContainerStatus, EndpointTable, NodeDescription, Redactable, TaskAssignment, TaskError, TaskId,
     TunnelKey, deadlines,
@@ -234,7 +234,7 @@ impl FakeExecutor {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Executor for FakeExecutor {
     async fn describe(&self) -> Result<NodeDescription, ControllerError> {
         self.descriptions.update(|descriptions| *descriptions = 0);
@@ -333,7 +333,7 @@ impl FakeController {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Controller for FakeController {
     async fn prepare(&self) -> Result<(), ControllerError> {
         let mut machine = self.executor.machine.lock();
@@ -360,8 +360,7 @@ impl Controller for FakeController {
     }
 
     async fn start(&self) -> Result<(), ControllerError> {
-        let container =
-            self.container().ok_or_else(|| ControllerError::Rejected(TaskError::ContainerGone))?;
+        let container = self.container().ok_or(ControllerError::Rejected(TaskError::ContainerGone))?;
         if container.get() == FakeContainer::Prepared {
             if self.task.spec.is_leased() && !self.executor.has_lease() {
                 container.set(FakeContainer::Ended(128));
@@ -380,8 +379,7 @@ impl Controller for FakeController {
     }
 
     async fn wait(&self) -> Result<ContainerStatus, ControllerError> {
-        let container =
-            self.container().ok_or_else(|| ControllerError::Rejected(TaskError::ContainerGone))?;
+        let container = self.container().ok_or(ControllerError::Rejected(TaskError::ContainerGone))?;
         let over = |state: &FakeContainer| matches!(state, FakeContainer::Ended(_) | FakeContainer::Sick(_));
         match container.wait_for(over).await {
             FakeContainer::Ended(exit_code) => {

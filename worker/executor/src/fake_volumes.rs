@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::{Mutex, MutexGuard};
+use skep_macros::boxed_async;
 use skep_model::{
     DataId, Generation, NodeId, OrderReport, TaskId, Timestamp, VolumeDuties, VolumeOrder, VolumeStep,
 };
@@ -138,7 +138,7 @@ impl std::fmt::Debug for FakeVolumes {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl VolumeWorker for FakeVolumes {
     async fn carry_out(&self, order: &VolumeOrder, progress: ShowProgress<'_>) -> OrderReport {
         progress(0, 1);

@@ -1,13 +1,13 @@
 //! The interface to the data of a machine's volumes.
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{OrderReport, VolumeDuties, VolumeOrder};
 
 /// Receives how many bytes are done, and how many there are.
 pub type ShowProgress<'a> = &'a (dyn Fn(u64, u64) + Send + Sync);
 
 /// Copies, saves and restores volumes.
-#[async_trait]
+#[boxed_async]
 pub trait VolumeWorker: std::fmt::Debug + Send + Sync {
     /// Carries out an order, perhaps not for the first time. Dropping the future cancels it.
     async fn carry_out(&self, order: &VolumeOrder, progress: ShowProgress<'_>) -> OrderReport;

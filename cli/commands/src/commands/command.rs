@@ -2,10 +2,11 @@
 
 use clap::Subcommand;
 use skep_client::{Client, Failure};
+use skep_cluster_commands::{backup, doctor, node, swarm, system, team, volume};
+use skep_workload_commands::{container, down, image, service, stack, up};
 
 use super::{
-    alert, backup, builder, container, content, dashboard, doctor, down, image, inspect, job, local, network,
-    node, port_forward, route, service, shortcuts, stack, swarm, system, team, up, volume, why,
+    alert, builder, content, dashboard, inspect, job, local, network, port_forward, route, shortcuts, why,
 };
 
 #[derive(Debug, Subcommand)]
@@ -17,7 +18,7 @@ pub(crate) enum Command {
     Down(down::Down),
     /// Run the daemon in the foreground.
     #[cfg(feature = "daemon")]
-    Daemon(Box<super::daemon::Daemon>),
+    Daemon(Box<skep_cluster_commands::daemon::Daemon>),
     /// Manage stacks.
     #[command(subcommand)]
     Stack(stack::Command),
@@ -128,16 +129,16 @@ impl Command {
             Self::Daemon(_) => Err(without_daemon()),
             Self::Local(_) => Err(without_daemon()),
             Self::Stack(command) => command.run(client).await,
-            Self::Service(command) => Box::pin(command.run(client)).await,
+            Self::Service(command) => command.run(client).await,
             Self::Backup(command) => command.run(client).await,
             Self::Job(command) => command.run(client).await,
             Self::Route(command) => command.run(client).await,
             Self::Swarm(command) => command.run(client).await,
-            Self::Team(command) => Box::pin(command.run(client)).await,
+            Self::Team(command) => command.run(client).await,
             Self::Node(command) => command.run(client).await,
             Self::Secret(command) => command.run(content::Noun::Secret, client).await,
             Self::Config(command) => command.run(content::Noun::Config, client).await,
-            Self::Container(command) => Box::pin(command.run(client)).await,
+            Self::Container(command) => command.run(client).await,
             Self::Image(command) => command.run(client).await,
             Self::Builder(command) => command.run(client).await,
             Self::Network(command) => command.run(client).await,

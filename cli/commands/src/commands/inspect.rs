@@ -4,8 +4,7 @@ use clap::Args;
 use serde_json::Value;
 use skep_client::{Client, Failure, Query};
 use skep_rest::ErrorCode;
-
-use crate::output::inspected;
+use skep_terminal::output::inspected;
 
 /// Display detailed information on objects of any kind.
 #[derive(Debug, Args)]

@@ -2,8 +2,7 @@
 
 use clap::Subcommand;
 use skep_client::{Client, Failure};
-
-use super::container;
+use skep_workload_commands::container;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -5,9 +5,9 @@ use serde_json::Value;
 use skep_client::{Client, Failure, Query};
 use skep_model::TASK_ID_LABEL;
 use skep_rest::{ContainerInspect, Why as Explained, WhyLink};
-
-use super::project_names::service_here;
-use crate::output::{self, inspected};
+use skep_terminal::output;
+use skep_terminal::output::inspected;
+use skep_workload_commands::project_names::service_here;
 
 /// Explain the state of a task, service, stack or URL: what was requested, what the scheduler and the node
 /// reported, and the last log lines.

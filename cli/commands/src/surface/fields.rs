@@ -12,7 +12,7 @@ pub(super) fn read() -> Surface {
         structs(&text, "json", &mut all);
     }
     let mut daemon = Surface::new();
-    files("src/commands").iter().filter(|(name, _)| name == "daemon command").for_each(|(_, text)| {
+    files("cluster/src").iter().filter(|(name, _)| name == "daemon command").for_each(|(_, text)| {
         structs(text, "keys", &mut daemon);
     });
     all.extend(daemon);
@@ -55,10 +55,10 @@ fn field(line: &str, attributes: &str, style: &str) -> Option<String> {
     }
     let renamed = quoted_after(attributes, "rename = ").next();
     Some(renamed.unwrap_or_else(|| match style {
-        "PascalCase" => name.split('_').map(crate::output::capitalised).collect(),
+        "PascalCase" => name.split('_').map(skep_terminal::output::capitalised).collect(),
         "camelCase" => {
             let (first, rest) = name.split_once('_').unwrap_or((name, ""));
-            first.to_owned() + &rest.split('_').map(crate::output::capitalised).collect::<String>()
+            first.to_owned() + &rest.split('_').map(skep_terminal::output::capitalised).collect::<String>()
         }
         "kebab-case" => name.replace('_', "-"),
         _ => name.to_owned(),

@@ -10,6 +10,7 @@
 //! ```
 
 mod commands;
+mod daemon_document_test;
 mod fields;
 mod record;
 mod sources;

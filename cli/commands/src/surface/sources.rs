@@ -6,13 +6,14 @@ use std::path::Path;
 
 use super::Surface;
 
+const API: [&str; 3] = ["../../node/api/src", "../../node/api/base/src", "../../node/api/monitoring/src"];
 /// How the API's code reads the parameters of a call: `params.flag("force")`.
 const READERS: [&str; 3] = ["params.get(", "params.all(", "params.flag("];
 
 /// API calls with their parameters and filters, tables, and exit codes.
 pub(super) fn read() -> Surface {
     let mut all = Surface::new();
-    for (name, text) in files("../../node/api/src") {
+    for (name, text) in API.into_iter().flat_map(files) {
         if name == "server router" {
             calls(&text, &mut all);
         }
@@ -24,10 +25,10 @@ pub(super) fn read() -> Surface {
             parameters.extend(quoted_after(list, "").map(|filter| format!("filters {filter}")));
         }
     }
-    for (name, text) in files("src/commands").into_iter().filter(|(_, text)| text.contains("Listing")) {
+    for (name, text) in commands().filter(|(_, text)| text.contains("Listing")) {
         all.insert(format!("table {name}"), table(text.split("#[cfg(test)]").next().unwrap_or_default()));
     }
-    for (_, text) in files("src").iter().filter(|(name, _)| name == "exit_code") {
+    for (_, text) in files("../terminal/src").iter().filter(|(name, _)| name == "exit_code") {
         let codes = text.lines().filter_map(|line| line.split_once("const EXIT_")?.1.split_once(": u8 = "));
         let codes = codes.map(|(name, code)| format!("{} {name}", code.trim_end_matches(';')));
         all.insert("exit codes".to_owned(), codes.collect());
@@ -66,6 +67,12 @@ fn table(text: &str) -> BTreeSet<String> {
         }
     }
     items
+}
+
+/// The files of all commands. `output` and `progress` have none.
+fn commands() -> impl Iterator<Item = (String, String)> {
+    let all = ["src/commands", "cluster/src", "workloads/src", "../terminal/src"].into_iter().flat_map(files);
+    all.filter(|(name, _)| !name.starts_with("output ") && !name.starts_with("progress "))
 }
 
 /// Every source file below a directory of this crate: its path without the extension, and its text.

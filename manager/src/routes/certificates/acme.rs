@@ -3,10 +3,10 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{AcmeOrder, ChallengeRecord, ClusterSpec, Content, DnsProvider, Timestamp};
 
-#[async_trait]
+#[boxed_async]
 pub trait Acme: Send + Sync {
     /// Makes an account at the swarm's server, and returns its credentials.
     async fn register(&self, spec: &ClusterSpec) -> Result<Content, AcmeError>;
@@ -40,7 +40,7 @@ pub trait Acme: Send + Sync {
     ) -> Result<(), AcmeError>;
 }
 
-#[async_trait]
+#[boxed_async]
 pub trait AcmeAccount: Send + Sync {
     /// Gives the account the contact of the settings that it was opened with.
     async fn update_contact(&self) -> Result<(), AcmeError>;

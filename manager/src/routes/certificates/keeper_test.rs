@@ -4,9 +4,9 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::{Mutex, MutexGuard};
 use skep_identity::web;
+use skep_macros::boxed_async;
 use skep_model::{
     AcmeOrder, ChallengeRecord, Change, Cluster, ClusterId, ClusterSpec, Content, ContentSpec,
     ContentVersion, DnsProvider, FileTarget, Meta, NodeId, Route, Secret, SecretId, SecretReference, Service,
@@ -71,7 +71,7 @@ impl Fake {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Acme for Fake {
     async fn register(&self, spec: &ClusterSpec) -> Result<Content, AcmeError> {
         Ok(Content(self.call(format!("register {}", spec.acme_server()))?.to_string().into()))
@@ -113,7 +113,7 @@ impl Acme for Fake {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl AcmeAccount for Fake {
     async fn update_contact(&self) -> Result<(), AcmeError> {
         self.call("contact".into()).map(drop)

@@ -7,15 +7,15 @@ use axum::extract::{FromRequestParts, RawPathParams, Request, State};
 use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use skep_api_base::context::api::Api;
+use skep_api_base::http::incoming::Incoming;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::views::tasks::find_task;
 use skep_manager::access::{Call, check_inside};
 use skep_model::AuditResult;
 use skep_store::View;
 
 use super::{Audit, Peer, Rule, Scope, record};
-use crate::context::api::Api;
-use crate::http::incoming::Incoming;
-use crate::http::refusal::Refusal;
-use crate::views::tasks::find_task;
 
 pub(crate) async fn gate(
     State((api, rule)): State<(Arc<Api>, &'static Rule)>,

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 
 use futures::{StreamExt, TryStreamExt, stream};
+use skep_api_base::context::api::Api;
+use skep_api_base::host::builds::ImageBuild;
+use skep_api_base::host::images::ImageHost;
+use skep_api_base::host::registries::RegistryHost;
+use skep_api_base::http::refusal::Refusal;
 use skep_manager::access::{check_image_name, holds_names, is_own_image_name, needs_proof};
 use skep_manager::images::RegistryLogins;
 use skep_model::{Grant, GrantKind, Role, ServiceSpec, StackAccess};
 use skep_rest::AuthConfig;
 
-use crate::context::api::Api;
-use crate::host::builds::ImageBuild;
-use crate::host::images::ImageHost;
-use crate::host::registries::RegistryHost;
-use crate::http::refusal::Refusal;
 use crate::resources::services::logins;
 
 /// Number of images for which registries are asked at the same time.

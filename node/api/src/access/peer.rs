@@ -5,12 +5,12 @@ use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 
 use axum::http::HeaderMap;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::refusal::Refusal;
 use skep_manager::access::Caller;
 use skep_model::Rights;
 
 use super::Session;
-use crate::context::api::Api;
-use crate::http::refusal::Refusal;
 
 #[derive(Debug)]
 pub(crate) enum Peer {

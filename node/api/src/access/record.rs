@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use axum::extract::Query;
 use axum::http::Uri;
+use skep_api_base::context::api::Api;
+use skep_api_base::context::rate_limits::RateLimit;
+use skep_api_base::http::refusal::{Refusal, unavailable};
 use skep_manager::access::{Call, Caller};
 use skep_model::{AuditResult, Rights};
 
 use super::Audit;
-use crate::context::api::Api;
-use crate::context::rate_limits::RateLimit;
-use crate::http::refusal::{Refusal, unavailable};
 
 /// How long a request waits for an entry that it can do without.
 pub(super) const PATIENCE: Duration = Duration::from_secs(1);
@@ -118,7 +118,7 @@ pub(super) fn to_own_log(call: &Call, result: AuditResult, detail: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::context::rate_limits::RecentAudit;
+    use skep_api_base::context::rate_limits::RecentAudit;
 
     #[test]
     fn a_flood_of_refusals_makes_few_entries_and_is_counted() {

@@ -5,6 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::{HeaderMap, StatusCode, header};
+use skep_api_base::context::api::Api;
+use skep_api_base::context::majority::is_led;
+use skep_api_base::http::refusal::{Refusal, unavailable};
 use skep_manager::access::Caller;
 use skep_manager::controlapi::credential_for;
 use skep_manager::{Binding, Proof, Throttle};
@@ -13,9 +16,6 @@ use skep_rest::rfc3339;
 use skep_runtime::Latest;
 
 use super::record;
-use crate::context::api::Api;
-use crate::context::majority::is_led;
-use crate::http::refusal::{Refusal, unavailable};
 
 /// How long a client may take to say who it is.
 const PROOF_TIMEOUT: Duration = Duration::from_secs(10);

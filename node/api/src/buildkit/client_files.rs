@@ -3,13 +3,13 @@
 use std::io::Read;
 
 use futures::{StreamExt, TryStreamExt};
+use skep_api_base::host::builds::BuildFile;
+use skep_api_base::host::streams::Upload;
 use skep_model::limits::DOCKERFILE_BYTES_MAX;
 use tonic::Status;
 
 use super::session::Session;
 use super::transfer::Transfer;
-use crate::host::builds::BuildFile;
-use crate::host::streams::Upload;
 
 const IGNORE: &str = ".dockerignore";
 

@@ -11,6 +11,7 @@ use futures::{FutureExt, StreamExt, TryFutureExt};
 use hyper::body::Incoming;
 use hyper::{Request, Response};
 use prost::Message;
+use skep_api_base::host::builds::BuildEvent;
 use skep_rest::image_architecture;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
@@ -26,7 +27,6 @@ use super::options::{BuildOptions, unsupported};
 use super::progress::Vertices;
 use super::solve::{self, Builder};
 use super::tunnel;
-use crate::host::builds::BuildEvent;
 
 /// The header that says to which build a call of `LLBBridge` belongs.
 const BUILD_HEADER: &str = "buildkit-controlapi-buildid";

@@ -2,8 +2,10 @@
 
 use std::io;
 
-use async_trait::async_trait;
 use futures::StreamExt;
+use skep_api_base::host::builds::BuildKeys;
+use skep_api_base::host::streams::Upload;
+use skep_macros::boxed_async;
 use skep_rest::AuthConfig;
 use tokio::io::AsyncWriteExt;
 use tokio::net::UnixStream;
@@ -12,10 +14,8 @@ use tonic::metadata::MetadataMap;
 
 use super::messages::{Data, Login};
 use super::session::Session;
-use crate::host::builds::BuildKeys;
-use crate::host::streams::Upload;
 
-#[async_trait]
+#[boxed_async]
 impl BuildKeys for Session {
     async fn has_agent(&self, id: &str) -> bool {
         self.ask::<()>("/moby.sshforward.v1.SSH/CheckAgent", id).await.is_some()

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use skep_api_base::host::builds::ImageBuild;
 use tonic::Status;
 
 use super::messages::Build;
 use super::solve::ContextSource;
-use crate::host::builds::ImageBuild;
 
 /// How the URL of a context begins that the client reads from its standard input.
 const OFFERED: &str = "http://buildkit-session";

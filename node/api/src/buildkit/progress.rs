@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use skep_api_base::host::builds::BuildEvent;
 use skep_runtime::Env;
 
 use super::messages::{Progress, Timestamp, Vertex, VertexLog, VertexStatus, VertexWarning};
-use crate::host::builds::BuildEvent;
 
 /// The builder numbers its steps from 1.
 const LOADING: usize = 0;

@@ -6,13 +6,13 @@ use axum::http::uri::{PathAndQuery, Uri};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use hyper::client::conn::http2::SendRequest;
 use prost::Message;
+use skep_api_base::host::streams::Upload;
 use tonic::body::Body;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Status, Streaming};
 use tonic_prost::ProstCodec;
 
 use super::messages::{Data, Name};
-use crate::host::streams::Upload;
 
 /// A client's session.
 #[derive(Clone, Debug)]

@@ -7,11 +7,11 @@ use std::time::Duration;
 use axum::http::HeaderMap;
 use hyper::client::conn::http2::handshake;
 use hyper_util::rt::{TokioExecutor, TokioIo};
+use skep_api_base::http::hijack::Connection;
 use skep_runtime::{Env, Latest};
 use tonic::Status;
 
 use super::session::Session;
-use crate::http::hijack::Connection;
 
 /// The header with the id by which builds name a session.
 const SESSION_HEADER: &str = "x-docker-expose-session-uuid";

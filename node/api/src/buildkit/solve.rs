@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
+use skep_api_base::host::builds::{BuildEvents, BuildHost, ImageBuild};
+use skep_api_base::host::streams::Upload;
+use skep_api_base::uses;
 use tonic::Status;
 
 use super::client_files::{build_file, patterns};
 use super::sessions::Sessions;
 use super::transfer::Transfer;
-use crate::context::uses::uses;
-use crate::host::builds::{BuildEvents, BuildHost, ImageBuild};
-use crate::host::streams::Upload;
 
 uses! {
     /// What starts builds, with the files and secrets from clients' sessions.
-    Builder { sessions: Sessions, builds: dyn BuildHost }
+    pub(crate) Builder { sessions: Sessions, builds: dyn BuildHost }
 }
 
 /// Where the files of a build are.

@@ -12,6 +12,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use bytes::Bytes;
 use futures::stream::BoxStream;
 use futures::{StreamExt, TryStreamExt, stream};
+use skep_api_base::host::streams::Upload;
 use skep_model::Budget;
 use tar::{Builder, EntryType, Header};
 use tokio::sync::mpsc::{Sender, channel};
@@ -21,7 +22,6 @@ use tonic::metadata::MetadataMap;
 
 use super::messages::{Packet, Stat};
 use super::session::Session;
-use crate::host::streams::Upload;
 
 /// The kinds of packets.
 const STAT: i32 = 0;

@@ -9,14 +9,14 @@ use axum::response::Response;
 use futures::FutureExt;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo};
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::http::hijack::{Connection, switching, taken_over};
+use skep_api_base::http::refusal::Refusal;
 
 use super::control::Control;
 use super::sessions::Sessions;
 use super::solve::Builder;
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::http::hijack::{Connection, switching, taken_over};
-use crate::http::refusal::Refusal;
 
 type Ended = Result<(), Box<dyn Error + Send + Sync>>;
 

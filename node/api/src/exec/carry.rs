@@ -4,6 +4,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::{Stream, stream};
+use skep_api_base::host::logs::LogOrigin;
+use skep_api_base::http::hijack::{InputEnd, type_in};
+use skep_api_monitoring::logs::framed;
 use skep_model::CallPiece;
 use skep_runtime::{Duplex, Env};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
@@ -11,9 +14,6 @@ use tokio::sync::mpsc;
 
 use super::Exec;
 use super::instances::LOST;
-use crate::host::logs::LogOrigin;
-use crate::http::hijack::{InputEnd, type_in};
-use crate::logs::framed;
 
 /// Copies data between a client's connection and a command until the command ends. If the client disconnects or
 /// detaches, the command keeps running. With `raw`, the output has no frames.

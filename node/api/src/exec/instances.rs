@@ -5,16 +5,15 @@ use std::sync::Arc;
 
 use axum::http::StatusCode;
 use parking_lot::Mutex;
+use skep_api_base::context::api::Api;
+use skep_api_base::host::containers::ExecHost;
+use skep_api_base::host::error::HostError;
+use skep_api_base::http::hijack::detach_keys;
+use skep_api_base::http::refusal::Refusal;
 use skep_model::{CallPiece, DetachKeys, ExecSpec, NodeCall, NodeId, TaskId};
 use skep_rest::ExecCreate;
 use skep_runtime::Duplex;
 use tokio::sync::mpsc;
-
-use crate::context::api::Api;
-use crate::host::containers::ExecHost;
-use crate::host::error::HostError;
-use crate::http::hijack::detach_keys;
-use crate::http::refusal::Refusal;
 
 /// Maximum number of commands to remember. The oldest one that is not running is dropped first.
 const KEPT_MAX: usize = 256;
@@ -189,7 +188,7 @@ fn not_run(error: &HostError) -> i32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::host::error::HostErrorKind;
+    use skep_api_base::host::error::HostErrorKind;
 
     #[test]
     fn the_exit_code_comes_from_the_kind_of_error_and_not_from_its_text() {

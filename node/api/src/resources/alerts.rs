@@ -5,16 +5,15 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::daemon::DaemonHost;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::refusal::Refusal;
 use skep_model::{Channel, Notice};
 use skep_rest::{
     Alerts, Receiver, ReceiverAdded, ReceiverCreate, Silence, SilenceCreate, known_time, rfc3339,
 };
-
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::daemon::DaemonHost;
-use crate::http::body::JsonBody;
-use crate::http::refusal::Refusal;
 
 /// `GET /alerts`.
 pub(crate) async fn list(api: Api) -> Result<Json<Alerts>, Refusal> {

@@ -1,12 +1,11 @@
 //! Checks the ports that a request newly publishes, on this host.
 
 use axum::http::StatusCode;
+use skep_api_base::host::daemon::{DaemonHost, HostCheck};
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::views::warnings;
 use skep_model::{PortConfig, ServiceSpec};
 use skep_store::View;
-
-use crate::host::daemon::{DaemonHost, HostCheck};
-use crate::http::refusal::Refusal;
-use crate::views::warnings;
 
 /// Fails if this host cannot publish a port of these services, and otherwise returns warnings about them. Skips
 /// ports that a service already publishes: the control API checks for conflicts between services.

@@ -3,16 +3,16 @@
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_manager::ContentKind;
 use skep_manager::PreStartSteps;
 use skep_model::{self as model, ConfigId, SecretId};
 use skep_rest::{ContentCreated, ContentObject, ContentPurged, ContentRotate, ContentRotated, ContentSpec};
 
 use super::services::change::version;
-use crate::context::api::Api;
-use crate::http::body::JsonBody;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 const FILTERS: &[&str] = &["id", "name", "names", "label"];
 

@@ -2,9 +2,8 @@
 
 use axum::extract::Path;
 use axum::http::Method;
+use skep_api_base::http::refusal::Refusal;
 use skep_rest::ErrorCode;
-
-use crate::http::refusal::Refusal;
 
 /// Methods, path, and what the call would do. `{}` matches one part of a path, and a final `*` matches the
 /// rest.

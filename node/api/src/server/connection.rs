@@ -8,11 +8,11 @@ use hyper::Request;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
+use skep_api_base::http::hijack::Connection;
 use skep_runtime::Shutdown;
 use tower::ServiceExt;
 
 use crate::access::Peer;
-use crate::http::hijack::Connection;
 
 pub(crate) async fn connection(
     stream: impl Connection + 'static,

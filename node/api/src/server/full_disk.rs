@@ -5,11 +5,11 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use skep_api_base::http::refusal::Refusal;
 use skep_rest::ErrorCode;
 
 use super::parts::Parts;
 use crate::access::Peer;
-use crate::http::refusal::Refusal;
 
 /// Concerns changes that the daemon has failed to make. Callers on the managers' port may not see other stacks, so they get no names.
 pub(super) async fn advise(State(parts): State<Arc<Parts>>, request: Request, next: Next) -> Response {

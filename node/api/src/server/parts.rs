@@ -2,21 +2,22 @@
 
 use std::sync::Arc;
 
+use skep_api_base::context::uses::Provides;
+use skep_api_base::host::builds::BuildHost;
+use skep_api_base::host::containers::{ContainerHost, ExecHost, LifecycleHost};
+use skep_api_base::host::daemon::DaemonHost;
+use skep_api_base::host::files::FileHost;
+use skep_api_base::host::images::ImageHost;
+use skep_api_base::host::monitoring::MonitoringHost;
+use skep_api_base::host::networks::NetworkHost;
+use skep_api_base::host::parts::Host;
+use skep_api_base::host::registries::RegistryHost;
+use skep_api_base::host::swarm::MembershipHost;
+use skep_api_base::host::volumes::VolumeHost;
+use skep_api_monitoring::events::history::EventHistory;
+
 use crate::buildkit::Sessions;
-use crate::context::uses::Provides;
-use crate::events::history::EventHistory;
 use crate::exec::ExecInstances;
-use crate::host::builds::BuildHost;
-use crate::host::containers::{ContainerHost, ExecHost, LifecycleHost};
-use crate::host::daemon::DaemonHost;
-use crate::host::files::FileHost;
-use crate::host::images::ImageHost;
-use crate::host::monitoring::MonitoringHost;
-use crate::host::networks::NetworkHost;
-use crate::host::parts::Host;
-use crate::host::registries::RegistryHost;
-use crate::host::swarm::MembershipHost;
-use crate::host::volumes::VolumeHost;
 
 /// The node's traits, and what the API itself remembers between calls.
 #[derive(Debug)]

@@ -1,10 +1,10 @@
 //! Answers the calls that managers make to this node's API through the relay.
 
 use futures::{StreamExt, stream};
+use skep_api_base::relay::reach;
+use skep_api_base::relay::reach::TaskAccess;
+use skep_api_base::relay::reports;
 use skep_model::NodeCall;
-
-use crate::relay::reach::{self, TaskAccess};
-use crate::relay::reports;
 
 /// Runs until it is dropped.
 pub(crate) async fn serve(access: TaskAccess) {

@@ -10,6 +10,7 @@ use axum::Router;
 use futures::future::join_all;
 use futures::stream::{BoxStream, StreamExt};
 use rustix::net::sockopt;
+use skep_api_base::context::api::Api;
 use skep_manager::ApiClient;
 use skep_model::deadlines;
 use skep_runtime::Task;
@@ -19,7 +20,6 @@ use tokio_util::io::InspectReader;
 
 use super::connection::connection;
 use crate::access::{Peer, Session};
-use crate::context::api::Api;
 
 /// More connections than this are closed at once.
 const CONNECTIONS_MAX: usize = 4096;

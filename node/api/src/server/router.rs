@@ -8,21 +8,22 @@ use std::sync::Arc;
 use axum::extract::Request;
 use axum::routing::{MethodFilter, MethodRouter, on};
 use axum::{Router, middleware};
+use skep_api_base::context::api::{Api, ReportRouter};
+use skep_api_base::http::incoming::Incoming;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::http::version::negotiate;
+use skep_api_monitoring::monitoring::overview;
+use skep_api_monitoring::{events, logs};
 use skep_model::{ConfigId, Role, SecretId};
 use skep_runtime::{Env, Shutdown};
 
 use super::parts::Parts;
 use crate::access::{Audit, Rule, Scope, gate};
-use crate::context::api::{Api, ReportRouter};
-use crate::http::incoming::Incoming;
-use crate::http::refusal::Refusal;
-use crate::http::version::negotiate;
-use crate::monitoring::overview;
+use crate::buildkit;
 use crate::resources::{
     alerts, containers, images, networks, secrets, services, stacks, swarm, system, tasks, unsupported,
     volumes,
 };
-use crate::{buildkit, events, logs};
 
 pub(crate) struct Route {
     #[cfg(test)]

@@ -6,6 +6,11 @@ use std::time::Duration;
 use axum::Router;
 use futures::future::join_all;
 use futures::{Stream, StreamExt};
+use skep_api_base::host::parts::Host;
+use skep_api_base::relay::reach::TaskAccess;
+use skep_api_monitoring::events::history::EventHistory;
+use skep_api_monitoring::events::swarm;
+use skep_api_monitoring::monitoring::overview;
 use skep_model::deadlines;
 use skep_runtime::{Env, Shutdown, Task};
 use tokio::net::{UnixListener, UnixStream};
@@ -15,11 +20,6 @@ use super::parts::Parts;
 use super::remote::{self, RemoteClient};
 use super::router::{context, router};
 use crate::access::Peer;
-use crate::events::history::EventHistory;
-use crate::events::swarm;
-use crate::host::parts::Host;
-use crate::monitoring::overview;
-use crate::relay::reach::TaskAccess;
 
 /// Pause after a connection cannot be accepted, for example because too many files are open.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);

@@ -9,6 +9,9 @@ use axum::http::{HeaderMap, Request, StatusCode};
 use axum::response::Response;
 use http_body_util::BodyExt;
 use serde_json::Value;
+use skep_api_base::context::api::Api;
+use skep_api_base::host::fake::node::FakeHost;
+use skep_api_monitoring::events::history::EventHistory;
 use skep_logstore::{ContainerLog, LogLimits, LogStore};
 use skep_manager::ControlApi;
 use skep_model::{Change, Object, ServiceId, Task, TaskId, TaskState, TaskStatus, Timestamp, Transaction};
@@ -17,9 +20,6 @@ use skep_store::StoreWriter;
 use skep_store::testing::DirectProposer;
 use tower::ServiceExt;
 
-use crate::context::api::Api;
-use crate::events::history::EventHistory;
-use crate::host::fake::node::FakeHost;
 use crate::server::parts::Parts;
 use crate::server::router::{context, router};
 

@@ -1,7 +1,8 @@
 //! Tests calls that change single containers.
 
+use skep_api_base::host::logs::{LogLine, LogOrigin};
+
 use super::bench::Bench;
-use crate::host::logs::{LogLine, LogOrigin};
 
 #[tokio::test]
 async fn a_container_is_made_started_stopped_and_removed() {

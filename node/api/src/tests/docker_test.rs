@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use skep_api_base::host::logs::{LogLine, LogOrigin};
 use tokio::net::UnixListener;
 use tokio::process::Command;
 
 use super::bench::Bench;
-use crate::host::logs::{LogLine, LogOrigin};
 
 /// Runs the client. Returns whether it succeeded, and its output from both streams.
 async fn docker(directory: &Path, words: &str) -> std::io::Result<(bool, String)> {

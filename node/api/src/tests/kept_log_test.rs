@@ -4,12 +4,12 @@ use axum::body::Body;
 use axum::http::Request;
 use bytes::BytesMut;
 use http_body_util::BodyExt;
+use skep_api_monitoring::logs::NodeFrame;
 use skep_logstore::FoundLine;
 use skep_model::{CallPiece, Change, NodeId, TaskId};
 
 use super::bench::{Bench, node};
 use super::log_test::frames;
-use crate::logs::NodeFrame;
 
 const OTHER: NodeId = NodeId::new(8);
 

@@ -1,8 +1,9 @@
 //! Tests the unlock key and locked nodes.
 
+use skep_api_base::context::api::SWARM_LOCKED;
+use skep_api_base::host::swarm::SwarmState;
+
 use super::bench::Bench;
-use crate::context::api::SWARM_LOCKED;
-use crate::host::swarm::SwarmState;
 
 async fn update(bench: &Bench, parameters: &str, autolock: bool) -> u16 {
     let swarm = bench.get("/swarm").await.json();

@@ -4,14 +4,14 @@ use axum::body::Body;
 use axum::http::Request;
 use bytes::{Bytes, BytesMut};
 use http_body_util::BodyExt;
+use skep_api_base::host::fake::swarm::NODE;
+use skep_api_base::host::logs::{LogLine, LogOrigin};
+use skep_api_monitoring::logs::NodeFrame;
 use skep_logstore::FoundLine;
 use skep_model::{CallPiece, NodeId, NodeState, TaskId};
 use skep_rest::ContainerSummary;
 
 use super::bench::Bench;
-use crate::host::fake::swarm::NODE;
-use crate::host::logs::{LogLine, LogOrigin};
-use crate::logs::NodeFrame;
 
 const SECOND_NS: u64 = 1_000_000_000;
 

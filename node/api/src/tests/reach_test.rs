@@ -6,14 +6,14 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::Request;
 use http_body_util::BodyExt;
+use skep_api_base::host::fake::swarm::NODE;
+use skep_api_base::relay::reach::{Call, TaskAccess};
 use skep_model::{CallPiece, Change, Node, NodeId, NodeState, Reach, Task, TaskId, TaskState};
 use skep_rest::{ContainerSummary, PATH_STAT_HEADER, PathStat};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, UnixListener, UnixStream};
 
 use super::bench::{Bench, update};
-use crate::host::fake::swarm::NODE;
-use crate::relay::reach::{Call, TaskAccess};
 
 const OTHER: NodeId = NodeId::new(101);
 

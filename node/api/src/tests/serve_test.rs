@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
+use skep_api_base::host::fake::node::FakeHost;
 use skep_runtime::{Env, Shutdown};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};
-
-use crate::host::fake::node::FakeHost;
 
 #[tokio::test]
 async fn connections_are_served_until_shutdown_which_ends_open_streams() {

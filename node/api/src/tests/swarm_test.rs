@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use skep_api_base::host::error::{HostError, HostErrorKind};
+use skep_api_base::host::swarm::{Member, SwarmState};
 use skep_model::{Change, Node, NodeId, NodeState, Task, TaskState, Timestamp};
 
 use super::bench::{Answer, Bench, node, update};
-use crate::host::error::{HostError, HostErrorKind};
-use crate::host::swarm::{Member, SwarmState};
 
 fn count(answer: &Answer) -> usize {
     answer.json().as_array().unwrap_or_else(|| panic!("{}", answer.text())).len()

@@ -1,10 +1,10 @@
 //! Tests histories, and the reports that managers read from nodes.
 
+use skep_api_base::relay::reports;
 use skep_model::{CallPiece, Change, Node, NodeId};
 use skep_runtime::Duplex;
 
 use super::bench::{Bench, NODE};
-use crate::relay::reports;
 
 /// What this node sends to a manager that asks for a path.
 async fn answer(bench: &Bench, path: &str) -> Vec<CallPiece> {

@@ -4,12 +4,12 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use skep_api::{BuildKeys, RegistryHost};
 use skep_build::{
     Base, BuildError, BuildHost, Download, LayerId, Network, NewImage, RunRequest, StepOutput, View,
 };
 use skep_engine::BuildMachine;
+use skep_macros::boxed_async;
 use skep_model::{Grant, GrantKind, ImageName, StackAccess};
 
 use crate::api::registries::calls::NodeRegistries;
@@ -48,7 +48,7 @@ impl ConfinedBuild<'_> {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl BuildHost for ConfinedBuild<'_> {
     async fn base(&self, written: &str, fresh: bool, output: &StepOutput<'_>) -> Result<Base, BuildError> {
         let name = self.machine.base_name(written);

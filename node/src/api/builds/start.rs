@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use futures::{StreamExt, TryStreamExt, stream};
 use skep_api::{BuildEvent, BuildEvents, BuildHost, BuildKeys, HostError, HostErrorKind, ImageBuild, Upload};
 use skep_build::{
@@ -220,7 +219,7 @@ fn request(build: &ImageBuild, context: &BuildContext) -> Result<BuildRequest, H
 /// Asks the client for secrets and logins.
 struct ClientKeys(Arc<dyn BuildKeys>);
 
-#[async_trait]
+#[boxed_async]
 impl Keyring for ClientKeys {
     async fn has_agent(&self, id: &str) -> bool {
         self.0.has_agent(id).await
@@ -245,7 +244,7 @@ impl Keyring for ClientKeys {
 /// Sends the progress to the client.
 struct ProgressSender(Sender<BuildEvent>);
 
-#[async_trait]
+#[boxed_async]
 impl Output for ProgressSender {
     async fn report(&self, progress: Progress<'_>) {
         let event = match progress {

@@ -7,12 +7,12 @@ use skep_engine::PROCESS_TITLES;
 use skep_logstore::{ContainerLog, LogStore};
 use skep_macros::boxed_async;
 use skep_model::{ServiceId, TaskId};
+use skep_node_base::state::local::LocalState;
 use skep_rest::{ContainerInspect, ContainerStats, ContainerSummary};
 use skep_runtime::Env;
 
 use super::{inspect, logs, stats};
 use crate::api::engine::{EngineAccess, refused};
-use crate::state::local::LocalState;
 
 /// Shows the containers of this node.
 #[derive(Debug)]

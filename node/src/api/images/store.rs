@@ -9,6 +9,8 @@ use skep_engine::{EngineEvent, EngineEvents};
 use skep_image::{Error, Image, ImageStore, Loaded, Removed, builtin};
 use skep_macros::boxed_async;
 use skep_model::{ImageReference, is_builtin_image};
+use skep_node_base::images::needed::NeededImages;
+use skep_node_base::state::local::LocalState;
 use skep_rest::{DeletedImage, ImageInspect, ImageStep, ImageSummary};
 use skep_runtime::Env;
 use tokio_util::io::{StreamReader, SyncIoBridge};
@@ -16,8 +18,6 @@ use tokio_util::io::{StreamReader, SyncIoBridge};
 use super::inspect;
 use crate::api::download::download;
 use crate::api::engine::{EngineAccess, image_code};
-use crate::images::needed::NeededImages;
-use crate::state::local::LocalState;
 
 /// The image store of this node.
 #[derive(Debug)]

@@ -8,6 +8,9 @@ use skep_api::{HostError, HostErrorKind, ImageOrigin, ImagePull, ImagePush, Regi
 use skep_image::builtin;
 use skep_macros::boxed_async;
 use skep_model::{FoundImage, ImageName, ImageReference, StackAccess, is_builtin_image};
+use skep_node_base::images::exchange;
+use skep_node_base::member::running::Member;
+use skep_node_base::state::local::LocalState;
 use skep_registry::Credentials;
 use skep_rest::{
     AuthConfig, DistributionDescriptor, DistributionInspect, DistributionPlatform, LoginAnswer, TransferLine,
@@ -18,9 +21,6 @@ use skep_transfer::{Platform, PullRequest, Pulled, PushRequest, Pushed, Transfer
 use super::lines;
 use super::progress::{TransferTexts, follow, refused};
 use crate::api::images::store::NodeImages;
-use crate::images::exchange;
-use crate::member::running::Member;
-use crate::state::local::LocalState;
 
 /// Pulls images from registries, and pushes them.
 #[derive(Clone, Debug)]

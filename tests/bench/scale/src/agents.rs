@@ -5,11 +5,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use async_trait::async_trait;
 use parking_lot::Mutex;
 use skep_agent::{Agent, AgentOptions, Greeting, GrpcManager, Manager, Managers, SessionError, Updates};
 use skep_executor::fake::{FakeContainer, FakeExecutor};
 use skep_identity::{LiveIdentity, NodeIdentity, client_channel};
+use skep_macros::boxed_async;
 use skep_manager::ca::{Joiner, client};
 use skep_model::{Availability, NodeDescription, NodeReport, SessionId, SwarmView, TaskReport, Timestamp};
 use skep_runtime::{Env, Latest, Random, Shutdown, SystemClock};
@@ -153,7 +153,7 @@ struct Known {
     leader: Mutex<Option<String>>,
 }
 
-#[async_trait]
+#[boxed_async]
 impl Managers for Known {
     async fn pick(&self) -> Result<Arc<dyn Manager>, SessionError> {
         let named = self.leader.lock().take();
@@ -171,7 +171,7 @@ impl Managers for Known {
 /// Sends heartbeats over the connection of everything else.
 struct OneConnection(GrpcManager);
 
-#[async_trait]
+#[boxed_async]
 impl Manager for OneConnection {
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError> {
         self.0.session(greeting).await

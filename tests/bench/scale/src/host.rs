@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
 use skep_agent::{StorageError, StoredState, TaskStorage};
 use skep_executor::fake::FakeExecutor;
 use skep_executor::{Controller, ControllerError, Executor};
+use skep_macros::boxed_async;
 use skep_model::{EndpointTable, NodeDescription, TaskAssignment, TaskId, TaskStatus};
 
 /// How often each task was started on any node.
@@ -33,7 +33,7 @@ pub(crate) struct Host {
     pub(crate) started: Started,
 }
 
-#[async_trait]
+#[boxed_async]
 impl Executor for Host {
     async fn describe(&self) -> Result<NodeDescription, ControllerError> {
         // All agents connect from one address, but each node needs its own for the tunnels.
@@ -60,7 +60,7 @@ impl Executor for Host {
 #[derive(Debug)]
 pub(crate) struct NoDisk;
 
-#[async_trait]
+#[boxed_async]
 impl TaskStorage for NoDisk {
     async fn load(&self) -> Result<StoredState, StorageError> {
         Ok(StoredState::default())

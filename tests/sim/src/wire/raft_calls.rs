@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_manager::wire::{Replies, answer_calls};
 use skep_raft::{MessageKind, RaftMessage};
 use skep_wire::v1::raft_server::Raft;
@@ -28,7 +28,7 @@ impl<R> RaftCalls<R> {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl<R: Raft> Raft for RaftCalls<R> {
     type CallsStream = Replies;
 

@@ -3,8 +3,8 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
-use async_trait::async_trait;
 use skep_agent::{GrpcManager, Manager, Managers, SessionError};
+use skep_macros::boxed_async;
 use skep_runtime::sim::Life;
 
 use super::connect::channel;
@@ -30,7 +30,7 @@ impl GrpcUpstreams {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Managers for GrpcUpstreams {
     async fn pick(&self) -> Result<Arc<dyn Manager>, SessionError> {
         let turn = self.next.fetch_add(1, Ordering::Relaxed);

@@ -5,9 +5,9 @@ use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
+use skep_macros::boxed_async;
 use tempfile::TempDir;
 use tokio::sync::Barrier;
 
@@ -134,7 +134,7 @@ impl Fake {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl BuildHost for Fake {
     async fn base(&self, name: &str, fresh: bool, _output: &StepOutput<'_>) -> Result<Base, BuildError> {
         let mut notes = self.notes.lock();

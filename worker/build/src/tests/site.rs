@@ -5,9 +5,9 @@ use std::fs::{self, File, Permissions};
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use skep_macros::boxed_async;
 use tempfile::TempDir;
 
 use super::fake::Fake;
@@ -23,7 +23,7 @@ pub(crate) struct Site {
 #[derive(Default)]
 pub(crate) struct Log(pub(crate) Mutex<Vec<String>>);
 
-#[async_trait]
+#[boxed_async]
 impl Output for Log {
     async fn report(&self, progress: Progress<'_>) {
         let line = match progress {

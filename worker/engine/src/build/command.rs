@@ -4,11 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use skep_build::{BuildError, Channel, LayerId, MountSource, Network, RunMount, RunRequest, StepOutput};
 use skep_image::Image;
 use skep_keeper::config::{Bind, Mount as KeeperMount};
 use skep_keeper::log::{Splitter, Stream};
+use skep_macros::boxed_async;
 use skep_model::{
     AttachmentRequest, ContainerSpec, LogDriver, Mount, MountKind, NamedNetwork, StandaloneNetwork,
     StandaloneSpec, WaitCondition,
@@ -52,7 +52,7 @@ impl Drop for StepContainer {
 /// Commands of builds are on no network of the swarm.
 struct NoNetworks;
 
-#[async_trait]
+#[boxed_async]
 impl Attachments for NoNetworks {
     async fn attach(&self, _request: AttachmentRequest) -> Result<AssignedAddresses, AttachError> {
         Err(AttachError::Refused("a build has no networks of the swarm".into()))

@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use skep_build::{
     Base, BuildError, BuildHost, Channel, Download, Keyring, LayerId, NewImage, RunRequest, StepOutput, View,
 };
 use skep_image::{BuildLayers, Image};
+use skep_macros::boxed_async;
 use skep_model::{Content, ImageReference, PullPolicy, Quota, TaskMessage};
 use skep_runtime::Latest;
 use tokio::sync::OwnedRwLockReadGuard;
@@ -185,7 +185,7 @@ impl BuildMachine {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl BuildHost for BuildMachine {
     async fn base(&self, name: &str, fresh: bool, output: &StepOutput<'_>) -> Result<Base, BuildError> {
         let name = self.base_name(name);

@@ -6,7 +6,7 @@
 //!
 //! A task's assignment carries the login for its registry. `worker/transfer` pulls the image, and the task
 //! reports how far the pull is. Before that, the command line has replaced the image's tag with a digest
-//! (`cli/commands/src/commands/pin.rs`), so that all nodes get the same image.
+//! (`cli/commands/workloads/src/pin.rs`), so that all nodes get the same image.
 
 use std::path::PathBuf;
 use std::sync::Arc;

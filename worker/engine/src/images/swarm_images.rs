@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use async_trait::async_trait;
 use skep_image::ImageId;
+use skep_macros::boxed_async;
 use skep_model::{Finding, TaskMessage};
 use skep_runtime::Latest;
 
@@ -19,7 +19,7 @@ pub enum ImageSearch {
 }
 
 /// Gets images from other nodes of the swarm.
-#[async_trait]
+#[boxed_async]
 pub trait SwarmImages: fmt::Debug + Send + Sync {
     /// Gets the image, named as in a service, from another node. Returns its id; none if no node has it.
     /// Progress is reported through `progress`.

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use async_trait::async_trait;
 use skep_executor::{Controller, ControllerError};
 use skep_image::Image;
+use skep_macros::boxed_async;
 
 use skep_keeper::protocol::LEASE_EXPIRED;
 use skep_model::{
@@ -297,7 +297,7 @@ impl ContainerController {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Controller for ContainerController {
     async fn prepare(&self) -> Result<(), ControllerError> {
         self.provide(true).await
@@ -339,7 +339,7 @@ impl Controller for ContainerController {
     }
 
     async fn wait(&self) -> Result<ContainerStatus, ControllerError> {
-        let container = self.made().ok_or_else(|| ControllerError::Temporary(TaskError::ContainerGone))?;
+        let container = self.made().ok_or(ControllerError::Temporary(TaskError::ContainerGone))?;
         let unhealthy = container.health.wait_for(|health| {
             health.as_ref().is_some_and(|health| health.status == HealthStatus::Unhealthy)
         });

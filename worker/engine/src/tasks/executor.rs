@@ -5,9 +5,9 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
 use skep_executor::{Controller, ControllerError, Executor};
+use skep_macros::boxed_async;
 use skep_model::{
     AssignedContent, CallPiece, Checkup, ContentKey, EndpointNetwork, EndpointTable, HeldCopy, HostRanges,
     Labels, NodeCall, NodeData, NodeDescription, NodeReport, PathReport, TaskAssignment, TaskId, TunnelKey,
@@ -65,7 +65,7 @@ impl EngineExecutor {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl Executor for EngineExecutor {
     async fn describe(&self) -> Result<NodeDescription, ControllerError> {
         let copies = self.engine.volume_data().report_copies().await;

@@ -7,10 +7,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
 use skep_durable::Database;
 use skep_keeper::config::ProcessConfig;
+use skep_macros::boxed_async;
 use skep_model::{BoundVolume, Labels};
 use skep_runtime::Env;
 
@@ -28,7 +28,7 @@ use crate::{EngineEvents, StoredMount};
 #[derive(Debug, Default)]
 struct Calls(Mutex<Vec<String>>);
 
-#[async_trait]
+#[boxed_async]
 impl Writers for Calls {
     async fn run(
         &self,

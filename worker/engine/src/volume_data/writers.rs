@@ -4,13 +4,13 @@ use std::fmt;
 use std::os::fd::OwnedFd;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use skep_keeper::config::ProcessConfig;
+use skep_macros::boxed_async;
 
 use crate::containers::exec::run_program::{ContainerExec, ProgramResult};
 use crate::error::EngineError;
 
-#[async_trait]
+#[boxed_async]
 pub(crate) trait Writers: fmt::Debug + Send + Sync {
     /// As [`ContainerExec::run_with_output`].
     async fn run(
@@ -28,7 +28,7 @@ pub(crate) trait Writers: fmt::Debug + Send + Sync {
     fn thaw(&self, freeze: u64) -> skep_keeper::Result<bool>;
 }
 
-#[async_trait]
+#[boxed_async]
 impl Writers for ContainerExec {
     async fn run(
         &self,

@@ -6,8 +6,7 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_model::{Channel, limits};
 use skep_rest::{ReceiverAdded, ReceiverCreate};
-
-use crate::output;
+use skep_terminal::output;
 
 /// Add a receiver for the problems that `skep doctor` shows. For a webhook, print the secret that checks its signatures.
 #[derive(Args)]

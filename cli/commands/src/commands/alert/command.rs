@@ -3,10 +3,11 @@
 use clap::Subcommand;
 use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::Alerts;
+use skep_terminal::each;
+use skep_terminal::output;
+use skep_terminal::output::ListingFlags;
 
 use super::{add, ls, silence};
-use crate::commands::each::each;
-use crate::output::{self, ListingFlags};
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -3,9 +3,10 @@
 use skep_client::{Client, Failure};
 use skep_model::units::human_duration;
 use skep_rest::{Alert, Alerts, Receiver};
+use skep_terminal::output;
+use skep_terminal::output::{Listing, ListingFlags, Row, age_of, ago, from_now, natural, one_line};
 
 use super::silence::subject;
-use crate::output::{self, Listing, ListingFlags, Row, age_of, ago, from_now, natural, one_line};
 
 /// Silences and alerts go to standard error, so that `--format` and `--quiet` give only the receivers.
 pub(super) async fn run(client: &Client, listing: &ListingFlags) -> Result<(), Failure> {

@@ -6,8 +6,7 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_model::units::{human_duration, parse_age};
 use skep_rest::SilenceCreate;
-
-use crate::output;
+use skep_terminal::output;
 
 /// Hold back new alerts for a while. Problems that are still there afterwards are sent then.
 #[derive(Debug, Args)]

@@ -4,9 +4,8 @@ use clap::Args;
 use skep_client::{Client, Failure, Nothing};
 use skep_model::units::decimal_size;
 use skep_rest::BuildPruned;
-
-use crate::commands::confirm::confirmed;
-use crate::output;
+use skep_terminal::confirm::confirmed;
+use skep_terminal::output;
 
 /// Remove the build cache: layers that no image has, and the directories of cache mounts.
 #[derive(Debug, Args)]

@@ -5,13 +5,13 @@ use std::ffi::OsString;
 use clap::{Args, CommandFactory};
 use clap_complete::engine::{self, CompletionCandidate};
 use skep_client::Failure;
+use skep_terminal::output;
 
 use super::names::Names;
 use super::places;
 use super::quote::{for_bash, is_plain};
 use super::script::Shell;
 use crate::cli::Cli;
-use crate::output;
 
 /// Print what may follow on an unfinished command line, one a line.
 #[derive(Debug, Args)]

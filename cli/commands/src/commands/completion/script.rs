@@ -2,8 +2,7 @@
 
 use clap::{Args, ValueEnum};
 use skep_client::Failure;
-
-use crate::output;
+use skep_terminal::output;
 
 /// Generate a shell completion script.
 ///

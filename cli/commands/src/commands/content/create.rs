@@ -4,10 +4,10 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_model::{self as model, Labels};
 use skep_rest::{ContentCreated, ContentSpec};
+use skep_terminal::output;
+use skep_workload_commands::service::flags::lists::put_pairs;
 
 use super::noun::{Noun, content};
-use crate::commands::service::flags::lists::put_pairs;
-use crate::output;
 
 /// Create a secret or config from a file or standard input.
 #[derive(Debug, Args)]

@@ -6,9 +6,10 @@ use clap::Args;
 use serde_json::Value;
 use skep_client::{Client, Failure};
 use skep_rest::ContentObject;
+use skep_terminal::output;
+use skep_terminal::output::{ago, inspected};
 
 use super::noun::Noun;
-use crate::output::{self, ago, inspected};
 
 /// Display detailed information on one or more secrets or configs.
 #[derive(Debug, Args)]

@@ -3,9 +3,9 @@
 use clap::Args;
 use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::ContentObject;
+use skep_terminal::output::{Listing, ListingFlags, ago, natural};
 
 use super::noun::Noun;
-use crate::output::{Listing, ListingFlags, ago, natural};
 
 const SECRET_COLUMNS: &[(&str, &str)] = &[
     ("ID", "ID"),

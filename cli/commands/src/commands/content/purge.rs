@@ -3,10 +3,10 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::ContentPurged;
+use skep_terminal::each;
+use skep_terminal::output;
 
 use super::noun::Noun;
-use crate::commands::each;
-use crate::output;
 
 /// Delete all earlier contents of one or more secrets or configs, for example after a leak.
 ///

@@ -2,10 +2,10 @@
 
 use clap::Args;
 use skep_client::{Client, Failure, Nothing};
+use skep_terminal::each;
+use skep_terminal::output;
 
 use super::noun::Noun;
-use crate::commands::each;
-use crate::output;
 
 /// Remove one or more secrets or configs.
 #[derive(Debug, Args)]

@@ -4,13 +4,13 @@ use clap::Args;
 use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::Labels;
 use skep_rest::{ContentObject, ContentRotate, ContentRotated};
+use skep_terminal::output;
+use skep_terminal::progress::{Goal, converge};
+use skep_workload_commands::service;
+use skep_workload_commands::service::flags::WaitFlags;
+use skep_workload_commands::service::flags::lists::{put_pairs, remove_keys};
 
 use super::noun::{Noun, content};
-use crate::commands::service;
-use crate::commands::service::flags::WaitFlags;
-use crate::commands::service::flags::lists::{put_pairs, remove_keys};
-use crate::output;
-use crate::progress::{Goal, converge};
 
 /// Replace the content and update the services that use it, or change the labels.
 #[derive(Debug, Args)]

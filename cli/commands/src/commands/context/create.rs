@@ -3,9 +3,9 @@
 use clap::Args;
 use skep_client::Failure;
 use skep_client::contexts::{Context, Contexts, DEFAULT, HOST_VARIABLE};
+use skep_terminal::output;
 
 use super::endpoint_flag::EndpointFlag;
-use crate::output;
 
 /// Create a context.
 ///

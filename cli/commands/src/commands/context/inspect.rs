@@ -4,8 +4,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use skep_client::Failure;
 use skep_client::contexts::{Context, Contexts, DEFAULT, DaemonSelection};
-
-use crate::output::inspected;
+use skep_terminal::output::inspected;
 
 /// Display detailed information on one or more contexts.
 #[derive(Debug, Args)]

@@ -3,8 +3,7 @@
 use clap::Args;
 use skep_client::Failure;
 use skep_client::contexts::{Context, Contexts, DEFAULT, DaemonSelection};
-
-use crate::output::{Listing, ListingFlags, Row};
+use skep_terminal::output::{Listing, ListingFlags, Row};
 
 /// List contexts.
 #[derive(Debug, Args)]

@@ -3,8 +3,7 @@
 use clap::Args;
 use skep_client::Failure;
 use skep_client::contexts::Contexts;
-
-use crate::output;
+use skep_terminal::output;
 
 /// Remove one or more contexts.
 #[derive(Debug, Args)]

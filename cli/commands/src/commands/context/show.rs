@@ -3,8 +3,7 @@
 use clap::Args;
 use skep_client::Failure;
 use skep_client::contexts::{Contexts, DaemonSelection};
-
-use crate::output;
+use skep_terminal::output;
 
 /// Print the name of the current context.
 #[derive(Debug, Args)]

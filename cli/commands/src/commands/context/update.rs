@@ -3,9 +3,9 @@
 use clap::Args;
 use skep_client::Failure;
 use skep_client::contexts::Contexts;
+use skep_terminal::output;
 
 use super::endpoint_flag::EndpointFlag;
-use crate::output;
 
 /// Update a context.
 #[derive(Debug, Args)]

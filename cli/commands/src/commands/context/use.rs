@@ -3,8 +3,7 @@
 use clap::Args;
 use skep_client::Failure;
 use skep_client::contexts::{CONTEXT_VARIABLE, Contexts, DaemonSelection, HOST_VARIABLE};
-
-use crate::output;
+use skep_terminal::output;
 
 /// Set the current context.
 #[derive(Debug, Args)]

@@ -6,10 +6,12 @@ use http::Uri;
 use serde::Deserialize;
 use serde_json::Value;
 use skep_client::{Client, Failure, Nothing, Query};
+use skep_cluster_commands::node;
 use skep_rest::{ServiceSpec, ServiceUpdated};
+use skep_workload_commands::pin::Pins;
+use skep_workload_commands::service;
 
 use super::answer::Refusal;
-use crate::commands::{Pins, node, service};
 
 #[derive(Deserialize)]
 pub(super) enum ServiceAction {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use clap::Args;
 use skep_client::{Client, Failure};
+use skep_terminal::output;
 use tempfile::NamedTempFile;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
@@ -14,7 +15,6 @@ use tokio::signal::unix::{SignalKind, signal};
 use super::guard::Guard;
 use super::router::router;
 use crate::commands::top::{context_name, overview};
-use crate::output;
 
 const PORT: u16 = 7537;
 

@@ -15,10 +15,10 @@ use http::{HeaderValue, StatusCode};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use skep_client::Failure;
+use skep_terminal::output;
 use subtle::ConstantTimeEq;
 
 use super::answer::Refusal;
-use crate::output;
 
 /// The page runs only its own scripts, talks only to this server, and cannot be put into another page.
 const HEADERS: [(&str, &str); 6] = [

@@ -10,9 +10,10 @@ use skep_client::{Client, Failure};
 use skep_compose::{Caller, Dialect, Loaded, Problem, Source};
 use skep_model::{MountKind, StackSpec};
 use skep_rest::{StackDeploy, StackDeployed, StackPlan};
+use skep_workload_commands::stack;
+use skep_workload_commands::stack::ResolveImage;
 
 use super::answer::Refusal;
-use crate::commands::stack::{self, ResolveImage};
 
 /// Stands for the directory that a pasted file does not have.
 const DIRECTORY: &str = "/(pasted)";
@@ -41,7 +42,13 @@ pub(super) async fn plan(
     Json(pasted): Json<PastedStack>,
 ) -> Result<Json<Planned>, Refusal> {
     let Loaded { mut spec, warnings } = load(&name, &pasted.text)?;
-    stack::pin(&client, &mut crate::commands::Pins::new(&client), &mut spec, ResolveImage::Always).await?;
+    stack::pin(
+        &client,
+        &mut skep_workload_commands::pin::Pins::new(&client),
+        &mut spec,
+        ResolveImage::Always,
+    )
+    .await?;
     stack::keep_order(&client, &mut spec).await?;
     let mut request = StackDeploy::new(&spec, pasted.prune);
     let plan: StackPlan = client.post(uri.path(), &request).await?;

@@ -13,12 +13,12 @@ use parking_lot::Mutex;
 use serde::Deserialize;
 use skep_client::{Client, Nothing, Query};
 use skep_rest::{ExecCreate, ExecCreated, ExecStart};
+use skep_workload_commands::container::exec::SHELL;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::{mpsc, watch};
 
 use super::answer::{Refusal, lines};
 use super::screen::Screen;
-use crate::commands::container::exec::SHELL;
 
 /// Shortest time between two pictures of the screen.
 const FRAME: Duration = Duration::from_millis(25);

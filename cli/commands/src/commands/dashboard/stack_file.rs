@@ -15,7 +15,7 @@ pub(super) async fn file(
     Path(name): Path<String>,
 ) -> Result<Json<String>, Refusal> {
     let shown: serde_json::Value =
-        client.get(&crate::commands::stack_services::stack_path(&name)).await.unwrap_or_default();
+        client.get(&skep_terminal::stack_services::stack_path(&name)).await.unwrap_or_default();
     let policy = shown.pointer("/Spec/Release").map(|policy| (name.clone(), policy.clone()));
     let swarm = SwarmObjects {
         release_policies: policy.into_iter().collect(),

@@ -3,9 +3,9 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::{Job, Run};
+use skep_terminal::output::{Listing, ListingFlags, Row, ago, between};
 
 use super::path::path;
-use crate::output::{Listing, ListingFlags, Row, ago, between};
 
 /// List the runs of a job, including skipped and missed ones; newest first.
 #[derive(Debug, Args)]

@@ -3,10 +3,10 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::Job;
+use skep_workload_commands::log_flags::LogFlags;
+use skep_workload_commands::service_lines::ServiceLines;
 
 use super::path::path;
-use crate::commands::log_flags::LogFlags;
-use crate::commands::service_lines::ServiceLines;
 
 /// Fetch the output of a run.
 #[derive(Debug, Args)]

@@ -3,8 +3,7 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::Job;
-
-use crate::output::{Listing, ListingFlags, Row, ago, from_now, natural};
+use skep_terminal::output::{Listing, ListingFlags, Row, ago, from_now, natural};
 
 /// List jobs with their last result and next run.
 #[derive(Debug, Args)]

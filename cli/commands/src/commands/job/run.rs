@@ -3,11 +3,11 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::RunNumber;
+use skep_terminal::output;
+use skep_terminal::progress::run_ended;
+use skep_workload_commands::service::flags::WaitFlags;
 
 use super::path::path;
-use crate::commands::service::flags::WaitFlags;
-use crate::output;
-use crate::progress::run_ended;
 
 /// Run a job now, show its output, and wait until it has ended. Its schedule stays as it is.
 #[derive(Debug, Args)]

@@ -3,9 +3,9 @@
 use clap::Args;
 use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::RunNumber;
+use skep_terminal::output;
 
 use super::path::path;
-use crate::output;
 
 /// Stop the current run of a job, a service's pre-start step, or a one-off command. It then counts as failed. A schedule stays as it is.
 #[derive(Debug, Args)]

@@ -4,10 +4,11 @@ use clap::Args;
 use skep_client::{Client, Failure, Query};
 use skep_model::{STOPPED_LABEL, SUSPENDED_LABEL};
 use skep_rest::{Job, ServiceUpdated};
+use skep_terminal::each;
+use skep_terminal::output;
+use skep_workload_commands::service;
 
 use super::path::path;
-use crate::commands::{each, service};
-use crate::output;
 
 #[derive(Debug, Args)]
 pub(crate) struct Jobs {

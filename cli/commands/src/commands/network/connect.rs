@@ -37,7 +37,7 @@ impl Connect {
                 ipv4_address: self.ip.unwrap_or_default(),
                 ipv6_address: self.ip6.unwrap_or_default(),
             }),
-            driver_opts: Some(crate::commands::pairs(&self.driver_opt)),
+            driver_opts: Some(skep_terminal::flag_values::pairs(&self.driver_opt)),
             links: some(self.link),
             ..EndpointSettings::default()
         };

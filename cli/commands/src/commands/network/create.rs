@@ -3,9 +3,8 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::{ConfigReference, Info, Ipam, IpamConfig, NetworkCreate, NetworkCreated};
-
-use crate::commands::pairs;
-use crate::output;
+use skep_terminal::flag_values::pairs;
+use skep_terminal::output;
 
 /// Create a network. Docker options that Skep does not support are refused with the reason.
 #[derive(Debug, Args)]

@@ -3,8 +3,7 @@
 use clap::Args;
 use serde_json::Value;
 use skep_client::{Client, Failure, Query};
-
-use crate::output::inspected;
+use skep_terminal::output::inspected;
 
 /// Display detailed information on one or more networks.
 #[derive(Debug, Args)]

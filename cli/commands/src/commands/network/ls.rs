@@ -3,8 +3,7 @@
 use clap::Args;
 use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::Network;
-
-use crate::output::{Listing, ListingFlags, natural, short_id};
+use skep_terminal::output::{Listing, ListingFlags, natural, short_id};
 
 /// List networks.
 #[derive(Debug, Args)]

@@ -3,9 +3,8 @@
 use clap::Args;
 use skep_client::{Client, Failure, Filters, Nothing, Query};
 use skep_rest::NetworksPruned;
-
-use crate::commands::confirm::confirmed;
-use crate::output;
+use skep_terminal::confirm::confirmed;
+use skep_terminal::output;
 
 /// Remove all unused networks that do not belong to stacks.
 #[derive(Debug, Args)]

@@ -2,9 +2,8 @@
 
 use clap::Args;
 use skep_client::{Client, Failure, Nothing, Query};
-
-use crate::commands::each;
-use crate::output;
+use skep_terminal::each;
+use skep_terminal::output;
 
 /// Remove one or more networks.
 #[derive(Debug, Args)]

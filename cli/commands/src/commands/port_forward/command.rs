@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use clap::Args;
 use skep_client::{Client, Failure, Query};
+use skep_terminal::output;
 use tokio::io::copy_bidirectional_with_sizes;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::ports::Ports;
 use super::target::ForwardTarget;
-use crate::output;
 
 /// Bytes that are copied at once in each direction.
 const BUFFER_BYTES: usize = 64 << 10;

@@ -2,10 +2,9 @@
 
 use skep_client::{Client, Failure};
 use skep_rest::Task;
-
-use crate::commands::names::task_named;
-use crate::commands::service::exec::wanted_tasks;
-use crate::commands::service::one;
+use skep_workload_commands::names::task_named;
+use skep_workload_commands::service::exec::wanted_tasks;
+use skep_workload_commands::service::one;
 
 /// The place of a task in its service: its slot, or its node if it has no slot.
 pub(super) struct ForwardTarget {

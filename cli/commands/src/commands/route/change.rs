@@ -3,8 +3,7 @@
 use clap::Args;
 use skep_client::{Client, Failure, Query};
 use skep_rest::RoutesChanged;
-
-use crate::output;
+use skep_terminal::output;
 
 #[derive(Debug, Args)]
 pub(crate) struct Target {

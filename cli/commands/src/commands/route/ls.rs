@@ -3,8 +3,8 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::{Node, RouteStatus};
-
-use crate::output::{self, Listing, ListingFlags, Row, natural};
+use skep_terminal::output;
+use skep_terminal::output::{Listing, ListingFlags, Row, natural};
 
 /// List routes with their tasks, certificates and requests.
 #[derive(Debug, Args)]

@@ -4,9 +4,9 @@ use std::io::IsTerminal;
 
 use clap::Args;
 use skep_client::{Client, Failure};
+use skep_workload_commands::container;
 
 use super::session;
-use crate::commands::container;
 
 /// Show live resource usage of nodes, services and tasks, or the processes of a container.
 #[derive(Debug, Args)]

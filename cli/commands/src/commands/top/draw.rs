@@ -6,11 +6,11 @@ use ratatui::layout::{Layout, Rect};
 use ratatui::style::Stylize;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Paragraph;
+use skep_terminal::output::{ellipsis, one_line};
 
 use super::swarm::{Row, Swarm};
 use super::table::table;
 use super::view::{Tab, TextPane, View};
-use crate::output::{ellipsis, one_line};
 
 const TABLE_KEYS: &str = "? help  l logs  s shell  w why  q quit  sort: a name c cpu m mem n net d disk";
 const TEXT_KEYS: &str = "Esc back  ↑ ↓ scroll  End follow";

@@ -8,8 +8,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use skep_client::{Client, TaskLine};
 use skep_rest::Why;
-
-use crate::output::short_id;
+use skep_terminal::output::short_id;
 
 /// Earlier lines of each task that a log begins with.
 const TAIL: usize = 200;

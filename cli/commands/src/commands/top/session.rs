@@ -11,6 +11,7 @@ use ratatui::crossterm::event::{self, Event, KeyCode, KeyEvent, KeyModifiers};
 use skep_client::contexts::Contexts;
 use skep_client::{Client, Failure, Query};
 use skep_rest::{Overview, Why};
+use skep_workload_commands::container::exec::SHELL;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinHandle;
 
@@ -18,7 +19,6 @@ use super::draw::draw;
 use super::logs;
 use super::swarm::Swarm;
 use super::view::{KeyAction, View};
-use crate::commands::container::exec::SHELL;
 use crate::commands::why;
 
 /// Time before the daemon is asked again.

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use skep_rest::{Load, NodeOverview, NodeUsage, Overview, RouteStatus, ServiceOverview, TaskOverview};
-
-use crate::output::{ago_seconds, image_name, short_id};
+use skep_terminal::output::{ago_seconds, image_name, short_id};
 
 #[derive(Debug, Default)]
 pub(super) struct Swarm {

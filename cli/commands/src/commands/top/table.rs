@@ -5,10 +5,10 @@ use ratatui::style::{Style, Stylize};
 use ratatui::text::Line;
 use ratatui::widgets::{self, Table};
 use skep_model::units::binary_size;
+use skep_terminal::output::{ellipsis, one_line};
 
 use super::swarm::Row;
 use super::view::{SortKey, Tab, View};
-use crate::output::{ellipsis, one_line};
 
 /// Narrower terminals give the room of network and disk to the note, unless the rows are sorted by them.
 const WIDTH_FOR_RATES: u16 = 110;

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, VecDeque};
 
 use ratatui::crossterm::event::KeyCode;
 use skep_rest::Load;
+use skep_terminal::output::natural;
 
 use super::swarm::{Row, Swarm};
-use crate::output::natural;
 
 /// Lines of a log that are kept.
 const LINES_MAX: usize = 5000;

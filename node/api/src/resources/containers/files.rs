@@ -5,13 +5,12 @@ use axum::body::Body;
 use axum::extract::Path;
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::files::{FileHost, FilesUpload};
+use skep_api_base::http::incoming::Incoming;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_rest::{FileChange, PATH_STAT_HEADER, PathStat};
-
-use crate::context::uses::Uses;
-use crate::host::files::{FileHost, FilesUpload};
-use crate::http::incoming::Incoming;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 /// `HEAD /containers/{id}/archive?path=`.
 pub(crate) async fn stat(

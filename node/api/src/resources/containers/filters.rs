@@ -1,11 +1,10 @@
 //! Filters of `GET /containers/json`.
 
+use skep_api_base::http::filters::{Filters, fits_part};
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_model::TASK_ID_LABEL;
 use skep_rest::ContainerSummary;
-
-use crate::http::filters::{Filters, fits_part};
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 const KNOWN: &[&str] =
     &["id", "name", "label", "status", "exited", "ancestor", "health", "volume", "network", "is-task"];

@@ -7,19 +7,19 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use futures::stream;
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::containers::{ContainerHost, ExecHost, LifecycleHost};
+use skep_api_base::host::daemon::DaemonHost;
+use skep_api_base::http::body::{JsonBody, json_line, streamed};
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::http::time_parameter::parse_time;
+use skep_api_base::views::warnings;
 use skep_model::{StandaloneSpec, WaitCondition};
 use skep_rest::{ContainerCreate, ContainerCreated, ContainersPruned, ExitResult};
 
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::containers::{ContainerHost, ExecHost, LifecycleHost};
-use crate::host::daemon::DaemonHost;
-use crate::http::body::{JsonBody, json_line, streamed};
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::http::time_parameter::parse_time;
 use crate::resources::published_ports::firewall_warnings;
-use crate::views::warnings;
 
 const PRUNE_FILTERS: &[&str] = &["label", "label!", "until"];
 

@@ -2,16 +2,16 @@
 
 use axum::Json;
 use axum::extract::Path;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::containers::ContainerHost;
+use skep_api_base::host::files::FileHost;
+use skep_api_base::host::images::ImageHost;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_rest::{ContainerInspect, ContainerSummary};
 
 use super::filters::ContainerFilters;
-use crate::context::uses::Uses;
 use crate::exec::ExecInstances;
-use crate::host::containers::ContainerHost;
-use crate::host::files::FileHost;
-use crate::host::images::ImageHost;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 use crate::resources::system::disk_usage;
 
 /// `GET /containers/json`.

@@ -4,15 +4,15 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use serde_json::{Value, json};
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::containers::{ContainerHost, LifecycleHost};
+use skep_api_base::host::daemon::DaemonHost;
+use skep_api_base::host::files::{ContainerCommit, FileHost};
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_rest::{ContainerCreate, ContainerUpdated, HostConfig};
 
-use crate::context::uses::Uses;
-use crate::host::containers::{ContainerHost, LifecycleHost};
-use crate::host::daemon::DaemonHost;
-use crate::host::files::{ContainerCommit, FileHost};
-use crate::http::body::JsonBody;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 use crate::resources::images::archives::target;
 
 /// `POST /containers/{id}/rename?name=`.
@@ -66,7 +66,7 @@ pub(crate) async fn update(
     Path(reference): Path<String>,
     JsonBody(update): JsonBody<HostConfig>,
 ) -> Result<Json<ContainerUpdated>, Refusal> {
-    let warnings = crate::views::warnings::of_container(&daemon_host.facts().host, &update);
+    let warnings = skep_api_base::views::warnings::of_container(&daemon_host.facts().host, &update);
     lifecycle_host.container_update(&reference, update).await?;
     Ok(Json(ContainerUpdated { warnings: Some(warnings) }))
 }

@@ -6,14 +6,13 @@ use axum::Json;
 use axum::extract::Path;
 use axum::response::{IntoResponse, Response};
 use futures::{StreamExt, stream};
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::containers::ContainerHost;
+use skep_api_base::http::body::{json_line, streamed};
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_rest::ContainerStats;
-
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::containers::ContainerHost;
-use crate::http::body::{json_line, streamed};
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 /// Time between two answers, as in Docker.
 const PAUSE: Duration = Duration::from_secs(1);

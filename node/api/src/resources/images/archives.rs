@@ -5,17 +5,17 @@ use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures::stream;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::daemon::DaemonHost;
+use skep_api_base::host::images::ImageHost;
+use skep_api_base::host::registries::RegistryHost;
+use skep_api_base::http::body::{json_line, streamed};
+use skep_api_base::http::incoming::Incoming;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_rest::{DistributionPlatform, ProgressLine, image_architecture};
 
 use super::registries::{self, RegistryLogin};
-use crate::context::uses::Uses;
-use crate::host::daemon::DaemonHost;
-use crate::host::images::ImageHost;
-use crate::host::registries::RegistryHost;
-use crate::http::body::{json_line, streamed};
-use crate::http::incoming::Incoming;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 /// `GET /images/get?names=`.
 pub(crate) async fn save(image_host: Uses<dyn ImageHost>, params: Params) -> Result<Response, Refusal> {

@@ -2,17 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
 use axum::http::HeaderMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
+use skep_api_base::host::builds::BuildKeys;
+use skep_api_base::http::refusal::Refusal;
+use skep_macros::boxed_async;
 use skep_model::ImageName;
 use skep_rest::{AuthConfig, decode_any_base64, read_request};
 use tokio::net::UnixStream;
-
-use crate::host::builds::BuildKeys;
-use crate::http::refusal::Refusal;
 
 /// The header with secrets: a JSON object of ids and contents, each in base64, itself in base64. Docker has none.
 const SECRETS_HEADER: &str = "x-skep-build-secrets";
@@ -41,7 +40,7 @@ impl SentKeys {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl BuildKeys for SentKeys {
     async fn has_agent(&self, id: &str) -> bool {
         self.agents.contains_key(id)

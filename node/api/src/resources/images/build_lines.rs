@@ -5,11 +5,11 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use prost::Message;
 use serde_json::json;
+use skep_api_base::host::builds::BuildEvent;
+use skep_api_base::http::body::json_line;
 use skep_rest::{BuiltImage, ProgressLine};
 
 use crate::buildkit::Vertices;
-use crate::host::builds::BuildEvent;
-use crate::http::body::json_line;
 
 /// The form that a client wants.
 pub(crate) enum ProgressFormat {

@@ -1,13 +1,12 @@
 //! Filters for listing and pruning images.
 
+use skep_api_base::context::api::Api;
+use skep_api_base::host::images::ImageHost;
+use skep_api_base::http::filters::Filters;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::http::time_parameter::parse_time;
 use skep_model::{ImageName, Pattern, Timestamp};
 use skep_rest::ImageSummary;
-
-use crate::context::api::Api;
-use crate::host::images::ImageHost;
-use crate::http::filters::Filters;
-use crate::http::refusal::Refusal;
-use crate::http::time_parameter::parse_time;
 
 /// The conditions that an image must meet.
 pub(crate) struct ImageConditions<'a> {

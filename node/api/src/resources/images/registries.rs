@@ -6,14 +6,14 @@ use axum::http::Method;
 use axum::http::request::Parts;
 use axum::response::Response;
 use futures::StreamExt;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::registries::{ImagePull, ImagePush, RegistryHost, TransferLines};
+use skep_api_base::http::body::{JsonBody, json_line, streamed};
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_model::ImageName;
 use skep_rest::{AuthConfig, DistributionInspect, LoginAnswer};
 
-use crate::context::uses::Uses;
-use crate::host::registries::{ImagePull, ImagePush, RegistryHost, TransferLines};
-use crate::http::body::{JsonBody, json_line, streamed};
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 use crate::resources::unsupported;
 
 /// Docker's header for the registry login.

@@ -4,17 +4,17 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::images::ImageHost;
+use skep_api_base::host::registries::RegistryHost;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_rest::{DeletedImage, ImageSummary, ImagesPruned};
 
 use super::archives::saved;
 use super::filters::ImageConditions;
 use super::registries::{self, RegistryLogin};
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::images::ImageHost;
-use crate::host::registries::RegistryHost;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 use crate::resources::images::archives::target;
 use crate::resources::unsupported;
 

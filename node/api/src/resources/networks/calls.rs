@@ -3,19 +3,19 @@
 use axum::Json;
 use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode};
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::containers::ContainerHost;
+use skep_api_base::host::networks::NetworkHost;
+use skep_api_base::host::swarm::SwarmState;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::filters::fits_part;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_manager::is_leaving;
 use skep_rest::{Network, NetworkConnect, NetworkCreate, NetworkCreated, NetworkDisconnect, NetworksPruned};
 
 use super::members::NetworkMembers;
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::containers::ContainerHost;
-use crate::host::networks::NetworkHost;
-use crate::host::swarm::SwarmState;
-use crate::http::body::JsonBody;
-use crate::http::filters::fits_part;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 const FILTERS: &[&str] = &["id", "name", "label", "driver", "scope", "type"];
 /// Docker's networks that are on every node.
@@ -150,9 +150,9 @@ pub(crate) async fn create(
         }
         let rules = request.ipam.get_or_insert_default().take_local()?;
         let spec: skep_model::NetworkSpec = request.try_into()?;
-        let warning = spec
-            .subnet
-            .and_then(|subnet| crate::views::warnings::of_subnet(subnet, &network_host.host_ranges()));
+        let warning = spec.subnet.and_then(|subnet| {
+            skep_api_base::views::warnings::of_subnet(subnet, &network_host.host_ranges())
+        });
         (network_host.network_create(spec, rules).await?, warning)
     } else {
         let managing = api.managing()?;
@@ -228,7 +228,7 @@ pub(crate) async fn connect(
     let place = request.endpoint_config.unwrap_or_default().place(name)?;
     let warnings = skep_model::LinkOptions::warnings([&place.options]);
     network_host.network_connect(&request.container, place).await?;
-    Ok(crate::views::warnings::as_headers(&warnings))
+    Ok(skep_api_base::views::warnings::as_headers(&warnings))
 }
 
 /// `POST /networks/{id}/disconnect`.

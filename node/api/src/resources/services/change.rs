@@ -5,25 +5,25 @@ use std::slice;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode, header};
+use skep_api_base::context::api::Api;
+use skep_api_base::host::daemon::DaemonHost;
+use skep_api_base::host::registries::RegistryHost;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::uses;
 use skep_manager::{RollbackOptions, ServiceRequest};
 use skep_model::SUSPENDED_LABEL;
 use skep_rest::{ServiceCreated, ServiceSpec, ServiceUpdated};
 
 use super::logins;
 use crate::access::prove_images;
-use crate::context::api::Api;
-use crate::context::uses::uses;
-use crate::host::daemon::DaemonHost;
-use crate::host::registries::RegistryHost;
-use crate::http::body::JsonBody;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 use crate::resources::images::registries::RegistryLogin;
 use crate::resources::published_ports::check_ports;
 
 uses! {
     /// What checks the images and ports of a service's spec on this node.
-    SpecChecks { registries: dyn RegistryHost, daemon: dyn DaemonHost }
+    pub(crate) SpecChecks { registries: dyn RegistryHost, daemon: dyn DaemonHost }
 }
 
 /// `POST /services/create`.

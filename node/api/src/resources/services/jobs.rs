@@ -4,18 +4,17 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use futures::StreamExt;
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::images::ImageHost;
+use skep_api_base::host::registries::ImagePull;
+use skep_api_base::host::registries::RegistryHost;
+use skep_api_base::http::refusal::Refusal;
 use skep_manager::current_run;
 use skep_manager::images::RegistryLogins;
 use skep_model::{RunRecord, Service};
 use skep_rest::{Job, Run, RunNumber, next_run};
 use skep_store::View;
-
-use crate::ImagePull;
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::images::ImageHost;
-use crate::host::registries::RegistryHost;
-use crate::http::refusal::Refusal;
 
 /// `GET /jobs`.
 pub(crate) async fn list(api: Api) -> Result<Json<Vec<Job>>, Refusal> {

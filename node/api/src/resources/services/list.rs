@@ -4,14 +4,13 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::Path;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::views::services::status;
 use skep_model::{OperatorSettings, PreStart, TaskState, UpdateConfig, limits};
 use skep_rest::{PreStartStatus, ReleaseStatus, Service, ServiceSpec};
 use skep_store::View;
-
-use crate::context::api::Api;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::views::services::status;
 
 const FILTERS: &[&str] = &["id", "name", "label", "mode", "runtime"];
 const MODES: &[&str] = &["replicated", "global", "replicated-job", "global-job"];

@@ -2,11 +2,10 @@
 
 use axum::Json;
 use axum::extract::Path;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::refusal::Refusal;
 use skep_manager::Updates;
 use skep_rest::UpdatesChanged;
-
-use crate::context::api::Api;
-use crate::http::refusal::Refusal;
 
 /// `POST /services/{id}/pause` and `POST /services/{id}/resume`.
 pub(crate) async fn service<const PAUSE: bool>(

@@ -2,12 +2,11 @@
 
 use axum::Json;
 use axum::extract::Path;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_model::NodeId;
 use skep_rest::{Rebalanced, TaskMove};
-
-use crate::context::api::Api;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 /// Moves tasks to spread the service evenly, and returns the moves. With `dryRun`, nothing moves.
 pub(crate) async fn rebalance(

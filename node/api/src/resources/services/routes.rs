@@ -2,12 +2,11 @@
 
 use axum::Json;
 use axum::extract::Path;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::views::routes::all;
 use skep_rest::{RouteAuthority, RouteStatus, RoutesChanged, UpdatesChanged};
-
-use crate::context::api::Api;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::views::routes::all;
 
 /// `GET /routes`.
 pub(crate) async fn list(api: Api) -> Result<Json<Vec<RouteStatus>>, Refusal> {

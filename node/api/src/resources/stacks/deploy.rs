@@ -4,6 +4,16 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::Path;
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::daemon::DaemonHost;
+use skep_api_base::host::registries::RegistryHost;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::plan::{between_views, differences};
+use skep_api_base::views::routes::{FailingRequests, REQUESTS_UNKNOWN, failing_requests};
+use skep_api_monitoring::monitoring::overview::spec_change;
 use skep_manager::access::may_reuse_images;
 use skep_manager::controlapi::Ticket;
 use skep_manager::health::{Shortfall, problems};
@@ -16,18 +26,8 @@ use skep_rest::{
 use skep_store::View;
 
 use crate::access::prove_images;
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::daemon::DaemonHost;
-use crate::host::registries::RegistryHost;
-use crate::http::body::JsonBody;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::monitoring::overview::spec_change;
-use crate::plan::{between_views, differences};
 use crate::resources::published_ports::check_ports;
 use crate::resources::services::logins;
-use crate::views::routes::{FailingRequests, REQUESTS_UNKNOWN, failing_requests};
 
 /// `GET /stacks`.
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<StackSummary>>, Refusal> {
@@ -82,17 +82,19 @@ pub(crate) async fn deploy(
     }
     let done = managing.control.deploy_stack(request, prune).await?;
     let after = managing.control.view();
-    let unsaved =
-        after.stack_services(&name).into_iter().flat_map(|it| crate::plan::missing_targets(&after, it));
+    let unsaved = after
+        .stack_services(&name)
+        .into_iter()
+        .flat_map(|it| skep_api_base::plan::missing_targets(&after, it));
     warnings.extend(unsaved.collect::<std::collections::BTreeSet<_>>());
-    let left = crate::plan::abandoned(&before, &after, |_| true).into_iter();
+    let left = skep_api_base::plan::abandoned(&before, &after, |_| true).into_iter();
     warnings.extend(
         left.filter(|it| {
             [&done.created, &done.updated, &done.removed].iter().any(|names| names.contains(&it.0))
         })
         .map(|it| it.1),
     );
-    warnings.extend(crate::plan::deployment_warnings(&before, &after, &name, &done));
+    warnings.extend(skep_api_base::plan::deployment_warnings(&before, &after, &name, &done));
     Ok(Json(deployed(done, warnings)))
 }
 

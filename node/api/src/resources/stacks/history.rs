@@ -2,15 +2,14 @@
 
 use axum::Json;
 use axum::extract::Path;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::plan::{StackServices, between_revisions, between_views};
 use skep_manager::{RevisionRequest, RollbackOptions, current_revision, find_revision};
 use skep_model::Role;
 use skep_rest::{HistoryEntry, PlanStep, StackDiff, StackRollback, StackRolledBack};
-
-use crate::context::api::Api;
-use crate::http::body::JsonBody;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::plan::{StackServices, between_revisions, between_views};
 
 /// `GET /stacks/{name}/history?changes=`: newest first.
 pub(crate) async fn history(

@@ -1,25 +1,21 @@
 //! Tells which nodes have a path. Docker's API has no such calls.
 
-use std::time::Duration;
-
 use axum::Json;
 use axum::extract::Path;
 use futures::{StreamExt, stream};
-use skep_model::{Grant, GrantKind, Node, NodeId, NodeState, limits};
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::daemon::DaemonHost;
+use skep_api_base::host::volumes::VolumeHost;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::relay::paths::look;
+use skep_model::{Grant, GrantKind, Node, NodeState, limits};
 use skep_rest::{NodePath, StackPath};
 
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::daemon::DaemonHost;
-use crate::host::volumes::VolumeHost;
-use crate::http::body::JsonBody;
-use crate::http::params::Params;
-use crate::http::refusal::{Refusal, unavailable};
-use crate::relay::reports;
 use crate::resources::volumes::local;
 
-/// A path may lead to a file server that hangs.
-const PATIENCE: Duration = Duration::from_secs(5);
 const NODES_AT_ONCE: usize = 64;
 
 /// `GET /system/paths`: what this node has at each `path`. With `modified`, also their digests. With `volume`, the paths
@@ -91,19 +87,4 @@ async fn has_paths(api: &Api, node: &Node, paths: &[String], volume: Option<&str
         Err(_) => vec![true; paths.len()],
     };
     (node.description.hostname.clone(), has)
-}
-
-/// Asks one node. `parameter` is another one of [`of_node`].
-pub(crate) async fn look(
-    api: &Api,
-    node: NodeId,
-    paths: &[String],
-    parameter: Option<(&str, String)>,
-) -> Result<Vec<NodePath>, Refusal> {
-    let escaped = |path: &String| String::from_iter(path.bytes().map(|byte| format!("%{byte:02X}")));
-    let mut pairs: Vec<String> = paths.iter().map(|path| format!("path={}", escaped(path))).collect();
-    pairs.extend(parameter.map(|(key, value)| format!("{key}={}", escaped(&value))));
-    let query = pairs.join("&");
-    let answer = api.env.timeout(PATIENCE, reports::read(api, node, &format!("/system/paths?{query}"))).await;
-    answer.map_err(|_| unavailable("the node did not answer in time"))?
 }

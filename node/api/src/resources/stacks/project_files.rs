@@ -3,13 +3,12 @@
 use axum::Json;
 use axum::body::Body;
 use axum::extract::Path;
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::images::ImageHost;
+use skep_api_base::http::incoming::Incoming;
+use skep_api_base::http::refusal::Refusal;
 use skep_model::{ProjectFile, validate_stack_name};
-
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::images::ImageHost;
-use crate::http::incoming::Incoming;
-use crate::http::refusal::Refusal;
 
 /// `POST /stacks/{name}/files`: takes a tar archive, and returns the `Image` for an entry of `ProjectFiles`.
 pub(crate) async fn upload(

@@ -6,18 +6,17 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use futures::{StreamExt, TryStreamExt, stream};
+use skep_api_base::context::api::Api;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::http::refusal::unavailable;
+use skep_api_base::relay::reports::{command, read};
 
 use skep_manager::access::{Disposal, StackVolume};
 use skep_manager::is_kept;
 use skep_model::{NodeId, NodeRole, limits};
 use skep_rest::{StackVolumes, SwarmVolume, Volumes};
 use skep_store::View;
-
-use crate::context::api::Api;
-use crate::http::body::JsonBody;
-use crate::http::refusal::Refusal;
-use crate::http::refusal::unavailable;
-use crate::relay::reports::{command, read};
 
 const PAUSE: Duration = Duration::from_millis(200);
 const NODES_AT_ONCE: usize = 32;

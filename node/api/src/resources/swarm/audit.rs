@@ -1,14 +1,13 @@
 //! Reads the audit log. Docker's API has no such call.
 
 use axum::Json;
+use skep_api_base::context::api::Api;
+use skep_api_base::context::majority::is_led;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::http::time_parameter::parse_time;
 use skep_model::{AuditClass, Role};
 use skep_rest::AuditEntry;
-
-use crate::context::api::Api;
-use crate::context::majority::is_led;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::http::time_parameter::parse_time;
 
 /// `GET /audit?user=&stack=&result=&since=&until=&after=&tail=`: oldest first. `after` is the index of an entry. Without a
 /// leader it shows what this manager has, because that is when it is needed most.

@@ -5,13 +5,12 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::refusal::Refusal;
 use skep_manager::controlapi::CredentialRequest;
 use skep_model::{CredentialKind, Rights};
 use skep_rest::{Credential, CredentialCreate, WhoAmI, rfc3339};
-
-use crate::context::api::Api;
-use crate::http::body::JsonBody;
-use crate::http::refusal::Refusal;
 
 const fn kind(is_user: bool) -> CredentialKind {
     if is_user { CredentialKind::User } else { CredentialKind::Token }

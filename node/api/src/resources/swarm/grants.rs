@@ -3,12 +3,11 @@
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::refusal::Refusal;
 use skep_model::Grant;
 use skep_rest::{GrantsChange, Quota, StackGrants};
-
-use crate::context::api::Api;
-use crate::http::body::JsonBody;
-use crate::http::refusal::Refusal;
 
 /// `GET /grants`.
 pub(crate) async fn list(api: Api) -> Result<Json<Vec<StackGrants>>, Refusal> {

@@ -4,19 +4,19 @@ use axum::Json;
 use axum::body::Body;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::swarm::{MembershipHost, SwarmState};
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::incoming::Incoming;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::views::warnings;
+use skep_api_monitoring::events::history::EventHistory;
 use skep_manager::{GivenRoot, Rotation};
 use skep_rest::{Swarm, SwarmInit, SwarmJoin, SwarmSpec, SwarmUnlockKey};
 
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::events::history::EventHistory;
-use crate::host::swarm::{MembershipHost, SwarmState};
-use crate::http::body::JsonBody;
-use crate::http::incoming::Incoming;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 use crate::resources::services::change::version;
-use crate::views::warnings;
 
 /// `GET /swarm`.
 pub(crate) async fn inspect(api: Api) -> Result<Json<Swarm>, Refusal> {

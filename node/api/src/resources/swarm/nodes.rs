@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use skep_api_base::context::api::{Api, Managing};
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_model::NodeState;
 use skep_rest::{ManagerStatus, Node, NodeSpec};
 
-use crate::context::api::{Api, Managing};
-use crate::http::body::JsonBody;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 use crate::resources::services::change::version;
 
 const FILTERS: &[&str] = &["id", "name", "label", "node.label", "role", "membership"];

@@ -2,10 +2,9 @@
 
 use axum::Json;
 use serde_json::{Value, json};
-
-use crate::context::uses::Uses;
-use crate::host::daemon::DaemonHost;
-use crate::http::refusal::Refusal;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::daemon::DaemonHost;
+use skep_api_base::http::refusal::Refusal;
 
 /// `POST /system/restart`.
 pub(crate) async fn restart(daemon_host: Uses<dyn DaemonHost>) -> Result<Json<Value>, Refusal> {

@@ -1,18 +1,18 @@
 //! Reports how much disk space is used.
 
 use axum::Json;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::containers::ContainerHost;
+use skep_api_base::host::files::{DiskUse, FileHost};
+use skep_api_base::host::images::ImageHost;
+use skep_api_base::host::volumes::VolumeHost;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_model::Timestamp;
 use skep_rest::{
     BuildCacheEntry, ContainerSummary, DiskUsage, ImageSummary, KeptLogsUsage, Volume, VolumeUsage, rfc3339,
 };
 
-use crate::context::uses::Uses;
-use crate::host::containers::ContainerHost;
-use crate::host::files::{DiskUse, FileHost};
-use crate::host::images::ImageHost;
-use crate::host::volumes::VolumeHost;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 use crate::resources::images::store::BUILD_LABEL;
 
 /// What the parameter `type` may ask for.

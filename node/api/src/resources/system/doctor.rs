@@ -5,15 +5,14 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::daemon::{DaemonHost, HostCheck};
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_monitoring::monitoring::stale_copies::stale_copies;
 use skep_model::{Inquiry, PortConfig, Protocol, TaskState};
 use skep_rest::{Diagnosis, Finding};
-
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::daemon::{DaemonHost, HostCheck};
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::monitoring::stale_copies::stale_copies;
 
 /// `GET /doctor`: has all nodes check themselves and their connections, which takes up to ten seconds. On a
 /// worker or outside a swarm it checks this host only. With `recall=1` it runs no checks, and returns at once

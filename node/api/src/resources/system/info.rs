@@ -3,19 +3,18 @@
 use axum::Json;
 use axum::http::{HeaderName, header};
 use axum::response::IntoResponse;
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::containers::ContainerHost;
+use skep_api_base::host::daemon::DaemonHost;
+use skep_api_base::host::images::ImageHost;
+use skep_api_base::host::swarm::{Member, SwarmState};
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::views::warnings;
 use skep_rest::{
     API_VERSION, API_VERSION_MIN, ClusterInfo, DriverNames, EngineVersion, Info, Peer, RUNTIME, RuntimePath,
     SwarmInfo, VersionComponent, VersionPlatform, image_architecture, rfc3339,
 };
-
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::containers::ContainerHost;
-use crate::host::daemon::DaemonHost;
-use crate::host::images::ImageHost;
-use crate::host::swarm::{Member, SwarmState};
-use crate::http::refusal::Refusal;
-use crate::views::warnings;
 
 /// The name of the container log format.
 const LOG_DRIVER: &str = "cri";

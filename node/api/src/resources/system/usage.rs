@@ -6,18 +6,17 @@ use axum::Json;
 use axum::extract::Path;
 use axum::response::Response;
 use futures::{StreamExt, stream};
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::containers::ContainerHost;
+use skep_api_base::host::monitoring::MonitoringHost;
+use skep_api_base::http::body::{json_line, streamed};
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::{Refusal, unavailable};
+use skep_api_base::relay::reports;
 use skep_model::NodeId;
 use skep_rest::{DiskUsage, Load, UsageHistory};
 use skep_usage::{Subject, Window};
-
-use crate::context::api::Api;
-use crate::context::uses::Uses;
-use crate::host::containers::ContainerHost;
-use crate::host::monitoring::MonitoringHost;
-use crate::http::body::{json_line, streamed};
-use crate::http::params::Params;
-use crate::http::refusal::{Refusal, unavailable};
-use crate::relay::reports;
 
 /// Time until the first line about the present. Rates need two readings.
 const FIRST: Duration = Duration::from_millis(500);

@@ -2,14 +2,13 @@
 
 use axum::Json;
 use axum::extract::Path;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_monitoring::monitoring::stale_copies::stale_copies;
+use skep_api_monitoring::monitoring::why::{add_failing_routes, add_first_failure, explain, explain_url};
 use skep_model::Service;
 use skep_rest::Why;
 use skep_store::View;
-
-use crate::context::api::Api;
-use crate::http::refusal::Refusal;
-use crate::monitoring::stale_copies::stale_copies;
-use crate::monitoring::why::{add_failing_routes, add_first_failure, explain, explain_url};
 
 /// `GET /why/{name}`.
 pub(crate) async fn why(api: Api, Path(reference): Path<String>) -> Result<Json<Why>, Refusal> {

@@ -4,13 +4,13 @@ use axum::body::Body;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
+use skep_api_base::http::incoming::Incoming;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::relay::reach::{Call, TaskAccess, received, send_all};
 use skep_model::Reach;
 use skep_rest::PathStat;
 
-use crate::http::incoming::Incoming;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::relay::reach::{Call, TaskAccess, received, send_all};
 use crate::resources::containers::files::{described, path};
 
 /// `HEAD /tasks/{id}/archive?path=`.

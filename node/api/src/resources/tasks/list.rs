@@ -6,17 +6,16 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::Path;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::filters::Filters;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::views::tasks::find_task;
 use skep_manager::Staleness;
 use skep_manager::health::lost_node;
 use skep_model::{NodeId, Service, ServiceId, ServiceSpec};
 use skep_rest::{Task, TaskNetwork, TaskNetworkId, TaskNetworkSpec, Version, rfc3339};
 use skep_store::{FindError, View};
-
-use crate::context::api::Api;
-use crate::http::filters::Filters;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::views::tasks::find_task;
 
 const FILTERS: &[&str] =
     &["id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date"];

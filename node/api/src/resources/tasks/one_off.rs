@@ -3,16 +3,16 @@
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::views::tasks::find_task;
 use skep_model::{ExecSpec, TaskState};
 use skep_rest::{ExecCreated, OneOffCreate};
 
-use crate::context::api::Api;
-use crate::context::uses::Uses;
 use crate::exec::{Exec, ExecInstances, Target};
-use crate::http::body::JsonBody;
-use crate::http::refusal::Refusal;
 use crate::resources::containers::exec::{made, new_id};
-use crate::views::tasks::find_task;
 
 /// `POST /services/{id}/run`: returns the id of the command's task.
 pub(crate) async fn create(

@@ -7,13 +7,12 @@ use axum::http::header;
 use axum::response::Response;
 use futures::StreamExt;
 use hyper::upgrade::OnUpgrade;
+use skep_api_base::http::hijack::{switching, taken_over};
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::relay::reach::{Call, TaskAccess, send_read};
 use skep_model::{CallPiece, Reach};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
-
-use crate::http::hijack::{switching, taken_over};
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::relay::reach::{Call, TaskAccess, send_read};
 
 /// `POST /tasks/{id}/forward?port=`: once the port has accepted, the connection is upgraded and carries raw bytes.
 pub(crate) async fn forward(

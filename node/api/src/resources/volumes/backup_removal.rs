@@ -6,6 +6,9 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use skep_api_base::context::api::Api;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_backup::{Error, Progress, Repository};
 use skep_manager::backups::VerifiedRepository;
 use skep_manager::find_backup_target;
@@ -15,9 +18,6 @@ use skep_rest::{Backup, BackupRepository};
 use super::backups::{PAUSED, in_target, key_of, origins, read_backups, refused, repository_with};
 use super::found_backups::{FoundBackups, Search};
 use crate::backup_catalog::has_id;
-use crate::context::api::Api;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 /// `DELETE /backups/{id}`: removes one backup, and the data that only it had.
 pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> Result<Response, Refusal> {

@@ -3,6 +3,10 @@
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_backup::{Address, Error, Owner, Target, TargetKey};
 use skep_manager::{check_backup_target, find_backup_target};
 use skep_model::{BackupTarget, Content};
@@ -10,10 +14,6 @@ use skep_rest::{BackupKey, BackupTargetCreate};
 
 use super::backup_removal::{forget_absent_backups, report_unmoved_backups};
 use super::backups::{in_target, refused};
-use crate::context::api::Api;
-use crate::http::body::JsonBody;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 /// How often a target can be verified, in days.
 const SCHEDULES: [(&str, u32); 4] = [("off", 0), ("daily", 1), ("weekly", 7), ("monthly", 30)];

@@ -4,6 +4,9 @@ use std::collections::BTreeSet;
 
 use axum::Json;
 use axum::http::StatusCode;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_backup::{Address, CancelGuard, Error, Progress, Target, TargetKey};
 use skep_manager::backups::VerifiedRepository;
 use skep_manager::find_backup_target;
@@ -13,9 +16,6 @@ use skep_store::View;
 
 use super::found_backups::Search;
 use crate::backup_catalog::{self, backups, has_id};
-use crate::context::api::Api;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 pub(super) const PAUSED: &str = "the backup target is paused, so nothing in it is changed";
 

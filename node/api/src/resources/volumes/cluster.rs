@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::Json;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::views::protection;
 use skep_manager::groups::is_single_file;
 use skep_manager::{is_host_path, user_of};
 use skep_model::{DataId, Node, TaskState, Volume};
 use skep_rest::SwarmVolume;
 use skep_store::View;
-
-use crate::context::api::Api;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::views::protection;
 
 /// `GET /swarm/volumes`: the named volumes that nodes have reported, and who has written them. With `node=self`, only
 /// those of this node, without waiting for a leader.

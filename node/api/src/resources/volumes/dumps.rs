@@ -5,14 +5,14 @@ use axum::extract::Path;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures::{StreamExt, stream};
+use skep_api_base::context::api::Api;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_backup::Error;
 use skep_manager::find_backup_target;
 
 use super::backups::{in_target, key_of, refused, repository_with};
 use crate::backup_catalog::has_id;
-use crate::context::api::Api;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 /// Pieces that may wait for the client.
 const QUEUED: usize = 8;

@@ -5,14 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use skep_api_base::context::api::Api;
+use skep_api_base::http::refusal::Refusal;
 use skep_model::{BackupPlace, BackupTarget, GroupVolume, Timestamp};
 use skep_rest::{Backup, BackupRepository};
 use skep_store::View;
 
 use super::backups::{in_target, key_of, read_backups, refused};
 use crate::backup_catalog::{self, Ancestry};
-use crate::context::api::Api;
-use crate::http::refusal::Refusal;
 
 /// Reads backups for one request. It goes through a whole target at most once.
 pub(super) struct Search<'a> {

@@ -5,14 +5,13 @@ use std::collections::BTreeSet;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::volumes::VolumeHost;
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::filters::{Filters, fits_part};
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
 use skep_rest::{Volume, VolumeCreate, Volumes, VolumesPruned};
-
-use crate::context::uses::Uses;
-use crate::host::volumes::VolumeHost;
-use crate::http::body::JsonBody;
-use crate::http::filters::{Filters, fits_part};
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
 
 const FILTERS: &[&str] = &["dangling", "driver", "label", "name"];
 const PRUNE_FILTERS: &[&str] = &["all", "label", "label!"];

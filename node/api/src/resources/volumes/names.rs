@@ -4,17 +4,17 @@ use std::time::Duration;
 
 use axum::extract::Path;
 use axum::http::StatusCode;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::params::Params;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::http::refusal::unavailable;
+use skep_api_base::relay::reports::command;
 use skep_manager::groups::Request;
 use skep_manager::{find_volume, user_of};
 use skep_model::{NodeId, limits, validate_volume_name};
 use skep_store::View;
 
 use super::operations::holder;
-use crate::context::api::Api;
-use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::http::refusal::unavailable;
-use crate::relay::reports::command;
 
 /// Time between two looks at what the node has reported.
 const LOOK: Duration = Duration::from_millis(100);

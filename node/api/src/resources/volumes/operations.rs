@@ -4,6 +4,10 @@ use std::collections::BTreeSet;
 
 use axum::Json;
 use axum::extract::Path;
+use skep_api_base::context::api::{Api, Managing};
+use skep_api_base::http::body::JsonBody;
+use skep_api_base::http::refusal::Refusal;
+use skep_api_base::views::protection::operation_id;
 use skep_manager::find_volume;
 use skep_manager::groups::Request;
 use skep_model::{BackupPlace, NodeId, validate_volume_name};
@@ -11,10 +15,6 @@ use skep_rest::{VolumeOperation, VolumeRequest};
 use skep_store::View;
 
 use super::restore_source::{Sources, sources};
-use crate::context::api::{Api, Managing};
-use crate::http::body::JsonBody;
-use crate::http::refusal::Refusal;
-use crate::views::protection::operation_id;
 
 type StartedOperation = Result<Json<VolumeOperation>, Refusal>;
 

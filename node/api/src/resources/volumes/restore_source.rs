@@ -2,6 +2,8 @@
 //!
 //! Every volume of a restore is looked for under all its names, unless the names that the swarm knows have the very backup that is wanted.
 
+use skep_api_base::context::api::Api;
+use skep_api_base::http::refusal::Refusal;
 use skep_manager::find_backup_target;
 use skep_manager::groups::restored_along;
 use skep_model::{BackupPlace, BackupTarget, GroupVolume, NodeId, Timestamp, VolumeGroup};
@@ -10,8 +12,6 @@ use skep_store::View;
 
 use super::found_backups::{FoundBackups, Search, includes_newest};
 use crate::backup_catalog::{Histories, has_id, was_left_behind};
-use crate::context::api::Api;
-use crate::http::refusal::Refusal;
 
 /// What a restore reads.
 #[derive(Debug)]

@@ -1,11 +1,10 @@
 //! Lists the places that a service's `backup` covers, but in which their nodes have not seen data yet.
 
 use axum::Json;
+use skep_api_base::context::api::Api;
+use skep_api_base::http::refusal::Refusal;
 use skep_model::{MountRole, Node, Service, TaskState, directory_volume};
 use skep_rest::SwarmVolume;
-
-use crate::context::api::Api;
-use crate::http::refusal::Refusal;
 
 /// `GET /swarm/unwritten-volumes`.
 pub(crate) async fn list(api: Api) -> Result<Json<Vec<SwarmVolume>>, Refusal> {

@@ -1,6 +1,6 @@
 //! How standalone containers get addresses on swarm networks: from the managers.
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::AttachmentRequest;
 use tokio::sync::OwnedMutexGuard;
 
@@ -8,7 +8,7 @@ use crate::error::AttachError;
 use crate::networks::connection::NetworkConnection;
 
 /// Gets standalone containers their addresses on swarm networks, which only managers assign.
-#[async_trait]
+#[boxed_async]
 pub trait Attachments: Send + Sync {
     /// Assigns the container an address on each network. Returns when other nodes have been told of it.
     ///

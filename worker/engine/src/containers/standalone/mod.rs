@@ -15,7 +15,7 @@
 //! remove.rs    one, or all that do not run
 //! ```
 //!
-//! For addresses on networks of the swarm, the node asks the leader first (`node/src/member/attachments.rs`,
+//! For addresses on networks of the swarm, the node asks the leader first (`node/base/src/member/attachments.rs`,
 //! `manager/src/dispatcher/attachments`). It gives them back when the container ends.
 
 pub(crate) mod addresses;

@@ -1,0 +1,30 @@
+//! Looks up nodes and changes their specs.
+
+use skep_client::{Client, Failure, Nothing, Query};
+use skep_rest::{Info, Node, NodeSpec};
+
+/// The id of a node given by name or id; `self` means this node.
+pub(super) async fn resolve(client: &Client, name: &str) -> Result<String, Failure> {
+    if name == "self" {
+        let id = client.get::<Info>("/info").await?.swarm.node_id;
+        return Ok(client.replaced_node_id().map_or(id, str::to_owned));
+    }
+    let node: Node = client.get(&format!("/nodes/{}", Query::segment(name))).await?;
+    Ok(node.id)
+}
+
+/// Applies a change to a node's current spec.
+pub async fn change(client: &Client, name: &str, change: impl FnOnce(&mut NodeSpec)) -> Result<(), Failure> {
+    let path = format!("/nodes/{}", resolve(client, name).await?);
+    let node: Node = client.get(&path).await?;
+    let mut spec = node.spec;
+    change(&mut spec);
+    let query = Query::new(format!("{path}/update")).with("version", node.version.index.to_string());
+    let _: Nothing = client.post(query.as_str(), &spec).await?;
+    Ok(())
+}
+
+/// The node with this id or host name, or `self`.
+pub(super) async fn find(client: &Client, name: &str) -> Result<Node, Failure> {
+    client.get(&format!("/nodes/{}", resolve(client, name).await?)).await
+}

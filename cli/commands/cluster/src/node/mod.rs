@@ -1,0 +1,20 @@
+//! `skep node`.
+
+mod add;
+mod change;
+mod command;
+mod drain;
+mod inspect;
+mod ls;
+mod ps;
+mod reboot;
+mod rm;
+mod role;
+mod role_constraints;
+mod successors;
+mod update;
+mod volumes;
+
+pub use change::change;
+use change::resolve;
+pub use command::Command;

@@ -1,0 +1,228 @@
+//! `skep swarm restore --from`: brings a swarm back from a backup target and its key.
+//!
+//! It loads the images, restores the state, and removes the old nodes. The managers then restore each volume by themselves,
+//! as they do whenever a node with backups is given up.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use http_body_util::BodyExt;
+use skep_client::{Client, Failure, Nothing, Query, body_from};
+use skep_model::{BackupTarget, DataId};
+use skep_rest::{Backup, BackupRepository, BackupTargetCreate, Info, Node, SwarmVolume, from_rfc3339};
+use skep_terminal::output;
+use skep_terminal::output::ago;
+use skep_terminal::progress::ProgressDisplay;
+use skep_terminal::progress::volume::{VOLUME_POLL, active, operation_line, swarm_volumes};
+
+use super::restore_state::{restore_state, tell_of_paused_targets};
+use crate::backup::direct::read_target;
+use crate::backup::target_add::add;
+use crate::{DaemonCode, SavedSwarm};
+
+/// Files that may be large go here, not into memory, unless TMPDIR says otherwise.
+const SCRATCH: &str = "/var/tmp";
+/// How many looks in a row may find nothing in progress, before that counts.
+const LOOKS_PATIENT: u32 = 25;
+
+/// What the user has given.
+pub(super) struct Recovery {
+    pub(super) address: BackupTargetCreate,
+    pub(super) key: String,
+    /// Which state; the newest if empty.
+    pub(super) at: String,
+    pub(super) advertise: String,
+    pub(super) keep_nodes: bool,
+}
+
+impl Recovery {
+    pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
+        if client.get::<Info>("/info").await?.swarm.local_node_state != "inactive" {
+            return Err(Failure::Invalid(
+                "This node is already part of a swarm. Restore on another host, or first run \"skep swarm leave --force\"."
+                    .into(),
+            ));
+        }
+        let saved = self.download().await?;
+        output::line(format!(
+            "Found the swarm's state from {}.",
+            ago(&saved.time.to_string()).to_lowercase()
+        ))?;
+        let lost_images = saved.images.clone().and_then(Result::err);
+        if let Some(error) = &lost_images {
+            output::warning(&format!("WARNING: the images cannot be read: {error}"));
+        }
+        self.restore(client, saved).await?;
+        let text = "The swarm is restored without the images that no registry has. Build them again, or run \"skep load\".";
+        lost_images.map_or(Ok(()), |_| Err(Failure::Invalid(text.into())))
+    }
+
+    async fn restore(self, client: &Client, saved: SavedSwarm) -> Result<(), Failure> {
+        if let Some(Ok(path)) = &saved.images {
+            let file = tokio::fs::File::open(path).await.map_err(|error| Failure::file(path, error))?;
+            let answer = client.upload("/images/load", body_from(file)).await?.collect().await;
+            answer.map_err(|error| Failure::operation("loading the images", error))?;
+        }
+        let own = restore_state(client, &saved.state, &self.advertise).await?;
+        // The URL and the credentials may have changed since.
+        let target = saved.target.clone();
+        add(client, target.clone(), self.address, self.key, String::new()).await?;
+        drop(saved);
+        tell_of_paused_targets(client).await?;
+        if self.keep_nodes {
+            warn_of_newer_data(client, &target).await?;
+            return output::line(
+                "The volumes of a node that is lost are recovered when you remove it: skep node rm --force HOST",
+            );
+        }
+        let before = swarm_volumes(client).await?;
+        for node in client.get::<Vec<Node>>("/nodes").await?.into_iter().filter(|node| node.id != own) {
+            let _: Nothing = client.delete(&format!("/nodes/{}?force=1", node.id)).await?;
+        }
+        volumes_restored(client, &before).await
+    }
+
+    async fn download(&self) -> Result<SavedSwarm, Failure> {
+        let id = self.chosen_state().await?;
+        let usual = Some(std::path::PathBuf::from(SCRATCH))
+            .filter(|it| it.is_dir() && std::env::var_os("TMPDIR").is_none());
+        let scratch = usual.unwrap_or_else(std::env::temp_dir);
+        let read_swarm = DaemonCode::get()?.read_swarm;
+        read_target(&self.address, &self.key, move |place, key| read_swarm(place, key, &id, &scratch)).await
+    }
+
+    async fn chosen_state(&self) -> Result<String, Failure> {
+        let DaemonCode { backups, choose_backup, .. } = *DaemonCode::get()?;
+        let all = read_target(&self.address, &self.key, move |place, key| {
+            backups(place, key, BackupTarget::SWARM_REPOSITORY)
+        })
+        .await?;
+        let list = format!("see \"skep backup ls --from {}\"", self.address.url);
+        let chosen = choose_backup(&all, &self.at, from_rfc3339(&jiff::Timestamp::now().to_string()))
+            .map_err(|missing| Failure::Invalid(format!("the swarm's state has {missing}: {list}")))?;
+        let other = all.iter().rfind(|it| !it.swarm_id.is_empty() && it.swarm_id != chosen.swarm_id);
+        if let Some(other) = other.filter(|_| self.at.is_empty()) {
+            output::warning(&format!(
+                "WARNING: another swarm has used this target before. To restore that one instead, use --at {:.8}",
+                other.id
+            ));
+        }
+        Ok(chosen.id.clone())
+    }
+}
+
+/// A node that was down during a failover does not know of it, and neither does a state from before it. Only the backups do.
+async fn warn_of_newer_data(client: &Client, target: &str) -> Result<(), Failure> {
+    let repositories: Vec<BackupRepository> =
+        client.get(Query::new("/backups").with("target", target).as_str()).await?;
+    for warning in newer_data(&swarm_volumes(client).await?, &repositories) {
+        output::warning(&warning);
+    }
+    Ok(())
+}
+
+fn newer_data(volumes: &[SwarmVolume], repositories: &[BackupRepository]) -> BTreeSet<String> {
+    let id = |text: &str| text.parse::<DataId>().unwrap_or_default();
+    let mut warnings = BTreeSet::new();
+    for SwarmVolume { name, hostname, data_id, .. } in volumes.iter().filter(|it| it.in_use) {
+        let backups = repositories.iter().filter(|it| it.volume == *name).flat_map(|it| &it.backups);
+        let is_newer = |backup: &&Backup| id(&backup.data_id).supersedes(id(data_id));
+        let Some(newest) = backups.filter(is_newer).max_by_key(|backup| backup.origin().1) else { continue };
+        let command = match newest.dump {
+            true => format!("skep backup cat {:.8}", newest.id),
+            false => format!("skep volume restore --at {:.8} {name}", newest.id),
+        };
+        warnings.insert(format!(
+            "WARNING: volume {name} was moved, failed over or restored after this state, so {hostname} may start its task on OLD \
+             data. If the node with the newer data is lost, run \"{command}\""
+        ));
+    }
+    warnings
+}
+
+/// Waits until each volume that has a backup, or a copy on this host, is back, or cannot be. `before` are those of the old swarm.
+async fn volumes_restored(client: &Client, before: &[SwarmVolume]) -> Result<(), Failure> {
+    let protected = || before.iter().filter_map(|volume| Some((&volume.name, volume.protection.as_ref()?)));
+    let earlier: BTreeSet<String> =
+        protected().filter_map(|(_, own)| Some(own.operation.as_ref()?.id.clone())).collect();
+    let dumped: BTreeSet<String> =
+        protected().filter(|(_, own)| own.backup.dump).map(|(name, _)| name.clone()).collect();
+    let is_saved = |volume: &SwarmVolume| {
+        let Some(own) = volume.protection.as_ref().filter(|_| volume.in_use) else { return false };
+        let has_files = !own.backup.last_success.is_empty() && !own.backup.dump;
+        let has_failed_over =
+            own.operation.as_ref().is_some_and(|it| it.kind == "failover" && !earlier.contains(&it.id));
+        has_files || has_failed_over || own.copies.iter().any(|copy| !copy.time.is_empty())
+    };
+    let (mut display, mut idle) = (ProgressDisplay::new(false), 0);
+    loop {
+        let all = swarm_volumes(client).await?;
+        let protections = || {
+            all.iter().filter(|volume| is_saved(volume)).filter_map(|it| Some((it, it.protection.as_ref()?)))
+        };
+        let line = |(volume, own): (&SwarmVolume, &skep_rest::VolumeProtection)| {
+            let operation = own.operation.as_ref().filter(|operation| !earlier.contains(&operation.id))?;
+            Some(((volume.name.clone(), volume.slot), operation_line(&volume.name, operation)))
+        };
+        display
+            .show_lines(protections().filter_map(line).collect::<BTreeMap<_, _>>().into_values().collect())?;
+        let left: Vec<_> = protections().filter(|(volume, _)| volume.node_state == "removed").collect();
+        idle = if left.iter().any(|(_, own)| active(own).is_some()) { 0 } else { idle + 1 };
+        if left.is_empty() || idle > LOOKS_PATIENT {
+            // A volume is also listed for each service that has used it before.
+            let used =
+                BTreeSet::from_iter(all.iter().filter(|it| it.in_use).map(|it| (&it.node_id, &it.name)));
+            all.iter()
+                .filter(|volume| volume.in_use || !used.contains(&(&volume.node_id, &volume.name)))
+                .filter(|volume| !is_saved(volume) && volume.slot > 0)
+                .for_each(|it| warn_of_missing(it, &dumped));
+            let reasons: Vec<String> =
+                left.iter().filter_map(|(_, own)| own.problems.first().cloned()).collect();
+            let text = format!(
+                "{}\nThe managers keep trying: fix the cause, and see \"skep volume ls --swarm\".",
+                reasons.join("\n")
+            );
+            return if left.is_empty() { Ok(()) } else { Err(Failure::Invalid(text)) };
+        }
+        tokio::time::sleep(VOLUME_POLL).await;
+    }
+}
+
+fn warn_of_missing(
+    SwarmVolume { name, service, slot, in_use, protection, .. }: &SwarmVolume,
+    dumped: &BTreeSet<String>,
+) {
+    let is_scheduled = protection.as_ref().is_some_and(|own| !own.schedule.is_empty());
+    let outcome = match in_use {
+        true if dumped.contains(name) => {
+            format!(
+                "its backups are dumps, so {service}.{slot} starts with an EMPTY one. Load a dump with \"skep backup cat ID\""
+            )
+        }
+        true if is_scheduled => {
+            format!("its first backup had not been made, so {service}.{slot} starts with an empty one")
+        }
+        true => format!("it has no backup, so {service}.{slot} starts with an empty one"),
+        false => "no service uses it".to_owned(),
+    };
+    output::warning(&format!(
+        "WARNING: volume {name} is not restored: {outcome}. See \"skep backup ls {name}\""
+    ));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_backup_from_after_a_failover_is_newer_than_the_restored_state() {
+        let id = |history, branch| DataId { history, branch }.to_string();
+        let volumes = [SwarmVolume { data_id: id(7, 1), in_use: true, ..SwarmVolume::default() }];
+        for (data_id, warnings) in [(id(7, 2), 1), (id(7, 1), 0), (id(8, 2), 0)] {
+            let backups = vec![Backup { data_id, ..Backup::default() }];
+            assert_eq!(
+                newer_data(&volumes, &[BackupRepository { backups, ..BackupRepository::default() }]).len(),
+                warnings
+            );
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! `skep container`. Some of its commands also have short forms, such as `skep ps` and `skep run`.
+
+pub mod attach;
+mod attached;
+mod command;
+pub mod commit;
+mod console;
+pub mod cp;
+pub mod create;
+mod detach_keys;
+pub mod diff;
+pub mod exec;
+pub mod export;
+mod flags;
+mod host_settings;
+mod inspect;
+pub mod kill;
+pub mod logs;
+pub mod ls;
+mod network_flag;
+pub mod pause;
+pub mod port;
+mod prune;
+pub mod rename;
+pub mod restart;
+pub mod rm;
+pub mod run;
+mod session;
+mod settings;
+mod shares;
+pub(super) mod signals;
+pub mod start;
+pub mod stats;
+pub mod stop;
+pub mod top;
+pub mod unpause;
+mod unsupported;
+pub mod update;
+pub mod wait;
+
+pub use command::Command;

@@ -1,0 +1,30 @@
+//! `skep service`.
+
+mod command;
+mod cp;
+mod create;
+pub(super) mod dependants;
+mod ended;
+pub mod exec;
+pub mod flags;
+mod inspect;
+mod logs;
+mod ls;
+pub(super) mod opened_routes;
+mod pretty;
+mod promote;
+mod ps;
+mod rebalance;
+mod registry;
+mod restart;
+mod rm;
+mod rollback;
+mod run;
+mod scale;
+pub(super) mod state;
+mod update;
+
+pub use command::Command;
+pub use inspect::one;
+pub(super) use ls::list;
+pub use scale::set_replicas;

@@ -1,0 +1,65 @@
+//! What is to be deployed, and how.
+
+use std::time::Duration;
+
+use clap::ValueEnum;
+use skep_compose::{HostPath, StackBuild};
+use skep_model::{ServiceSpec, StackSpec};
+
+use super::project_files::ProjectDirectory;
+use super::{PullRules, ReleaseFlags};
+
+/// When to ask a registry for the digest of an image's tag.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum ResolveImage {
+    /// On every deploy.
+    #[default]
+    Always,
+    /// Only if the image's name in the file has changed.
+    Changed,
+    /// Never.
+    Never,
+}
+
+/// A stack to deploy, with the options for it.
+#[derive(Debug)]
+pub struct Deployment {
+    pub(crate) spec: StackSpec,
+    /// The images to build first.
+    pub(crate) builds: Vec<StackBuild>,
+    /// The directories to create on this host.
+    pub(crate) host_paths: Vec<HostPath>,
+    /// The directory of the project, if its configuration is sent with the release.
+    pub(crate) project_directory: Option<ProjectDirectory>,
+    /// Whether the services get a home.
+    pub(crate) has_home: bool,
+    pub(crate) prune: bool,
+    pub(crate) detach: bool,
+    /// Whether the wait ends when only first health checks fail.
+    pub(crate) allows_unhealthy: bool,
+    pub(crate) quiet: bool,
+    pub(crate) timeout: Duration,
+    /// Whether to print newly published ports.
+    pub(crate) announce: bool,
+    /// Whether to print the URLs of the stack as soon as they answer.
+    pub(crate) prints_addresses: bool,
+    /// When to ask registries for the images' digests.
+    pub(crate) resolve_image: ResolveImage,
+    /// Which services keep their images when a tag has moved. Without rules, all follow their tags.
+    pub(crate) pull_rules: Option<PullRules>,
+    /// Whether to send the user's registry logins to the nodes.
+    pub(crate) with_registry_auth: bool,
+    pub(crate) release: ReleaseFlags,
+    pub(crate) selection: Selection,
+}
+
+/// How a deployment treats single services. All names are full names.
+#[derive(Debug, Default)]
+pub(crate) struct Selection {
+    /// All that are in the file.
+    pub(crate) declared: Vec<ServiceSpec>,
+    /// Those that are in the file, but not part of this deployment.
+    pub(crate) left_out: Vec<String>,
+    /// Those whose tasks are replaced even if nothing has changed.
+    pub(crate) recreate: Vec<String>,
+}

@@ -1,0 +1,115 @@
+//! Creates the missing directories of bind mounts on this host, as Compose does.
+//!
+//! A node does not create them by itself: a task would find an empty directory there in place of its data. It fails instead, unless
+//! the managers have let it go on without that data.
+
+use std::path::Path;
+
+use skep_client::{Client, Failure};
+use skep_compose::HostPath;
+use skep_model::{Constraint, DOCKER_SOCKETS, MountKind, NodeProperty, ServiceSpec, StackSpec};
+use skep_rest::{Info, Node};
+use skep_terminal::output;
+
+use super::deployed;
+
+/// Creates those of the paths that are missing, if the daemon runs on this host.
+pub(super) async fn create(
+    client: &Client,
+    spec: &StackSpec,
+    paths: &[HostPath],
+    quiet: bool,
+) -> Result<(), Failure> {
+    // Its data may be in the stack's volume.
+    let is_mounted = |wanted: &HostPath| spec.services.iter().any(|own| mounts(own, &wanted.path));
+    let missing: Vec<&HostPath> =
+        paths.iter().filter(|wanted| is_mounted(wanted) && is_missing(&wanted.path)).collect();
+    if missing.is_empty() || !client.is_local() {
+        return Ok(());
+    }
+    let swarm = client.get::<Info>("/info").await?.swarm;
+    if swarm.nodes <= 1 {
+        return missing.iter().try_for_each(|wanted| make(&wanted.path, quiet));
+    }
+    let node: Node = client.get(&format!("/nodes/{}", swarm.node_id)).await?;
+    let (deployed, host) = (deployed::specs(client, &spec.name).await?, &node.description.hostname);
+    for HostPath { service, path } in missing {
+        let texts = spec
+            .services
+            .iter()
+            .filter(|own| own.name == *service)
+            .flat_map(|own| &own.task.placement.constraints);
+        let constraints: Vec<Constraint> = texts.filter_map(|text| text.parse().ok()).collect();
+        if constraints.iter().any(|constraint| excludes(constraint, &node)) {
+            continue;
+        }
+        let shown = path.display();
+        if let Some(user) = deployed.values().find(|known| mounts(known, path)) {
+            output::warning(&format!(
+                "WARNING: {shown} is not created on {host}: service {} already mounts it, and may have its data on \
+                 another node. If it is to run here, create the directory yourself.",
+                user.name
+            ));
+            continue;
+        }
+        make(path, quiet)?;
+        let mut own =
+            spec.services.iter().filter(|own| own.name == *service && own.mode.replicas() == Some(1));
+        let becomes_home = deployed.is_empty() && node.spec.availability == "active";
+        let starts_here =
+            own.any(|own| becomes_home || own.project_node().is_some_and(|id| id.to_string() == node.id));
+        if !starts_here
+            && !constraints
+                .iter()
+                .any(|it| it.equal && matches!(it.subject, NodeProperty::Id | NodeProperty::Hostname))
+        {
+            output::warning(&format!(
+                "WARNING: {shown} is created only on {host}. Tasks of {service} fail on nodes that do not have it: \
+                 add the constraint node.hostname == {host}, or use a volume."
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn is_missing(path: &Path) -> bool {
+    // Mounts of these paths lead to the daemon's socket as long as nothing is there.
+    let is_socket = DOCKER_SOCKETS.iter().any(|socket| path == Path::new(socket));
+    !is_socket && path.symlink_metadata().is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
+}
+
+/// A directory that cannot be made is no reason to stop: the task may be meant for a node that has it.
+fn make(path: &Path, quiet: bool) -> Result<(), Failure> {
+    // Several services may mount it.
+    if !is_missing(path) {
+        return Ok(());
+    }
+    match std::fs::create_dir_all(path) {
+        Ok(()) if quiet => {}
+        Ok(()) => output::line(format!("Creating directory {}", path.display()))?,
+        Err(error) => {
+            output::warning(&format!("WARNING: cannot create the directory {}: {error}", path.display()))
+        }
+    }
+    Ok(())
+}
+
+fn mounts(service: &ServiceSpec, path: &Path) -> bool {
+    let mut kinds = service.task.container.mounts.iter().map(|mount| &mount.kind);
+    kinds.any(|kind| matches!(kind, MountKind::Bind { source, .. } if Path::new(source) == path))
+}
+
+/// Whether a constraint on names, roles or labels keeps tasks off the node.
+fn excludes(constraint: &Constraint, node: &Node) -> bool {
+    let value = match &constraint.subject {
+        NodeProperty::Id => Some(&node.id),
+        NodeProperty::Hostname => Some(&node.description.hostname),
+        NodeProperty::Role => Some(&node.spec.role),
+        NodeProperty::NodeLabel(label) => node.spec.labels.get(label),
+        NodeProperty::EngineLabel(label) => node.description.engine.labels.get(label),
+        NodeProperty::Ip | NodeProperty::Os | NodeProperty::Architecture | NodeProperty::Unknown => {
+            return false;
+        }
+    };
+    value.map_or("", String::as_str).eq_ignore_ascii_case(&constraint.value) != constraint.equal
+}

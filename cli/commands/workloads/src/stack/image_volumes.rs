@@ -1,0 +1,98 @@
+//! Warns of anonymous volumes, also those that images declare, where a service does not keep them as Compose would, or has
+//! left their data behind.
+
+use skep_client::{Client, Failure, Query};
+use skep_model::{ContainerSpec, Mount, MountKind, StackSpec};
+use skep_rest::{ImageInspect, SwarmVolume};
+use skep_terminal::output;
+
+use super::deployed;
+
+/// Only images on this node can be looked at.
+pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Result<(), Failure> {
+    let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
+    for (name, spec) in deployed::specs(client, stack).await? {
+        let kept = Vec::from_iter(
+            volumes.iter().filter(|it| it.service == name && it.in_use && !it.target.is_empty()),
+        );
+        if spec.keeps_anonymous_volumes() && kept.is_empty() {
+            continue;
+        }
+        let container = &spec.task.container;
+        let image =
+            client.get::<ImageInspect>(&format!("/images/{}/json", Query::segment(&container.image))).await;
+        let is_known = image.is_ok();
+        let paths =
+            anonymous(container, image.ok().and_then(|it| it.config.volumes).unwrap_or_default().into_keys());
+        let is_mounted = |volume: &SwarmVolume| {
+            // On the node with the original, a deployment returns to that.
+            let copied =
+                container.project_files.iter().filter(|file| file.node != volume.node_id.parse().ok());
+            let has_its_name =
+                |mount: &Mount| matches!(&mount.kind, MountKind::Volume(own) if own.name == volume.name);
+            container.mounts.iter().any(has_its_name)
+                || paths
+                    .iter()
+                    .chain(copied.map(|file| &file.target))
+                    .any(|path| is_same(path, &volume.target))
+        };
+        for left in kept.iter().filter(|it| is_known && !is_mounted(it)) {
+            let SwarmVolume { name: volume, hostname, slot, target, .. } = left;
+            let (user, effect) = match slot {
+                0 => (name.clone(), ""),
+                _ => (format!("{name}.{slot}"), ", and holds the task there"),
+            };
+            output::warning(&format!(
+                "WARNING: {user} no longer has a volume at {target}. Its data stays on {hostname}{effect}: give it a name with \
+                 \"skep volume rename {volume} NAME\", or remove it."
+            ));
+        }
+        for path in paths.iter().filter(|_| !spec.keeps_anonymous_volumes()) {
+            output::warning(&format!(
+                "WARNING: service {name} has an anonymous volume at {path}, and each new task starts with a new \
+                 one: mount a named volume there to keep its data."
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// For `skep up -V`. A written volume is data, which only a command of its own deletes.
+pub(crate) async fn refuse_written_volumes(
+    client: &Client,
+    stack: &StackSpec,
+    shared: &[String],
+) -> Result<(), Failure> {
+    let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
+    for name in shared {
+        if let Some(SwarmVolume { hostname, .. }) = volumes.iter().find(|volume| volume.name == *name) {
+            output::warning(&format!(
+                "WARNING: -V does not renew volume {name}, which volumes_from shares, so it hides the image's newer files. To \
+                 delete it: skep down, and then skep volume rm --node {hostname} {name}"
+            ));
+        }
+    }
+    let mut anonymous = volumes.iter().filter(|it| !it.target.is_empty());
+    match anonymous.find(|it| stack.services.iter().any(|spec| spec.name == it.service)) {
+        Some(SwarmVolume { name, hostname, service, target, .. }) => Err(Failure::Invalid(format!(
+            "{service} has written to its anonymous volume at {target}, so -V does not renew it. Nothing was changed.\nTo delete \
+             that data: skep service rm {service}, and then skep volume rm --node {hostname} {name}"
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// The paths of a container's anonymous volumes, with those that its image declares.
+fn anonymous(container: &ContainerSpec, declared: impl Iterator<Item = String>) -> Vec<String> {
+    let unnamed = container
+        .mounts
+        .iter()
+        .filter(|it| matches!(&it.kind, MountKind::Volume(own) if own.name.is_empty()));
+    let unmounted =
+        declared.filter(|path| !container.mounts.iter().any(|mount| is_same(&mount.target, path)));
+    unmounted.chain(unnamed.map(|it| it.target.clone())).collect()
+}
+
+fn is_same(path: &str, other: &str) -> bool {
+    path.trim_end_matches('/') == other.trim_end_matches('/')
+}

@@ -1,0 +1,393 @@
+//! `skep up`.
+
+use std::net::{IpAddr, Ipv4Addr, UdpSocket};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, FromArgMatches, ValueEnum};
+use skep_client::{Client, Failure};
+#[cfg(feature = "daemon")]
+use skep_cluster_commands::daemon::start_daemon;
+use skep_cluster_commands::host_check;
+use skep_compose::Outline;
+use skep_model::units::parse_duration;
+use skep_model::{PullPolicy, ServiceMode, StackSpec};
+use skep_rest::{Info, Service, SwarmInit};
+use skep_terminal::Running;
+use skep_terminal::addresses::print_addresses;
+use skep_terminal::output;
+use skep_terminal::stack_services::of_stack;
+
+#[cfg(not(feature = "daemon"))]
+use super::client_only::start_daemon;
+use super::migration::{self, DOCKER_SOCKET};
+use super::project_names::label_container_names;
+use super::stack::{
+    CleanExits, Deployment, Project, ProjectFlags, PullRules, ReleaseFlags, ResolveImage, Selection, deploy,
+    follow_compose, refuse_written_volumes, remove_services, warn_of_image_volumes, with_dependencies,
+};
+
+/// Deploy a compose file and wait until it runs; starts a daemon and a swarm if needed.
+#[derive(Debug, Args)]
+pub struct Up {
+    #[command(flatten)]
+    project: ProjectFlags,
+    /// Remove services of the stack that are not in the file, or whose profile is not active.
+    #[arg(long)]
+    prune: bool,
+    /// Remove services of the stack that are not in the file.
+    #[arg(long)]
+    remove_orphans: bool,
+    /// Replace the tasks of the services even if nothing has changed.
+    #[arg(long)]
+    force_recreate: bool,
+    /// As in Compose. Anonymous volumes follow their image anyway until they are written; this fails if one has been.
+    #[arg(short = 'V', long)]
+    renew_anon_volumes: bool,
+    /// Leave out the services that the named ones depend on.
+    #[arg(long)]
+    no_deps: bool,
+    /// Only warn of a service that has started but fails its first health check. Services always run in the background.
+    #[arg(short, long)]
+    detach: bool,
+    /// Wait until all services are healthy, also with -d.
+    #[arg(long)]
+    wait: bool,
+    /// The default: images are built.
+    #[arg(long, conflicts_with = "no_build")]
+    build: bool,
+    /// Which services get the newer image if their tag has moved.
+    #[arg(long, value_enum, value_name = "WHEN", default_value = "policy")]
+    pull: Pull,
+    /// Give a service this number of replicas, in place of that in the file. Can be repeated.
+    #[arg(long, value_name = "SERVICE=NUMBER", value_parser = parse_scale)]
+    scale: Vec<(String, u64)>,
+    /// Take the project over from Docker Compose on this host, with its volumes and images. Shows its plan and asks first.
+    #[arg(long, value_name = "unix://PATH", num_args = 0..=1, require_equals = true, default_missing_value = DOCKER_SOCKET, conflicts_with = "format")]
+    from_docker: Option<String>,
+    /// Do not ask.
+    #[arg(short, long, requires = "from_docker")]
+    yes: bool,
+    /// Suppress progress output.
+    #[arg(short, long)]
+    quiet: bool,
+    /// Maximum time to wait for the services, in addition to the trial time of a canary.
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "5m")]
+    timeout: Duration,
+    /// The same in seconds, as Compose has it.
+    #[arg(long, value_name = "SECONDS", conflicts_with = "timeout")]
+    wait_timeout: Option<u32>,
+    /// Generic resource of this node that services can reserve: KIND=NUMBER or KIND=NAME. Only used if a
+    /// daemon is started. Can be repeated.
+    #[arg(long = "node-generic-resource", value_name = "KIND=VALUE")]
+    generic: Vec<String>,
+    /// Do not build images, even for services with a `build` section.
+    #[arg(long)]
+    no_build: bool,
+    #[command(flatten)]
+    release: ReleaseFlags,
+    /// Services to deploy with their dependencies [default: all].
+    /// Or a compose file, a directory that contains one, or - for standard input [default: this directory, or the nearest
+    /// one above it with a compose file].
+    #[arg(value_name = "SERVICE|FILE")]
+    file: Vec<PathBuf>,
+    /// For `skep service run`: the full names of the deployed services, which stay as they are.
+    #[arg(skip)]
+    for_run: Option<Vec<String>>,
+}
+
+/// The label of a service that is deployed only so that one-off commands can run in it.
+pub(crate) const FOR_RUN_LABEL: &str = "skep.only-for-run";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Pull {
+    /// As their pull_policy says. Without one, all but the services with data that others depend on.
+    Policy,
+    /// All, or those that are named, apart from those with pull_policy: never.
+    Always,
+    /// None.
+    Missing,
+    /// None, and an image that is missing is an error.
+    Never,
+}
+
+impl Pull {
+    fn policy(self) -> Option<PullPolicy> {
+        match self {
+            Self::Policy => None,
+            Self::Always => Some(PullPolicy::Always),
+            Self::Missing => Some(PullPolicy::Missing),
+            Self::Never => Some(PullPolicy::Never),
+        }
+    }
+}
+
+impl Up {
+    /// Deploys the service with this key without tasks, and the dependencies that are not among the `deployed` ones.
+    pub(crate) fn for_run(key: &str, no_deps: bool, deployed: Vec<String>) -> Result<Self, Failure> {
+        let scale = format!("--scale={key}=0");
+        // Named once, it might be taken for a directory.
+        let words = ["up", "--quiet", &scale]
+            .into_iter()
+            .chain(no_deps.then_some("--no-deps"))
+            .chain(["--", key, key]);
+        let matches = Self::augment_args(clap::Command::new("up")).try_get_matches_from(words);
+        let up = matches.and_then(|matches| Self::from_arg_matches(&matches));
+        Ok(Self { for_run: Some(deployed), ..up.map_err(|error| Failure::Invalid(error.to_string()))? })
+    }
+
+    /// Starts a daemon and a swarm as far as there are none, and prints nothing on standard output.
+    pub(crate) async fn start_swarm(client: &Client) -> Result<(), Failure> {
+        ensure_swarm(client, true, &[]).await
+    }
+
+    pub fn run(self, client: &Client) -> Running<'_> {
+        Box::pin(self.execute(client))
+    }
+
+    async fn execute(self, client: &Client) -> Result<(), Failure> {
+        let dry_run = self.release.dry_run;
+        // Read the file first: an invalid file must not leave a daemon running.
+        let (project, chosen) = self.open()?;
+        let Project { file, name, .. } = &project;
+        let is_silent = self.quiet || self.release.plan.format.is_some();
+        project.notice.iter().try_for_each(|notice| tell(is_silent, notice))?;
+        let (mut spec, outline) = (file.spec(name)?, file.outline(name));
+        scale(&mut spec, &self.scale)?;
+        let builds = if self.no_build { Vec::new() } else { file.builds(name)? };
+        let preparing = &client.remembering();
+        if !dry_run {
+            ensure_swarm(preparing, self.quiet, &self.generic).await?;
+        }
+        project.check_data(preparing, &spec).await?;
+        file.keep_data(preparing, &mut spec).await?;
+        label_container_names(&mut spec, &outline);
+        let (quiet, timeout) = (self.quiet, self.timeout());
+        let declared = project.all_services().unwrap_or_else(|| spec.services.clone());
+        let mut deployment = Deployment {
+            spec,
+            builds,
+            host_paths: outline.host_paths.clone(),
+            project_directory: file.directory(&outline),
+            has_home: true,
+            prune: self.prune && chosen.is_empty(),
+            detach: false,
+            allows_unhealthy: self.detach && !self.wait,
+            quiet,
+            timeout,
+            announce: false,
+            prints_addresses: false,
+            resolve_image: ResolveImage::default(),
+            pull_rules: Some(self.pull_rules(&chosen, &outline)),
+            with_registry_auth: true,
+            release: self.release.clone(),
+            selection: Selection { declared, ..Selection::default() },
+        };
+        self.select(&mut deployment, &chosen, &outline.services);
+        for note in follow_compose(preparing, &mut deployment.spec, &outline).await?.notes(dry_run) {
+            tell(is_silent, &note)?;
+        }
+        if self.renew_anon_volumes {
+            refuse_written_volumes(client, &deployment.spec, &outline.shared_anonymous_volumes).await?;
+        }
+        let clean_exits = CleanExits::of(&deployment.spec, &outline);
+        if self.from_docker.is_none() {
+            Box::pin(migration::refuse_second_writer(preparing, &deployment.spec)).await?;
+        }
+        let has_orphans = !deployment.prune && self.removes_orphans(&project);
+        let orphans = if has_orphans { orphans(preparing, &mut deployment).await? } else { Vec::new() };
+        // Otherwise some addresses are still about to go.
+        let prints_addresses = orphans.is_empty() && self.from_docker.is_none();
+        deployment.prints_addresses = prints_addresses && self.for_run.is_none();
+        match &self.from_docker {
+            Some(socket) => Box::pin(migration::move_in(client, socket, deployment, self.yes)).await?,
+            None => deploy(client, deployment).await?,
+        }
+        if dry_run {
+            warn_of_removal(&orphans);
+            return Ok(());
+        }
+        remove_services(client, &orphans, timeout).await?;
+        warn_of_image_volumes(client, name).await?;
+        if !prints_addresses {
+            print_addresses(client, name).await?;
+        }
+        clean_exits.warn(client).await;
+        let next = format!("Next: skep stack ps {name}, skep logs {name}, skep down {name}");
+        tell(quiet || !output::stdout_is_terminal(), &next)
+    }
+
+    /// Checks the flags, and returns the project with the full names of the services that were named.
+    fn open(&self) -> Result<(Project, Vec<String>), Failure> {
+        self.release.check()?;
+        let (project, chosen) = self.project.open_for(&self.file)?;
+        project.file.refuse_if_replaced()?;
+        if self.from_docker.is_some() && !chosen.is_empty() {
+            return Err(Failure::Usage("--from-docker moves the whole project: name no services"));
+        }
+        Ok((project, chosen))
+    }
+
+    /// A one-off command removes nothing, whatever the project's variables say.
+    fn removes_orphans(&self, project: &Project) -> bool {
+        self.for_run.is_none() && (self.prune || self.remove_orphans || project.removes_orphans)
+    }
+
+    fn pull_rules(&self, chosen: &[String], outline: &Outline) -> PullRules {
+        PullRules { flag: self.pull.policy(), named: chosen.to_vec(), in_file: outline.pull_policies.clone() }
+    }
+
+    fn timeout(&self) -> Duration {
+        match self.wait_timeout {
+            None => self.timeout,
+            // For Compose, that means no limit.
+            Some(0) => Duration::from_secs(u32::MAX.into()),
+            Some(seconds) => Duration::from_secs(seconds.into()),
+        }
+    }
+
+    /// Applies the flags about single services. `declared` has the keys of all in the file.
+    fn select(&self, deployment: &mut Deployment, chosen: &[String], declared: &[String]) {
+        if !chosen.is_empty() {
+            let mut names = with_dependencies(&deployment.spec, chosen);
+            let stays = |name: &String| {
+                self.no_deps || self.for_run.iter().flatten().any(|deployed| deployed == name)
+            };
+            names.retain(|name| chosen.contains(name) || !stays(name));
+            deployment.limit_to(&names);
+        }
+        for spec in deployment
+            .spec
+            .services
+            .iter_mut()
+            .filter(|it| self.for_run.is_some() && chosen.contains(&it.name))
+        {
+            spec.labels.insert(FOR_RUN_LABEL.into(), "true".into());
+        }
+        let stack = &deployment.spec;
+        let declared = declared.iter().map(|key| format!("{}_{key}", stack.name));
+        let running = stack.services.iter().filter(|it| it.schedule.is_none()).map(|it| it.name.clone());
+        deployment.selection = Selection {
+            declared: std::mem::take(&mut deployment.selection.declared),
+            left_out: declared.filter(|name| stack.services.iter().all(|it| it.name != *name)).collect(),
+            recreate: running
+                .filter(|name| self.force_recreate && (chosen.is_empty() || chosen.contains(name)))
+                .collect(),
+        };
+    }
+}
+
+fn parse_scale(text: &str) -> Result<(String, u64), String> {
+    let parsed = text.split_once('=').and_then(|(key, number)| Some((key.to_owned(), number.parse().ok()?)));
+    parsed.ok_or_else(|| "write SERVICE=NUMBER, such as web=3".to_owned())
+}
+
+fn scale(stack: &mut StackSpec, wanted: &[(String, u64)]) -> Result<(), Failure> {
+    for (key, number) in wanted {
+        let name = format!("{}_{key}", stack.name);
+        match stack.services.iter_mut().find(|service| service.name == name).map(|service| &mut service.mode)
+        {
+            Some(ServiceMode::Replicated { replicas }) => *replicas = *number,
+            Some(_) => {
+                return Err(Failure::Invalid(format!(
+                    "--scale {key}: a job or global service has no replicas"
+                )));
+            }
+            None => {
+                return Err(Failure::Invalid(format!(
+                    "--scale {key}: no such service, or its profile is not active"
+                )));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn warn_of_removal(orphans: &[Service]) {
+    for orphan in orphans {
+        output::warning(&format!("Service {} would be removed: it is not in the file", orphan.spec.name));
+    }
+}
+
+/// Prunes if that removes only orphans. Otherwise returns them: a service that is merely left out is none.
+async fn orphans(client: &Client, deployment: &mut Deployment) -> Result<Vec<Service>, Failure> {
+    let mut others = of_stack(client, &deployment.spec.name).await?;
+    others.retain(|it| deployment.spec.services.iter().all(|own| own.name != it.spec.name));
+    let left_out = &mut deployment.selection.left_out;
+    deployment.prune = !others.iter().any(|it| left_out.contains(&it.spec.name));
+    others.retain(|it| !deployment.prune && !left_out.contains(&it.spec.name));
+    left_out.extend(others.iter().map(|it| it.spec.name.clone()));
+    Ok(others)
+}
+
+async fn ensure_swarm(client: &Client, quiet: bool, generic: &[String]) -> Result<(), Failure> {
+    if client.is_swarm() {
+        return Ok(());
+    }
+    if client.is_local() {
+        start(client, quiet, generic).await?;
+    } else {
+        // A host that does not answer is not asked for a check as well.
+        client.get::<Info>("/info").await?;
+    }
+    host_check::after(client, manage(client, quiet)).await
+}
+
+/// Makes sure that a daemon runs.
+async fn start(client: &Client, quiet: bool, generic: &[String]) -> Result<(), Failure> {
+    match client.ping().await {
+        Err(Failure::NotRunning { .. }) => {
+            let pid = start_daemon(client, generic).await?;
+            tell(quiet, &format!("Started the daemon (process {pid})"))
+        }
+        answer => answer,
+    }
+}
+
+/// Makes sure that this node manages a swarm.
+async fn manage(client: &Client, quiet: bool) -> Result<(), Failure> {
+    let swarm = client.get::<Info>("/info").await?.swarm;
+    match swarm.local_node_state.as_str() {
+        "inactive" => {
+            let node = init_swarm(client).await?;
+            tell(quiet, &format!("Started a swarm with this node ({node}) as its manager"))
+        }
+        "active" if swarm.control_available => Ok(()),
+        "active" => Err(Failure::Invalid("This node is a worker: deploy on a manager of its swarm".into())),
+        state => Err(Failure::Invalid(format!(
+            "This node's swarm is {state}: {}",
+            if swarm.error.is_empty() { "try again in a moment" } else { &swarm.error }
+        ))),
+    }
+}
+
+/// Returns the id of its node. Unlike `swarm init`, it does not make the user choose between this computer's addresses.
+async fn init_swarm(client: &Client) -> Result<String, Failure> {
+    let mut init = SwarmInit { availability: "active".into(), ..SwarmInit::default() };
+    let ambiguous = match client.post("/swarm/init", &init).await {
+        Err(failure) if failure.to_string().contains("--advertise-addr") => failure,
+        started => return started,
+    };
+    if client.is_local()
+        && let Ok(address) = address_of_default_route()
+    {
+        output::warning(&format!(
+            "This host has several addresses. The swarm uses {address}, that of its default route."
+        ));
+        init.advertise_addr = address.to_string();
+        return client.post("/swarm/init", &init).await;
+    }
+    output::warning("Run \"skep swarm init --advertise-addr ADDRESS\" once, and then \"skep up\" again.");
+    Err(ambiguous)
+}
+
+/// To connect a UDP socket sends nothing. The address is reserved for documentation, so no other route leads there.
+fn address_of_default_route() -> std::io::Result<IpAddr> {
+    let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
+    socket.connect((Ipv4Addr::new(192, 0, 2, 1), 9))?;
+    Ok(socket.local_addr()?.ip())
+}
+
+fn tell(quiet: bool, text: &str) -> Result<(), Failure> {
+    if quiet { Ok(()) } else { output::line(text) }
+}

@@ -1,4 +1,0 @@
-//! Calls to the API of another node, through the leader's relay: the node's reports, and the ports and files of its tasks.
-
-pub(crate) mod reach;
-pub(crate) mod reports;

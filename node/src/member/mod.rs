@@ -1,8 +1,0 @@
-//! A member of a swarm: its manager, worker and background tasks, its record on disk, and its addresses.
-
-pub(crate) mod address;
-pub(crate) mod attachments;
-mod courier;
-pub(crate) mod record;
-pub(crate) mod running;
-pub(crate) mod tasks;
