@@ -5,7 +5,6 @@ use std::sync::Arc;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use skep_identity::TlsPeer;
-use skep_macros::boxed_async;
 use skep_model::SessionId;
 use skep_wire::Wire;
 use skep_wire::v1::dispatcher_server::Dispatcher;
@@ -46,7 +45,7 @@ fn session_of(update: &Result<SessionMessage, Status>) -> Option<SessionId> {
     SessionId::from_wire(update.as_ref().ok()?.session.clone()).ok()
 }
 
-#[boxed_async]
+#[tonic::async_trait]
 impl<D: Dispatcher> Dispatcher for AgentCalls<D> {
     type SessionStream = BoxStream<'static, Result<SessionMessage, Status>>;
 

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use skep_macros::boxed_async;
 use skep_manager::wire::{Replies, answer_calls};
 use skep_raft::{MessageKind, RaftMessage};
 use skep_wire::v1::raft_server::Raft;
@@ -28,7 +27,7 @@ impl<R> RaftCalls<R> {
     }
 }
 
-#[boxed_async]
+#[tonic::async_trait]
 impl<R: Raft> Raft for RaftCalls<R> {
     type CallsStream = Replies;
 
