@@ -56,7 +56,7 @@ pub struct SavedSwarm {
 }
 
 impl DaemonCode {
-    /// Makes it the code that commands call. The program does this before [`skep_commands::run`].
+    /// Makes it the code that commands call. The program does this before it runs one.
     pub fn provide(self) {
         PROVIDED.get_or_init(|| self);
     }

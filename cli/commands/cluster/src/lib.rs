@@ -3,10 +3,6 @@
 //! With the feature `daemon`, it also has those that run the daemon's code, which the program passes in as a `DaemonCode`.
 
 #![expect(clippy::disallowed_methods, reason = "never simulated")]
-#![cfg_attr(
-    not(feature = "daemon"),
-    expect(dead_code, reason = "some shared code serves only the commands that need the daemon")
-)]
 
 pub mod backup;
 #[cfg(feature = "daemon")]
