@@ -141,7 +141,8 @@ mod tests {
         assert!(admit(&description(VERSION)).is_ok() && admit(&description("0.6.0")).is_ok());
         let refusal = admit(&description("0.5.0")).unwrap_err();
         assert!(
-            refusal.message().starts_with("node b runs") && refusal.message().contains("restart all daemons")
+            refusal.message().starts_with("node b runs")
+                && refusal.message().contains("restart those daemons")
         );
     }
 

@@ -3,12 +3,14 @@
 use std::net::IpAddr;
 
 use skep_identity::{
-    IdentityError, LiveIdentity, client_channel, is_unknown_root, joiner_channel, node_channel,
-    root_fits_token,
+    IdentityError, LiveIdentity, NodeIdentity, client_channel, is_unknown_root, joiner_channel, node_channel,
+    raft_channel, root_fits_token,
 };
+use skep_model::version::TooOld;
 use skep_model::{ClusterId, NodeCertificate, NodeId, deadlines, limits};
 use skep_wire::v1::ca_client::CaClient;
-use skep_wire::{Certified, FORMAT, Reason, Wire, WireError, v1};
+use skep_wire::v1::raft_client::RaftClient;
+use skep_wire::{Certified, FORMAT, OLDEST_LIVE_FORMAT, Reason, Wire, WireError, v1};
 use thiserror::Error;
 use tokio::net::TcpStream;
 use tonic::transport::Channel;
@@ -75,6 +77,9 @@ pub enum CaCallError {
         /// The manager.
         address: String,
     },
+    /// The manager is from before the last release.
+    #[error(transparent)]
+    TooOld(#[from] TooOld),
     /// The token or a certificate cannot be used.
     #[error(transparent)]
     Identity(#[from] IdentityError),
@@ -145,7 +150,7 @@ pub async fn renew(
     address: &str,
     renewal: &Renewal,
 ) -> Result<Certified, CaCallError> {
-    let request = skep_identity::NodeIdentity::request_over(&identity.get().key_pem)?;
+    let request = NodeIdentity::request_over(&identity.get().key_pem)?;
     let call = v1::RenewRequest {
         request,
         address: renewal.address.clone(),
@@ -168,7 +173,7 @@ pub async fn come_back(
     renewal: &Renewal,
 ) -> Result<Certified, CaCallError> {
     let known = identity.get();
-    let request = skep_identity::NodeIdentity::request_over(&known.key_pem)?;
+    let request = NodeIdentity::request_over(&known.key_pem)?;
     let call = v1::ReturnRequest {
         node: known.node()?.to_wire(),
         request,
@@ -179,6 +184,20 @@ pub async fn come_back(
     let mut manager = CaClient::new(joiner_channel(Some(&known.root_pem), address.to_owned())?);
     let answer = manager.r#return(timed(call)).await.map_err(|status| refused(address, status))?;
     certified(address, answer.into_inner().certified)
+}
+
+/// Checks the version of the manager that has certified this node as a new manager, before this one starts. A leader from
+/// before the last release would give it a vote, be refused by it, and so could lose its majority.
+///
+/// # Errors
+/// See [`CaCallError`].
+pub async fn check_version(identity: &LiveIdentity, address: &str) -> Result<(), CaCallError> {
+    let mut manager = RaftClient::new(raft_channel(identity, address.to_owned()));
+    let answer = manager.ping(timed(v1::PingRequest {})).await.map_err(|status| refused(address, status))?;
+    if answer.into_inner().format < OLDEST_LIVE_FORMAT {
+        return Err(TooOld::Daemon(format!("the manager at {address}")).into());
+    }
+    Ok(())
 }
 
 /// The current root certificate of the swarm, PEM, as reported by a manager whose certificate chains up to

@@ -30,8 +30,8 @@ pub fn is_older(version: &str, other: &str) -> bool {
 pub enum TooOld {
     /// A daemon, named as in "node a" or "the daemon".
     #[error(
-        "{0} runs a version of Skep before {LAST_RELEASE}, which {VERSION} does not work with. Upgrade the swarm to {LAST_RELEASE} \
-         first, or install {VERSION} on every host and restart all daemons"
+        "{0} runs a version of Skep before {LAST_RELEASE}, which {VERSION} does not work with. Install {VERSION} there and on \
+         any other host that is as old, and restart those daemons together, or upgrade them to {LAST_RELEASE} first"
     )]
     Daemon(String),
     /// The client that has called this daemon.

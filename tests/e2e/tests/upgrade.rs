@@ -6,12 +6,15 @@
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
+    use std::fs::Permissions;
     use std::net::SocketAddr;
-    use std::os::unix::fs::MetadataExt;
+    use std::os::unix::fs::{MetadataExt, PermissionsExt};
     use std::path::{Path, PathBuf};
     use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
     use std::time::Duration;
 
+    use nix::sys::signal::{Signal, kill};
+    use nix::unistd::Pid;
     use serde_json::{Value, json};
     use skep_harness::{Api, Census, Cluster, Connection, Host, Load, eventually, skep_binary, until};
     use skep_model::limits::{HEARTBEAT_PERIOD_DEFAULT, HEARTBEATS_MISSED_MAX};
@@ -20,6 +23,7 @@ mod tests {
     const PORT: u16 = 8086;
     const HOSTS: u8 = 5;
     const OLDER_BINARY: &str = "SKEP_TEST_OLDER_BINARY";
+    const ADVICE: &str = "restart those daemons together";
     const RESTARTING: &str = "unknown: the node's daemon is restarting\n";
 
     /// The version to start with: the one named by `SKEP_TEST_OLDER_BINARY`, or else a copy of the current
@@ -123,6 +127,37 @@ mod tests {
         let refused = host.skep(&["system", "restart"]).failed();
         assert!(refused.contains("does not work: it is not Skep"), "{refused}");
         assert_eq!((program(pid), running(&host)), (new, before));
+    }
+
+    #[test]
+    fn no_container_starts_until_the_keeper_has_handed_over() {
+        let mut host = Host::new();
+        let place = host.path("skep");
+        put(skep_binary(), &place);
+        host.install(&place);
+        host.start();
+        host.install(skep_binary());
+        host.skep(&["run", "-d", "--name", "web", "skep/whoami"]).ok();
+        let running = || host.skep(&["inspect", "-f", "{{.State.Pid}}", "web"]).ok();
+        let (before, daemon, keeper) = (running(), host.daemon_pid().unwrap(), host.keeper_pid().unwrap());
+        let signal_keeper = |signal| kill(Pid::from_raw(keeper.cast_signed()), signal).unwrap();
+        let set_mode = |mode| std::fs::set_permissions(&place, Permissions::from_mode(mode)).unwrap();
+
+        // The daemon can still execute the new program, but the keeper cannot.
+        let new = put(skep_binary(), &place);
+        signal_keeper(Signal::SIGSTOP);
+        let mut restart = host.command().args(["system", "restart"]).spawn().unwrap();
+        until("the daemon runs the new program", || (program(daemon) == new).then_some(()));
+        set_mode(0o644);
+        signal_keeper(Signal::SIGCONT);
+        restart.wait().unwrap();
+        let refused = host.skep(&["run", "-d", "skep/whoami"]).failed();
+        assert!(refused.contains("cannot switch to the daemon's version"), "{refused}");
+        assert_eq!(running(), before);
+
+        set_mode(0o755);
+        host.skep(&["run", "-d", "skep/whoami"]).ok();
+        assert_eq!((program(keeper), running()), (new, before));
     }
 
     #[test]
@@ -268,9 +303,12 @@ mod tests {
         }
     }
 
+    fn has_supported_version(host: &Host) -> bool {
+        is_supported(host.skep(&["version", "--format", "{{.Server.Version}}"]).ok().trim())
+    }
+
     /// What a swarm from before the last release says while only some of its daemons have this version.
     fn the_older_nodes_are_refused(cluster: &mut Cluster, older: &Path) {
-        const ADVICE: &str = "restart all daemons";
         let leader = cluster.leader();
         let (first, second) = ((leader + 1) % 3, (leader + 2) % 3);
         let ask = |program: &Path, host: &Host| {
@@ -329,8 +367,7 @@ mod tests {
         let older = older(dir.path());
         let mut cluster = Cluster::of(&older, 3, 1);
         deploy(&cluster);
-        let version = cluster.host(0).skep(&["version", "--format", "{{.Server.Version}}"]).ok();
-        if is_supported(version.trim()) {
+        if has_supported_version(cluster.host(0)) {
             restart_with_this_version(&mut cluster, &[1, 2]);
             scale(&cluster, 1, "app_web=4");
         } else {
@@ -339,5 +376,35 @@ mod tests {
         restart_with_this_version(&mut cluster, &[3, 2, 1, 0]);
         cluster.until_whole(3);
         cluster.host(0).skep(&["service", "scale", "app_web=6"]).ok();
+    }
+
+    /// In a swarm from before the last release, a manager of this version would have a vote, and refuse the leader.
+    #[test]
+    fn a_swarm_of_any_release_keeps_its_leader_when_this_version_joins_or_is_promoted() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut cluster = Cluster::of(&older(dir.path()), 1, 0);
+        let (joining, promoted) = (cluster.add_host(), cluster.add_host());
+        let leader = cluster.host(0);
+        let token = leader.skep(&["swarm", "join-token", "-q", "manager"]).ok();
+        let address = format!("{}:2377", leader.namespaces().address());
+        let joined = cluster.host(joining).skep(&["swarm", "join", "--token", token.trim(), &address]);
+        cluster.join(promoted, "worker");
+        leader.skep(&["node", "promote", &format!("host{promoted}")]).ok();
+        if has_supported_version(leader) {
+            joined.ok();
+            cluster.until_whole(3);
+            return;
+        }
+
+        let refusal = joined.failed();
+        assert!(refusal.contains(ADVICE) && refusal.contains("has not joined"), "{refusal}");
+        until("the worker says why it stays one", || {
+            cluster.host(promoted).daemon_log().contains(ADVICE).then_some(())
+        });
+        leader.skep(&["node", "rm", &format!("host{joining}")]).ok();
+        restart_with_this_version(&mut cluster, &[0]);
+        until("the swarm has a leader", || (cluster.host(0).skep(&["node", "ls"]).code == 0).then_some(()));
+        cluster.join(joining, "manager");
+        cluster.until_whole(3);
     }
 }

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 
 use skep_api::{HostError, HostErrorKind};
-use skep_identity::NodeIdentity;
+use skep_identity::{LiveIdentity, NodeIdentity};
 use skep_manager::ca::Joiner;
 use skep_manager::ca::client::{self, CaCallError};
 use skep_model::limits;
@@ -72,8 +72,12 @@ async fn admitted(
         match answer {
             Ok((cluster, id, certified)) => {
                 let secrets = Secrets::new(key_pem, node.env.random().bytes());
+                let membership = Membership::new((cluster, id), certified, addresses);
+                if membership.raft_id.is_some() {
+                    confirm_as_manager(membership.identity(&secrets), &remote).await?;
+                }
                 node.setup.keys.create(secrets, None).map_err(internal)?;
-                return Ok((Membership::new((cluster, id), certified, addresses), remote));
+                return Ok((membership, remote));
             }
             Err(
                 error @ (CaCallError::OtherSwarm { .. }
@@ -86,6 +90,20 @@ async fn admitted(
         }
     }
     Err(HostError::new(HostErrorKind::Unavailable, refusals.join("; ")))
+}
+
+/// Leaves again if this node must not be a manager there. A manager tells its version only to other managers, so this
+/// cannot be checked earlier.
+async fn confirm_as_manager(identity: NodeIdentity, manager: &str) -> Result<(), HostError> {
+    let identity = LiveIdentity::new(identity).map_err(internal)?;
+    let Err(refusal) = client::check_version(&identity, manager).await else { return Ok(()) };
+    if let Err(error) = client::leave(&identity, manager, 0).await {
+        tracing::info!(%error, "cannot tell the manager that this node does not join after all");
+    }
+    let text = format!(
+        "{refusal}. This node has not joined, but the swarm lists it as down: remove it there with \"skep node rm\""
+    );
+    Err(HostError::new(HostErrorKind::Unavailable, text))
 }
 
 /// Listens on the port for members while the manager checks whether it can reach this node there. Only future
