@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::process::Stdio;
 
 use skep_harness::{Load, Server, until};
+use skep_wire::{FORMAT, OLDEST_LIVE_FORMAT};
 
 use super::site::{Site, is_long};
 
@@ -96,9 +97,9 @@ fn one_command_upgrades_a_swarm_under_load() {
     } else {
         println!("{}", site.laptop.run("skep swarm upgrade --binary new").ok());
     }
-    if std::env::var_os("SKEP_TEST_OLDER_BINARY").is_some() {
-        until("the format is raised", || has_raised(&site).then_some(()));
-    }
+    let had_older_format =
+        std::env::var_os("SKEP_TEST_OLDER_BINARY").is_some() && OLDEST_LIVE_FORMAT < FORMAT;
+    until("the swarm has this version's format", || (has_raised(&site) == had_older_format).then_some(()));
     // The addresses are public, so the traffic is encrypted. With the new format, that work leaves the daemons.
     let has_left =
         "grep -q skep-wg-vx /proc/net/dev || ! grep -q skep-seal /proc/$(cat /run/skep/skep.pid)/task/*/comm";
