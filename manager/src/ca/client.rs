@@ -10,7 +10,7 @@ use skep_model::version::TooOld;
 use skep_model::{ClusterId, NodeCertificate, NodeId, deadlines, limits};
 use skep_wire::v1::ca_client::CaClient;
 use skep_wire::v1::raft_client::RaftClient;
-use skep_wire::{Certified, FORMAT, OLDEST_LIVE_FORMAT, Reason, Wire, WireError, v1};
+use skep_wire::{Certified, FORMAT, Reason, Wire, WireError, v1};
 use thiserror::Error;
 use tokio::net::TcpStream;
 use tonic::transport::Channel;
@@ -19,6 +19,7 @@ use tonic::{Code, Request, Status};
 use super::joiner::Joiner;
 use super::reach::reach_all;
 use super::renewal::Renewal;
+use super::version::require_supported;
 use crate::consensus::contacts::ContactError;
 
 /// A call to a manager's certificate authority failed.
@@ -192,12 +193,12 @@ pub async fn come_back(
 /// # Errors
 /// See [`CaCallError`].
 pub async fn check_version(identity: &LiveIdentity, address: &str) -> Result<(), CaCallError> {
-    let mut manager = RaftClient::new(raft_channel(identity, address.to_owned()));
-    let answer = manager.ping(timed(v1::PingRequest {})).await.map_err(|status| refused(address, status))?;
-    if answer.into_inner().format < OLDEST_LIVE_FORMAT {
-        return Err(TooOld::Daemon(format!("the manager at {address}")).into());
-    }
-    Ok(())
+    require_supported(address, || async {
+        let mut manager = RaftClient::new(raft_channel(identity, address.to_owned()));
+        let answer = manager.ping(timed(v1::PingRequest {})).await;
+        Ok(answer.map_err(|status| refused(address, status))?.into_inner().format)
+    })
+    .await
 }
 
 /// The current root certificate of the swarm, PEM, as reported by a manager whose certificate chains up to

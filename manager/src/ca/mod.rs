@@ -20,6 +20,7 @@ mod error;
 mod joiner;
 mod reach;
 mod renewal;
+mod version;
 
 pub use authority::Ca;
 pub use bootstrap::{FirstNode, NewSwarm, new_swarm};

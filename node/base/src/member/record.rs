@@ -119,6 +119,11 @@ impl Membership {
         }
     }
 
+    /// Whether the certificate makes it a new member of Raft: after a promotion, or in place of a manager that has lost its data.
+    pub(crate) fn gets_new_vote(&self, certified: &Certified) -> bool {
+        certified.raft_id.is_some() && certified.raft_id != self.raft_id
+    }
+
     /// The Raft id of its manager, if it may run one.
     pub(crate) fn manages(&self) -> Option<u64> {
         self.raft_id.filter(|_| !self.lost && !self.is_clone)
@@ -144,7 +149,8 @@ impl Membership {
         self.certified(String::new()).issuer()
     }
 
-    fn certified(&self, key_pem: String) -> NodeIdentity {
+    /// Its certificate, with this key.
+    pub(crate) fn certified(&self, key_pem: String) -> NodeIdentity {
         let (certificate_pem, root_pem) = (self.certificate_pem.clone(), self.root_pem.clone());
         NodeIdentity { certificate_pem, key_pem, root_pem }
     }
@@ -154,5 +160,37 @@ impl Membership {
         let cluster = self.cluster.parse::<ClusterId>().map_err(|error| error.to_string())?;
         let node = self.node.parse::<NodeId>().map_err(|error| error.to_string())?;
         Ok((cluster, node))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_model::{NodeRole, Timestamp};
+
+    use super::*;
+
+    fn certified(raft_id: Option<u64>) -> Certified {
+        Certified {
+            role: if raft_id.is_some() { NodeRole::Manager } else { NodeRole::Worker },
+            certificate_pem: String::new(),
+            root_pem: String::new(),
+            raft_id,
+            managers: Vec::new(),
+            at: Timestamp::from_nanos(1),
+            epoch: 0,
+        }
+    }
+
+    #[test]
+    fn every_new_raft_id_is_a_new_vote() {
+        let address = SocketAddr::from(([10, 0, 0, 1], 2377));
+        let gets_new_vote = |before, after| {
+            let ids = (ClusterId::new(1), NodeId::new(2));
+            Membership::new(ids, certified(before), (address, address)).gets_new_vote(&certified(after))
+        };
+        assert!(gets_new_vote(None, Some(7)) && gets_new_vote(Some(6), Some(7)));
+        assert!(
+            !gets_new_vote(Some(7), Some(7)) && !gets_new_vote(Some(7), None) && !gets_new_vote(None, None)
+        );
     }
 }

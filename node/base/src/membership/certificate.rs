@@ -1,6 +1,6 @@
 //! A member's certificate: checks whether it is the right one, renews it, and reports it to the managers.
 
-use skep_identity::{LiveIdentity, NodeIdentity, issuer_of};
+use skep_identity::{LiveIdentity, issuer_of};
 use skep_manager::ca::Renewal;
 use skep_manager::ca::client::{self, CaCallError};
 use skep_manager::{Certified, Manager};
@@ -75,9 +75,10 @@ pub(crate) async fn renew(node: &Node, membership: &Membership) -> Result<Certif
                 true => client::renew(identity, &address, renewal).await?,
                 false => client::come_back(identity, &address, renewal).await?,
             };
-            let is_promoted = certified.raft_id.is_some() && membership.raft_id.is_none();
-            if is_promoted {
-                client::check_version(&renewed_identity(identity, &certified)?, &address).await?;
+            if membership.gets_new_vote(&certified) {
+                let renewed = membership.clone().renewed(certified.clone());
+                let identity = LiveIdentity::new(renewed.certified(identity.get().key_pem.clone()))?;
+                client::check_version(&identity, &address).await?;
             }
             Ok::<_, CaCallError>(certified)
         });
@@ -87,15 +88,6 @@ pub(crate) async fn renew(node: &Node, membership: &Membership) -> Result<Certif
         }
     }
     Err(last)
-}
-
-/// The member's key with its new certificate.
-fn renewed_identity(identity: &LiveIdentity, certified: &Certified) -> Result<LiveIdentity, CaCallError> {
-    Ok(LiveIdentity::new(NodeIdentity {
-        certificate_pem: certified.certificate_pem.clone(),
-        key_pem: identity.get().key_pem.clone(),
-        root_pem: certified.root_pem.clone(),
-    })?)
 }
 
 /// Reports the certificate in use to the managers, if they do not know it.

@@ -97,12 +97,14 @@ async fn admitted(
 async fn confirm_as_manager(identity: NodeIdentity, manager: &str) -> Result<(), HostError> {
     let identity = LiveIdentity::new(identity).map_err(internal)?;
     let Err(refusal) = client::check_version(&identity, manager).await else { return Ok(()) };
-    if let Err(error) = client::leave(&identity, manager, 0).await {
-        tracing::info!(%error, "cannot tell the manager that this node does not join after all");
-    }
-    let text = format!(
-        "{refusal}. This node has not joined, but the swarm lists it as down: remove it there with \"skep node rm\""
-    );
+    let remains = match client::leave(&identity, manager, 0).await {
+        Ok(()) => "the swarm lists it as down: remove it there with \"skep node rm\"",
+        Err(error) => {
+            tracing::info!(%error, "cannot tell the manager that this node does not join after all");
+            "the swarm may still list it as a manager: remove it there with \"skep node demote\" and \"skep node rm\""
+        }
+    };
+    let text = format!("{refusal}. This node has not joined, but {remains}");
     Err(HostError::new(HostErrorKind::Unavailable, text))
 }
 
