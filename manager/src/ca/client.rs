@@ -264,7 +264,7 @@ fn unreadable(address: &str, error: WireError) -> CaCallError {
 fn refused(address: &str, status: Status) -> CaCallError {
     let address = address.to_owned();
     match status.code() {
-        Code::PermissionDenied if names_unknown_node(&status) => {
+        Code::PermissionDenied if Reason::of(&status) == Some(Reason::UnknownNode) => {
             CaCallError::UnknownNode { address, reason: status.message().to_owned() }
         }
         Code::PermissionDenied | Code::InvalidArgument | Code::FailedPrecondition => {
@@ -275,14 +275,6 @@ fn refused(address: &str, status: Status) -> CaCallError {
     }
 }
 
-/// Whether a manager refuses because it does not know the calling node.
-fn names_unknown_node(status: &Status) -> bool {
-    // Managers of released versions do not send the reason, but these words.
-    let said = || ["was removed from the swarm", "is not part of the swarm"];
-    Reason::of(status) == Some(Reason::UnknownNode)
-        || said().iter().any(|text| status.message().contains(text))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -291,11 +283,7 @@ mod tests {
     fn only_a_refusal_that_says_so_means_that_the_node_is_unknown() {
         let unknown = |status: Status| matches!(refused("a", status), CaCallError::UnknownNode { .. });
         assert!(unknown(crate::consensus::status::unknown_node("who?")));
-        // Released managers send only the text.
-        let denied = |text: &str| Status::permission_denied(text);
-        assert!(unknown(denied("node 7 is not part of the swarm (any more): let it leave")));
-        assert!(unknown(denied("node 7 was removed from the swarm")));
-        assert!(!unknown(denied("node 7 has another key than this one")));
+        assert!(!unknown(Status::permission_denied("node 7 has another key than this one")));
         assert!(!unknown(Status::unavailable("was removed from the swarm")));
     }
 }

@@ -122,9 +122,7 @@ pub(super) async fn begun(
     match env.timeout(deadlines::RELAY_BEGUN, line.incoming.recv()).await {
         Ok(Some(CallPiece::Begun)) => Ok(line),
         Ok(Some(CallPiece::Failed { missing, exit_code, reason })) => {
-            // Nodes of released versions do not send the code, but these words.
-            let reported = || reason.contains("executable file not found").then_some(127);
-            Err(RelayCallError::Refused { missing, exit_code: exit_code.or_else(reported), reason })
+            Err(RelayCallError::Refused { missing, exit_code, reason })
         }
         Ok(_) | Err(_) => Err(RelayCallError::Silent),
     }
@@ -135,7 +133,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_missing_command_is_known_by_its_code_or_by_the_text_of_a_released_node() {
+    async fn a_missing_command_is_known_by_its_code() {
         let reported = async |exit_code, reason: &str| {
             let (own, there) = Duplex::new(1);
             let failed = CallPiece::Failed { missing: false, exit_code, reason: reason.to_owned() };
@@ -146,7 +144,6 @@ mod tests {
             }
         };
         assert_eq!(reported(Some(127), "no such program").await, Some(127));
-        assert_eq!(reported(None, "run x: executable file not found").await, Some(127));
         assert_eq!(reported(None, "the container has ended").await, None);
     }
 }

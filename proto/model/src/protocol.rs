@@ -11,8 +11,7 @@ pub const WEB_PORTS: [u16; 2] = [80, 443];
 /// With a number, the name of a directory in a build's archive that holds an additional context.
 pub const CONTEXT_PREFIX: &str = ".skep-context-";
 
-/// `POST /build?remote=kept:ID` has only the changes of a context that the daemon has kept. Older daemons refuse every `remote`, so
-/// none mistakes them for the whole.
+/// `POST /build?remote=kept:ID` has only the changes of a context that the daemon has kept.
 pub const KEPT_CONTEXT_PREFIX: &str = "kept:";
 
 /// A smaller build context is not worth keeping.

@@ -11,7 +11,7 @@ const KEY: &str = "skep-reason";
 const LEADER_KEY: &str = "skep-leader";
 
 /// Why a call was refused, for errors that share a status code with others and to which the caller reacts. It
-/// is sent beside the code. Released versions do not send it, so the other side must also do without.
+/// is sent beside the code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reason {
     /// The swarm does not know the calling node (any more).
@@ -51,7 +51,7 @@ pub fn with_leader(mut status: Status, address: &str) -> Status {
     status
 }
 
-/// The address of the leader, if a manager that does not lead has given it. Older managers do not.
+/// The address of the leader, if a manager that does not lead has given it.
 pub fn leader_of(status: &Status) -> Option<String> {
     Some(status.metadata().get(LEADER_KEY)?.to_str().ok()?.to_owned())
 }

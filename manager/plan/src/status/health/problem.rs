@@ -258,7 +258,7 @@ impl fmt::Display for Problem {
 /// A failed task's error, with the last line that it wrote.
 pub fn failure_summary(status: &TaskStatus) -> String {
     let error = status.error.as_deref().map(TaskError::brief).unwrap_or_default();
-    // Older nodes report exit code 137.
+    // Tasks that ended under an earlier version have exit code 137.
     let is_explained = status.error.as_deref() == Some(&TaskError::KilledWithHost);
     if !is_explained && status.container.as_ref().is_some_and(|container| container.killed_with_host) {
         return format!("{error}: it ended with its host or its keeper");
