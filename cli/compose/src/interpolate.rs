@@ -1,11 +1,14 @@
 //! Replaces variables in values: `$V`, `${V}`, `${V:-x}`, `${V-x}`, `${V:?text}`, `${V?text}`, `${V:+x}`,
 //! `${V+x}` and `$$`. The text at `x` may contain variables itself. Any other dollar sign stays as it is.
+//!
+//! Docker's `stack deploy` takes a default as it is written, so in that dialect only `${…}` is replaced there.
 
 use std::cell::RefCell;
 
 use skep_model::Budget;
 use skep_model::limits::{STACK_VALUE_BYTES_MAX, VARIABLE_DEPTH_MAX};
 
+use crate::caller::Dialect;
 use crate::problem::Diagnostics;
 use crate::yaml::{Node, NodeKind, join};
 
@@ -17,8 +20,8 @@ struct Expansion<'a> {
     /// Draws on the budget: see [`metered`].
     env: Variables<'a>,
     budget: &'a Budget,
-    /// A warning for each variable that has no value and no default.
-    unset: RefCell<Vec<String>>,
+    dialect: Dialect,
+    warnings: RefCell<Vec<String>>,
 }
 
 /// Variables whose values draw on a budget each time they are looked up. Once it is exceeded, none is set.
@@ -30,10 +33,16 @@ pub(crate) fn metered<'a>(env: Variables<'a>, budget: &'a Budget) -> impl Fn(&st
 }
 
 /// Replaces the variables in all values below a node. Keys are not changed.
-pub(crate) fn interpolate_all(node: &mut Node, path: &str, env: Variables<'_>, out: &mut Diagnostics) {
+pub(crate) fn interpolate_all(
+    node: &mut Node,
+    path: &str,
+    env: Variables<'_>,
+    dialect: Dialect,
+    out: &mut Diagnostics,
+) {
     match &mut node.kind {
         NodeKind::Scalar(scalar) if scalar.text.contains('$') => {
-            let (expanded, warnings) = interpolate(&scalar.text, env, &out.budget);
+            let (expanded, warnings) = interpolate_as(dialect, &scalar.text, env, &out.budget);
             match expanded {
                 Ok(text) => {
                     scalar.text = text;
@@ -46,12 +55,12 @@ pub(crate) fn interpolate_all(node: &mut Node, path: &str, env: Variables<'_>, o
         NodeKind::Scalar(_) => {}
         NodeKind::Sequence(items) => {
             for (index, item) in items.iter_mut().enumerate() {
-                interpolate_all(item, &format!("{path}[{index}]"), env, out);
+                interpolate_all(item, &format!("{path}[{index}]"), env, dialect, out);
             }
         }
         NodeKind::Mapping(entries) => {
             for entry in entries {
-                interpolate_all(&mut entry.value, &join(path, &entry.key), env, out);
+                interpolate_all(&mut entry.value, &join(path, &entry.key), env, dialect, out);
             }
         }
     }
@@ -64,12 +73,21 @@ pub(crate) fn interpolate(
     env: Variables<'_>,
     budget: &Budget,
 ) -> (Result<String, String>, Vec<String>) {
-    let expansion = Expansion { env, budget, unset: RefCell::default() };
-    (expansion.expand(text, 0), expansion.unset.into_inner())
+    interpolate_as(Dialect::Compose, text, env, budget)
+}
+
+fn interpolate_as(
+    dialect: Dialect,
+    text: &str,
+    env: Variables<'_>,
+    budget: &Budget,
+) -> (Result<String, String>, Vec<String>) {
+    let expansion = Expansion { env, budget, dialect, warnings: RefCell::default() };
+    (expansion.expand(text, 0, false), expansion.warnings.into_inner())
 }
 
 impl Expansion<'_> {
-    fn expand(&self, text: &str, depth: usize) -> Result<String, String> {
+    fn expand(&self, text: &str, depth: usize, is_default: bool) -> Result<String, String> {
         if depth > VARIABLE_DEPTH_MAX {
             return Err(format!("variables nested more than {VARIABLE_DEPTH_MAX} levels deep"));
         }
@@ -77,7 +95,13 @@ impl Expansion<'_> {
         let mut rest = text;
         while let Some((before, after)) = rest.split_once('$') {
             out.push_str(before);
-            if let Some(after) = after.strip_prefix('$') {
+            if is_default && self.dialect == Dialect::Stack && !after.starts_with('{') {
+                let (kept, after) =
+                    if after.starts_with('$') { after.split_at(1) } else { split_name(after) };
+                self.note_kept(kept);
+                out.extend(["$", kept]);
+                rest = after;
+            } else if let Some(after) = after.strip_prefix('$') {
                 out.push('$');
                 rest = after;
             } else if let Some(after) = after.strip_prefix('{') {
@@ -116,14 +140,29 @@ impl Expansion<'_> {
         })
     }
 
+    /// Warns if what follows a dollar sign in a default was probably meant to be read as Compose does.
+    fn note_kept(&self, text: &str) {
+        let advice = match text {
+            "$" => "write one $".to_owned(),
+            name if !name.is_empty() && (self.env)(name).is_some() => {
+                format!("write ${{{name}}} for the variable")
+            }
+            _ => return,
+        };
+        let warning =
+            format!("${text} stays as it is in a default value, as with docker stack deploy: {advice}");
+        if !self.warnings.borrow().contains(&warning) {
+            self.warnings.borrow_mut().push(warning);
+        }
+    }
+
     /// The value of a variable without a default.
     fn or_empty(&self, name: &str, value: Option<String>, depth: usize) -> String {
         value.unwrap_or_else(|| {
-            let advice = match depth {
-0 => "",
-_ => ". In a default value, docker stack deploy keeps such text: write $$ for each $ to keep it here",
-};
-self.unset.borrow_mut().push(format!("the variable {name} is not set, so it is empty{advice}"));
+            let advice = if depth == 0 { "" } else { ". Write $$ for each $ that is to stay" };
+            self.warnings
+                .borrow_mut()
+                .push(format!("the variable {name} is not set, so it is empty{advice}"));
             String::new()
         })
     }
@@ -136,7 +175,8 @@ self.unset.borrow_mut().push(format!("the variable {name} is not set, so it is e
         let value = (self.env)(name);
         self.budget.check().map_err(|over| format!("the file {over}"))?;
         let filled = value.clone().filter(|value| !value.is_empty());
-        let more = |rest: &str| self.expand(rest, depth + 1);
+        let more = |rest: &str| self.expand(rest, depth + 1, false);
+        let default = |rest: &str| self.expand(rest, depth + 1, true);
         let required = |rest: &str| {
             let why = if rest.is_empty() { "it is required".to_owned() } else { more(rest)? };
             Err(format!("the variable {name} is not set: {why}"))
@@ -144,9 +184,9 @@ self.unset.borrow_mut().push(format!("the variable {name} is not set, so it is e
         if operation.is_empty() {
             Ok(self.or_empty(name, value, depth))
         } else if let Some(rest) = operation.strip_prefix(":-") {
-            filled.map_or_else(|| more(rest), Ok)
+            filled.map_or_else(|| default(rest), Ok)
         } else if let Some(rest) = operation.strip_prefix('-') {
-            value.map_or_else(|| more(rest), Ok)
+            value.map_or_else(|| default(rest), Ok)
         } else if let Some(rest) = operation.strip_prefix(":?") {
             filled.map_or_else(|| required(rest), Ok)
         } else if let Some(rest) = operation.strip_prefix('?') {
@@ -204,10 +244,22 @@ mod tests {
     #[test]
     fn a_hash_in_a_default_value_gets_advice() {
         let read = |text| interpolate(text, &|_| None, &Budget::default());
-        assert!(
-            read("${U:-me:$2y$05$abcDEF/ghi}").1[0].contains("docker stack deploy keeps such text: write $$")
-        );
+        assert!(read("${U:-me:$2y$05$abcDEF/ghi}").1[0].contains("Write $$ for each $"));
         assert_eq!(read("${U:-me:$$2y$$05$$abcDEF/ghi}"), (Ok("me:$2y$05$abcDEF/ghi".into()), Vec::new()));
+    }
+
+    /// The first three values are those of `docker stack config` 28.2.
+    #[test]
+    fn stack_deploy_takes_a_default_as_it_is_written() {
+        for (text, wanted, warnings) in [
+            ("${U:-$2y$05$abc/def}", "$2y$05$abc/def", 0),
+            ("${U:-a$$b}", "a$$b", 1),
+            ("${U-$SET}$$", "$SET$", 1),
+            ("${U:-${SET}}", "value", 0),
+        ] {
+            let (value, said) = interpolate_as(Dialect::Stack, text, &env, &Budget::default());
+            assert_eq!((value.as_deref(), said.len()), (Ok(wanted), warnings), "{text}");
+        }
     }
 
     #[test]

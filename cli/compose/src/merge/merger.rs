@@ -108,14 +108,20 @@ impl<'o> Merger<'o> {
 
 /// Replaces variables. If they are to stay, only those that are needed to find other files are replaced.
 fn put_in_variables(tree: &mut Node, options: LoadOptions<'_>, out: &mut Diagnostics) {
-    let env = options.caller.variable;
+    let (env, dialect) = (options.caller.variable, options.caller.dialect);
     for section in tree.entries_mut().iter_mut().filter(|section| has_variables(&section.key)) {
         if !options.variables_stay || section.key == "include" {
-            interpolate_all(&mut section.value, &section.key, env, out);
+            interpolate_all(&mut section.value, &section.key, env, dialect, out);
         } else if section.key == "services" {
             for service in section.value.entries_mut() {
                 if let Some(extends) = service.value.get_mut("extends") {
-                    interpolate_all(extends, &join(&join("services", &service.key), "extends"), env, out);
+                    interpolate_all(
+                        extends,
+                        &join(&join("services", &service.key), "extends"),
+                        env,
+                        dialect,
+                        out,
+                    );
                 }
             }
         }
