@@ -12,7 +12,7 @@
 //! alerts/        sends the doctor's findings to receivers
 //! backups/       keys of backup targets; scheduled saves and verifications
 //! ca/            joining, and the certificates of nodes
-//! controlapi/    users' changes
+//! controlapi/    users' changes; crate skep-intent decides those for services, stacks and nodes
 //! dispatcher/    the agents' sessions
 //! doctor/        `skep doctor`
 //! routes/        what the nodes' proxies serve; their certificates; canaries
@@ -60,6 +60,7 @@ pub use manager::{Manager, ManagerError, ManagerOptions, raft_directory};
 pub use recovery::lost_quorum::{RecoverError, Survivor, recover};
 pub use recovery::state_backup::{BackupError, RestoredSwarm, RestoringNode, begin_restored, restore};
 pub use skep_access::{Binding, Proof};
+pub use skep_intent as intent;
 pub use skep_log::{Key as LogKey, Keys as LogKeys};
 pub use skep_plan::{
     Delays, PreStartSteps, ProjectOrigin, Refusal, RollbackOptions, StackState, Staleness, Verdict,

@@ -111,7 +111,7 @@ async function rollsBackAndRestarts() {
   await act('Roll back', 'from revision 3 to revision 2');
   assert.equal(release(), 'RELEASE=two');
   const before = containers('shop_db');
-  await act('Restart', 'These do not answer in between: shop_db');
+  await act('Restart', 'The service is down meanwhile');
   await until(() => ![before, ''].includes(containers('shop_db')));
 }
 

@@ -55,12 +55,20 @@ const RELEASES = [[6, 40000, '2.2.1'], [7, 2400, '2.3.0'], [8, 300, '2.4.0']].ma
 const SPEC = { Mode: { Replicated: { Replicas: 6 } }, TaskTemplate: { ContainerSpec: {}, Resources: { Limits: { NanoCPUs: 5e8, MemoryBytes: GIB / 2 } } } };
 const VOLUME = { Name: 'shop_pgdata', Node: 'n1', Hostname: HOSTS[1], Users: { shop_db: 'current' }, Slots: ['shop_db.1'], Warnings: [] };
 const ANSWERS = { shop_web: { Spec: SPEC, Releases: RELEASES }, releases: RELEASES, resources: { Volumes: [VOLUME] } };
-let watcher;
+let [watcher, isDown, consented] = [undefined, false, undefined];
+
+function drainPlan() {
+  const step = { Action: 'update', Kind: 'node', Name: HOSTS[1], Dangers: [], Notes: ['This stops 5 tasks here.'], Changes: [] };
+  if (!isDown) return { Steps: [step], Findings: [], Warnings: [] };
+  return { Steps: [{ ...step, Dangers: ['shop_db.1 would start WITHOUT this data.'] }], Findings: [{ Consent: 'lost-data:shop_db' }], Warnings: [] };
+}
 
 http.createServer((request, answer) => {
   const { pathname, searchParams } = new URL(request.url, 'http://daemon');
   const last = pathname.split('/').at(-1);
   if (last === 'overview') return (watcher = answer).write(`${JSON.stringify(overview())}\n`);
+  if (pathname.includes('/plan/')) return answer.end(JSON.stringify(drainPlan()));
+  if (last === 'drain') consented = request.headers['skep-consent'];
   answer.end(JSON.stringify(last === 'history' ? history(searchParams.get('seconds')) : (ANSWERS[last] ?? {})));
 }).listen(socket);
 
@@ -102,15 +110,18 @@ async function plotsHaveTimesCapacityAndReleases(page) {
   assert.equal((await texts('.scale span', page.locator('figure').last()))[0], '100%');
 }
 
-async function aDrainOfANodeThatIsDownLosesData(page) {
+async function aDrainIsPlannedAgainWhenItsNodeGoesDown(page) {
   const dialog = page.getByRole('dialog');
   await page.getByRole('link', { name: 'Overview' }).click();
   await page.getByRole('link', { name: HOSTS[1] }).click();
   await page.getByRole('button', { name: 'Drain' }).click();
-  await dialog.getByText('shop_db.1 stops and stays down').waitFor();
   await dialog.getByText('This stops 5 tasks').waitFor();
+  isDown = true;
   watcher.write(`${JSON.stringify({ Nodes: { n1: { ...overview().Nodes.n1, State: 'down' } }, Services: {}, Tasks: {}, Usage: {} })}\n`);
-  await dialog.getByText('shop_db.1 starts on another node without the data in volume shop_pgdata').waitFor();
+  await dialog.getByText('shop_db.1 would start WITHOUT this data').waitFor();
+  await dialog.getByRole('button', { name: 'Drain' }).click();
+  await dialog.waitFor({ state: 'hidden' });
+  assert.equal(consented, 'lost-data:shop_db');
 }
 
 run(async (open) => {
@@ -118,5 +129,5 @@ run(async (open) => {
   await takesThePicture(page);
   await findingsComeAndGo(page);
   await plotsHaveTimesCapacityAndReleases(page);
-  await aDrainOfANodeThatIsDownLosesData(page);
+  await aDrainIsPlannedAgainWhenItsNodeGoesDown(page);
 });

@@ -256,7 +256,7 @@ async function showsPlotsAndWhatADrainDoes() {
     await look(page, name === 'host1' ? 'node' : 'service-updating');
   }
   await press('Drain');
-  await see('shop_orders.1 stops and stays down until host1 is active again');
+  await see('It would be down until host1 is active again');
   await page.locator('dialog button.danger').waitFor();
   await look(page, 'confirm-drain');
   await press('Cancel');
@@ -268,19 +268,19 @@ async function changesServices() {
   const first = tasks()[0].split(' ')[0];
   // By keyboard: Escape changes nothing, and the focus returns to the button.
   await page.getByRole('button', { name: 'Remove' }).press('Enter');
-  await see('cannot be undone');
+  await see('it is deleted');
   await page.keyboard.press('Escape');
   assert.equal(await page.evaluate(() => document.activeElement.textContent), 'Remove');
-  await act('Restart', 'does not answer in between');
+  await act('Restart', 'The service is down meanwhile');
   await until(() => tasks().some((task) => !task.startsWith(first)));
   skep('tag busybox busybox:2');
-  await act('Update image', 'This replaces 1 task', 'busybox:2');
+  await act('Update image', /^busybox:2/, 'busybox:2');
   await until(() => tasks().some((task) => task.includes('busybox:2')));
   await see('busybox:2', page.locator('.facts'));
   await act('Roll back', /^busybox:latest/);
   await until(() => tasks().some((task) => !task.includes('busybox:2')));
   await see(/^ok$/, page.locator('.heading'));
-  await act('Scale', 'This starts 2 tasks', '3');
+  await act('Scale', 'Needs consent (shared-volume:shop_orders)', '3');
   await until(() => tasks().length === 3);
   await act('Remove', 'Named volumes stay');
   assert.doesNotMatch(skep('service ls'), /shop_orders/);

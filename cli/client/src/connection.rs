@@ -13,10 +13,11 @@ use hyper_util::rt::TokioIo;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use skep_rest::{API_VERSION, AuthConfig, DEFAULT_HOST, ErrorCode, ErrorMessage};
+use skep_rest::{API_VERSION, AuthConfig, CONSENT_HEADER, DEFAULT_HOST, ErrorCode, ErrorMessage};
 
 use crate::body::{Body, body_of};
 use crate::connections::{Connections, SendError, cause};
+use crate::consent::Consents;
 use crate::contexts::ChosenBy;
 use crate::endpoint::Endpoint;
 use crate::failure::Failure;
@@ -33,6 +34,7 @@ pub struct Client {
     pub(crate) ssh_managers: Option<Arc<SshManagers>>,
     pub(crate) chosen_by: ChosenBy,
     pub(crate) accepts_any_version: bool,
+    pub(crate) consents: Consents,
     debug: bool,
     /// The registry login sent with every call, as an `X-Registry-Auth` header value.
     login: Option<String>,
@@ -67,6 +69,7 @@ impl Client {
             ssh_managers: None,
             chosen_by: ChosenBy::Address,
             accepts_any_version: false,
+            consents: Consents::default(),
             debug,
             login: None,
             secrets: None,
@@ -222,7 +225,19 @@ impl Client {
         Ok(answer)
     }
 
+    /// Makes a call, and makes it again if the user gives the consents that it has lacked.
     async fn json(&self, method: Method, path: &str, body: Option<Bytes>) -> Result<Bytes, Failure> {
+        let mut consenting = None;
+        loop {
+            let client = consenting.as_deref().unwrap_or(self);
+            let outcome = client.json_once(method.clone(), path, body.clone()).await;
+            let Err(Failure::NeedsConsent { findings, .. }) = &outcome else { return outcome };
+            let Some(next) = client.consenting_to(findings) else { return outcome };
+            consenting = Some(Box::new(next));
+        }
+    }
+
+    async fn json_once(&self, method: Method, path: &str, body: Option<Bytes>) -> Result<Bytes, Failure> {
         let kind = body.as_ref().map(|_| "application/json");
         let body = body.map(body_of).unwrap_or_default();
         let response = self.call(method.clone(), &versioned(path), body, kind).await?;
@@ -266,6 +281,9 @@ impl Client {
         if self.on_stale.is_none() {
             request = request.header(header::CACHE_CONTROL, "no-cache");
         }
+        if !self.consents.given.is_empty() && !method.is_safe() {
+            request = request.header(CONSENT_HEADER, self.consents.given.join(","));
+        }
         if let Some(login) = &self.login {
             request = request.header("X-Registry-Auth", login);
         }
@@ -308,7 +326,7 @@ impl Client {
             Some(managers) => Box::pin(managers.route(method, path)).await?,
             None => &self.connections,
         };
-        Box::pin(self.check_version_before(method, connections)).await?;
+        Box::pin(self.check_version_before(method, path, connections)).await?;
         Ok(connections)
     }
 
@@ -382,8 +400,11 @@ async fn refused(response: Response<Incoming>) -> Failure {
         } else {
             String::from_utf8_lossy(&bytes).trim().to_owned()
         };
-        ErrorMessage { message, code: None }
+        ErrorMessage { message, code: None, findings: Vec::new() }
     });
+    if error.code == Some(ErrorCode::NeedsConsent) {
+        return Failure::NeedsConsent { message: error.message, findings: error.findings };
+    }
     Failure::Daemon { status: status.as_u16(), code: error.code_for(status.as_u16()), message: error.message }
 }
 

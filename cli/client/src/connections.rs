@@ -12,7 +12,7 @@ use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 
 use crate::body::Body;
-use crate::daemon_version::is_too_old;
+use crate::daemon_version::{is_too_old, lacks_guards};
 use crate::endpoint::{Duplex, Endpoint};
 use crate::hung_daemon::LastHang;
 use crate::remote_failure::RemoteFailure;
@@ -62,6 +62,7 @@ pub(crate) struct Connections {
     /// Connections that have been used, except to a socket of this host.
     used: Arc<Mutex<Vec<PooledConnection>>>,
     is_daemon_supported: Arc<AtomicBool>,
+    has_daemon_guards: Arc<AtomicBool>,
 }
 
 impl Connections {
@@ -71,6 +72,7 @@ impl Connections {
             last_hang: LastHang::default(),
             used: Arc::default(),
             is_daemon_supported: Arc::default(),
+            has_daemon_guards: Arc::default(),
         }
     }
 
@@ -107,6 +109,11 @@ impl Connections {
     /// Whether the last answer has shown that the daemon is not too old. False before the first one.
     pub(crate) fn is_daemon_supported(&self) -> bool {
         self.is_daemon_supported.load(Ordering::Relaxed)
+    }
+
+    /// The same for whether it refuses harmful changes to services.
+    pub(crate) fn has_daemon_guards(&self) -> bool {
+        self.has_daemon_guards.load(Ordering::Relaxed)
     }
 
     pub(crate) fn has_open(&self) -> bool {
@@ -149,6 +156,7 @@ impl Connections {
 
     fn keep(&self, sender: PooledConnection, answer: Response<Incoming>) -> Response<Incoming> {
         self.is_daemon_supported.store(!is_too_old(answer.headers()), Ordering::Relaxed);
+        self.has_daemon_guards.store(!lacks_guards(answer.headers()), Ordering::Relaxed);
         if !self.endpoint.is_local() {
             self.used.lock().push(sender);
         }

@@ -1,8 +1,8 @@
-//! Refuses a daemon from before the last release. Every answer of Skep names its version, as in `Server: Skep/0.6.0 (linux)`.
+//! Refuses a daemon from before the last release, and changes to services through one that does not guard them. Every answer of Skep names its version, as in `Server: Skep/0.6.0 (linux)`.
 
 use http::{HeaderMap, Method, header};
 use http_body_util::BodyExt;
-use skep_model::version::{TooOld, is_supported};
+use skep_model::version::{TooOld, has_guards, is_supported};
 
 use crate::body::Body;
 use crate::connection::request_to_daemon;
@@ -29,9 +29,14 @@ impl Client {
     pub(crate) async fn check_version_before(
         &self,
         method: &Method,
+        path: &str,
         connections: &Connections,
     ) -> Result<(), Failure> {
-        if method.is_safe() || self.accepts_any_version || connections.is_daemon_supported() {
+        // The path begins with the API's version.
+        let needs_guards = matches!(path.split('/').nth(2), Some("services" | "stacks"));
+        let is_known =
+            if needs_guards { connections.has_daemon_guards() } else { connections.is_daemon_supported() };
+        if method.is_safe() || self.accepts_any_version || is_known {
             return Ok(());
         }
         let doing = "GET /_ping";
@@ -39,17 +44,26 @@ impl Client {
         let ping = ping.map_err(|error| Failure::operation(doing, error))?;
         let answer = connections.send(ping).await.map_err(|error| self.unanswered(error, doing))?;
         self.check_version(answer.headers())?;
+        if needs_guards && lacks_guards(answer.headers()) {
+            return Err(TooOld::Unguarded(format!("the daemon at {}", self.host_in_use())).into());
+        }
         // This frees the connection for the change. If it has broken, the change opens another.
         let _ = answer.into_body().collect().await;
         Ok(())
     }
 }
 
-/// False for the answers of other servers, such as Docker's daemon.
 pub(crate) fn is_too_old(answer: &HeaderMap) -> bool {
-    let server = answer.get(header::SERVER).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    let product = server.split(' ').next().unwrap_or_default();
-    product.strip_prefix("Skep/").is_some_and(|version| !is_supported(version))
+    version_of(answer).is_some_and(|version| !is_supported(version))
+}
+
+pub(crate) fn lacks_guards(answer: &HeaderMap) -> bool {
+    version_of(answer).is_some_and(|version| !has_guards(version))
+}
+
+/// None for the answers of other servers, such as Docker's daemon.
+fn version_of(answer: &HeaderMap) -> Option<&str> {
+    answer.get(header::SERVER)?.to_str().ok()?.split(' ').next()?.strip_prefix("Skep/")
 }
 
 #[cfg(test)]
@@ -111,8 +125,18 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_daemon_without_guards_gets_no_change_to_a_service_but_can_be_upgraded() {
+        let daemon = Daemon::start("Skep/0.6.0 (linux)");
+        daemon.client.get::<()>("/info").await.unwrap();
+        let change = daemon.client.put::<()>("/stacks/shop", &()).await;
+        assert!(matches!(change, Err(Failure::TooOld(TooOld::Unguarded(_)))), "{change:?}");
+        daemon.client.delete::<()>("/configs/lock").await.unwrap();
+        assert_eq!(*daemon.methods.lock(), ["GET", "GET", "DELETE"]);
+    }
+
+    #[tokio::test]
     async fn a_change_after_a_read_needs_no_ping() {
-        for server in ["Skep/0.6.0 (linux)", "Docker/20.10.24 (linux)"] {
+        for server in ["Skep/0.7.0 (linux)", "Docker/20.10.24 (linux)"] {
             let daemon = Daemon::start(server);
             daemon.client.get::<()>("/info").await.unwrap();
             daemon.client.delete::<()>("/services/web").await.unwrap();

@@ -1,7 +1,7 @@
 //! Why a call failed, or a command that is made of calls.
 
 use skep_model::version::TooOld;
-use skep_rest::ErrorCode;
+use skep_rest::{ChangeFinding, ErrorCode};
 use thiserror::Error;
 
 use crate::remote_failure::{NOT_RUNNING, RemoteFailure, SOCKET_DENIED};
@@ -25,6 +25,9 @@ pub enum Failure {
     /// The daemon refused the request, or failed.
     #[error("Error response from daemon: {message}")]
     Daemon { status: u16, code: ErrorCode, message: String },
+    /// The managers have refused a change, because it would do harm to which the user has not consented.
+    #[error("{message}")]
+    NeedsConsent { message: String, findings: Vec<ChangeFinding> },
     /// The daemon's answer cannot be read or is incomplete, or a local operation failed.
     #[error("{doing}: {reason}")]
     Operation { doing: String, reason: String },

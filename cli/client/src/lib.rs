@@ -8,6 +8,7 @@
 //! ssh_managers.rs the managers that stand in for the host of a context
 //! liveness.rs     ends the connections to a daemon that has stopped answering; hung_daemon.rs: when a single one has
 //! daemon_version.rs refuses a daemon that is too old
+//! consent.rs      what the user has agreed to
 //! other_engine.rs calls Docker's daemon, for imports and migrations
 //! shell.rs        runs scripts on a host over ssh
 //! contexts/        daemons with names, and which one a command is for
@@ -22,6 +23,7 @@ mod body_writer;
 mod config_directory;
 mod connection;
 mod connections;
+mod consent;
 pub mod contexts;
 mod daemon_version;
 mod doubt;
@@ -51,6 +53,7 @@ pub use body::{Body, body_from, body_from_stdin};
 pub use body_writer::{BodyWriter, body_written};
 pub use config_directory::{cache_directory, config_directory};
 pub use connection::{Client, Nothing};
+pub use consent::Ask;
 pub use failure::Failure;
 pub use filters::Filters;
 pub use lines::TaskLine;

@@ -7,7 +7,7 @@ use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser};
 use skep_client::contexts::DaemonSelection;
 use skep_client::{Failure, Scope, TlsFlags};
-use skep_terminal::{exit_code, output};
+use skep_terminal::{confirm, exit_code, output};
 
 use crate::commands::Command;
 use crate::{help, hints, missing, project_flags, scope};
@@ -33,6 +33,9 @@ pub(crate) struct Cli {
     /// Print each call to the daemon.
     #[arg(short = 'D', long)]
     debug: bool,
+    /// Go ahead in spite of a finding. The refusal names what to give here.
+    #[arg(long, global = true, hide = true, value_name = "CODE:SERVICE", value_delimiter = ',')]
+    consent: Vec<String>,
     #[command(subcommand)]
     command: Command,
     #[arg(skip)]
@@ -121,6 +124,7 @@ impl Cli {
             command => {
                 let client =
                     choice.client(&self.tls, debug)?.with_other_managers(self.scope, output::warning)?;
+                let client = client.with_consents(self.consent, confirm::consent_question());
                 let client =
                     if self.only_reads { client.with_stale_reads(warn_of_staleness) } else { client };
                 #[cfg(feature = "daemon")]

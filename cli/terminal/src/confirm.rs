@@ -1,9 +1,10 @@
-//! Asks the user to confirm a command that removes things.
+//! Asks the user to confirm a command that removes things, or does other harm.
 
 use std::io::{BufRead, IsTerminal, stderr, stdin};
 use std::time::Duration;
 
-use skep_client::Failure;
+use skep_client::{Ask, Failure};
+use skep_rest::ChangeFinding;
 
 use crate::output;
 
@@ -20,6 +21,17 @@ pub fn agrees(question: &str) -> Result<bool, Failure> {
     let mut answer = String::new();
     stdin().lock().read_line(&mut answer).map_err(|error| Failure::operation("reading the input", error))?;
     Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
+}
+
+/// How to ask for the consents that the managers miss. Only a user at a terminal is asked.
+pub fn consent_question() -> Option<Ask> {
+    fn ask(findings: &[ChangeFinding]) -> bool {
+        for finding in findings {
+            output::warning(&format!("WARNING: service {}: {}", finding.subject, finding.consequence));
+        }
+        agrees("Go ahead anyway?").unwrap_or(false)
+    }
+    (stdin().is_terminal() && output::stdout_is_terminal()).then_some(ask)
 }
 
 pub fn warn(warnings: &[String]) {

@@ -17,11 +17,14 @@ const EXIT_ROLLED_BACK: u8 = 5;
 const EXIT_PAUSED: u8 = 6;
 /// Exit code if it is unknown whether a change was made, or how it ended.
 const EXIT_UNKNOWN: u8 = 7;
+/// Exit code if a change was refused because it needs consent.
+const EXIT_NEEDS_CONSENT: u8 = 8;
 
 /// Exit codes of commands that wait for services, for their help texts.
 pub const WAITING_CODES: &str = "Exit code: 0 if the service is as requested (with --detach: if the request was accepted), 1 \
 if the request was refused, 3 if its tasks keep failing or another command superseded the release, 4 if --timeout ran \
-out, 5 if the update failed and was rolled back, 6 if the update or the rollback is paused, 7 if the outcome is unknown.";
+out, 5 if the update failed and was rolled back, 6 if the update or the rollback is paused, 7 if the outcome is unknown, \
+8 if the change needs --consent.";
 
 /// Exit code of `run` and `exec` if the daemon cannot create or start the container.
 const EXIT_NOT_RUN: u8 = 125;
@@ -39,6 +42,7 @@ pub fn of(failure: &Failure) -> ExitCode {
         Failure::RolledBack(_) => ExitCode::from(EXIT_ROLLED_BACK),
         Failure::Paused(_) => ExitCode::from(EXIT_PAUSED),
         Failure::Unknown(_) => ExitCode::from(EXIT_UNKNOWN),
+        Failure::NeedsConsent { .. } => ExitCode::from(EXIT_NEEDS_CONSENT),
         Failure::Ended(code) | Failure::NotRun { code, .. } => ExitCode::from(*code),
         _ => ExitCode::FAILURE,
     }

@@ -4,7 +4,7 @@
 //! itself, so it does not matter by which route or client it came. All of it is pure, apart from `writer.rs`.
 //!
 //! ```text
-//! caller.rs     who asks, and for what
+//! call.rs       who asks, and for what
 //! writer.rs     the only way in which users' requests write: checks, then adds the audit entry
 //! guard.rs      which role each change needs, and for which stack
 //! settings.rs   what a grant is needed for, in words
@@ -19,9 +19,8 @@
 
 mod audit;
 pub(crate) mod autolock;
-mod caller;
+mod call;
 mod disposal;
-mod error;
 mod guard;
 #[cfg(test)]
 mod guard_test;
@@ -37,14 +36,13 @@ mod volumes;
 mod writer;
 
 pub(crate) use audit::{joined, of_change, refused_join};
-pub use caller::{Call, Caller};
+pub use call::Call;
 pub use disposal::{Disposal, StackVolume};
-pub use error::ControlError;
 pub use guard::{check_inside, holds_names, is_within_grants, stack_of};
 pub use images::{check_image_name, is_own_image_name, may_reuse_images, needs_proof};
 pub(crate) use join_tokens::limited_join_token;
 pub use redact::redacted;
-pub(crate) use redact::unhidden;
 pub(crate) use shared::check_reservation;
+pub use skep_intent::{Caller, ControlError};
 pub(crate) use visibility::visible;
 pub(crate) use writer::UserWriter;

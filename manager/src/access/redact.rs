@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Config, Content, Dismissal, HIDDEN, Object, OperatorSettings, OrderReport, Reason, Role, Service,
-    ServiceRelease, ServiceSpec, Stack, StackSpec, Task, TaskRecord, TaskStatus, VolumeGroup,
+    Config, Content, Dismissal, HIDDEN, Object, OrderReport, Reason, Role, Service, ServiceRelease,
+    ServiceSpec, Stack, StackSpec, Task, TaskRecord, TaskStatus, VolumeGroup,
 };
 
 /// Without environments and the contents of configs; for the role view also without lines of logs.
@@ -104,13 +104,6 @@ pub(super) fn without_content(config: &Config) -> Object {
     let mut config = config.clone();
     config.versions.iter_mut().for_each(|version| version.content = Content(HIDDEN.into()));
     config.into()
-}
-
-/// The spec that is meant by somebody who has read it with hidden values and sends it back scaled or restarted.
-/// None if it is changed in another way, even to what is hidden: that would confirm a guess.
-pub(crate) fn unhidden(sent: &ServiceSpec, current: &ServiceSpec) -> Option<ServiceSpec> {
-    let operated = |spec| ServiceSpec { mode: sent.mode, ..OperatorSettings::of(sent).apply(spec) };
-    (operated(current.redacted()) == *sent).then(|| operated(current.clone()))
 }
 
 #[cfg(test)]

@@ -56,7 +56,7 @@ impl ControlApi {
                 }
                 if spec.acme_dns != cluster.spec.acme_dns {
                     for service in view.routed_services() {
-                        super::route::check_wildcards(&spec, &service.spec)?;
+                        skep_intent::services::check_wildcards(&spec, &service.spec)?;
                     }
                 }
                 let join_tokens = next_join_tokens(cluster, &rotation, secrets)?;

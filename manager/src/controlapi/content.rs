@@ -10,14 +10,17 @@
 
 use std::collections::BTreeSet;
 
+use skep_intent::contents::{
+    ContentKind, new_content, refuse_purged, with_content_version, with_new_version,
+};
+use skep_intent::services::{check_secrets, refuse_invalid_certificates};
 use skep_model::{
-    Change, ConfigId, Content, ContentKey, ContentObject, ContentSpec, ContentVersion, Invalid, Kind, Meta,
-    SecretId, Service, ServiceSpec, Timestamp, Transaction, limits, validate_content_spec,
+    Change, Content, ContentObject, ContentSpec, Invalid, Kind, ServiceSpec, Timestamp, Transaction, limits,
+    validate_content_spec,
 };
 use skep_plan::{PreStartSteps, Transition};
-use skep_store::{FindError, Scratch, View};
+use skep_store::{Scratch, View};
 
-use super::content_kind::ContentKind;
 use super::{ControlApi, ControlError};
 
 /// The effect of replacing the content of a secret or config.
@@ -61,8 +64,8 @@ impl ControlApi {
     /// that was read; with none, the current one is changed.
     ///
     /// # Errors
-    /// If it does not exist, something else would change, the content is empty or too large, or somebody else
-    /// changed it since.
+    /// If it does not exist, something else would change, the content is empty, too large or was purged, or
+    /// somebody else changed it since.
     pub async fn update_content<I: ContentKind>(
         &self,
         reference: &str,
@@ -83,6 +86,9 @@ impl ControlApi {
                 }
                 let next = ContentObject { spec: spec.clone(), ..held.clone() };
                 let new = content.as_ref().filter(|new| held.content(held.latest()) != Some(*new));
+                if let Some(content) = new {
+                    refuse_purged(held, content)?;
+                }
                 let next = match new {
                     Some(content) => with_new_version(view, &next, content.clone(), now),
                     None => next,
@@ -116,8 +122,8 @@ impl ControlApi {
                 if I::KIND == Kind::Secret {
                     for service in view.routed_services() {
                         for spec in [&service.spec].into_iter().chain(service.spec_before()) {
-                            super::route::check_secrets(spec, new_content)?;
-                            super::route::refuse_invalid_certificates(spec, new_content, now)?;
+                            check_secrets(spec, new_content)?;
+                            refuse_invalid_certificates(spec, new_content, now)?;
                         }
                     }
                 }
@@ -147,12 +153,6 @@ impl ControlApi {
             })
             .await
     }
-}
-
-/// A secret or config with its first version.
-pub(super) fn new_content<I>(id: I, spec: ContentSpec, content: Content, now: Timestamp) -> ContentObject<I> {
-    let first = ContentVersion { number: 1, created_at: now, content, rotated: false };
-    ContentObject { id, meta: Meta::default(), spec, versions: vec![first], purged: Vec::new() }
 }
 
 /// The changes by which an operator replaces the content, and updates the services that use it.
@@ -220,53 +220,6 @@ fn stack_file_warning<I: ContentKind>(view: &View, held: &ContentObject<I>) -> O
     ))
 }
 
-/// The changes by which a deployment replaces the content of a secret or config. Of the services that use
-/// it, only those that `should_update` selects get the new version.
-pub(super) fn replace_content<I: ContentKind>(
-    view: &View,
-    held: &ContentObject<I>,
-    content: Content,
-    now: Timestamp,
-    should_update: impl Fn(&Service) -> bool,
-) -> Vec<Change> {
-    let mut changes = vec![Change::Update(I::object(with_new_version(view, held, content, now)))];
-    for service in view.services() {
-        if service.pruned.is_none()
-            && should_update(service)
-            && let Some(spec) = with_content_version(&service.spec, held.id, held.latest() + 1)
-        {
-            changes.extend(Transition::to(view, service, spec, now).changes());
-        }
-    }
-    changes
-}
-
-/// Adds a new version of the content, and drops old versions that nothing refers to.
-fn with_new_version<I: ContentKind>(
-    view: &View,
-    held: &ContentObject<I>,
-    content: Content,
-    now: Timestamp,
-) -> ContentObject<I> {
-    let referenced = referenced_versions(view);
-    let needed = |version: &ContentVersion| {
-        [held.latest(), held.last_rotation()].contains(&version.number)
-            || referenced.contains(&held.id.version(version.number))
-    };
-    let mut versions: Vec<_> = held.versions.iter().filter(|version| needed(version)).cloned().collect();
-    versions.push(ContentVersion { number: held.latest() + 1, created_at: now, content, rotated: false });
-    ContentObject { versions, ..held.clone() }
-}
-
-/// Resolves the secrets and configs in a spec: sets their ids, and the current version where none is given.
-///
-/// # Errors
-/// If a secret or config, or the requested version of it, does not exist.
-pub(super) fn resolve_contents(view: &View, spec: &mut ServiceSpec) -> Result<(), ControlError> {
-    resolve::<SecretId>(view, spec)?;
-    resolve::<ConfigId>(view, spec)
-}
-
 /// Checks the size of a secret's or config's content.
 pub(super) fn check_size<I: ContentKind>(content: &Content) -> Result<(), ControlError> {
     let bytes = content.0.len();
@@ -293,61 +246,9 @@ fn find_unchanged<'a, I: ContentKind>(
     }
 }
 
-fn resolve<I: ContentKind>(view: &View, spec: &mut ServiceSpec) -> Result<(), ControlError> {
-    let kind = I::KIND.word();
-    for reference in I::references_mut(spec) {
-        let found = match reference.id {
-            Some(id) => I::get(view, id),
-            None => match I::find(view, &reference.name) {
-                Err(ambiguous @ FindError::Ambiguous { .. }) => return Err(ambiguous.into()),
-                found => found.ok(),
-            },
-        };
-        let Some(held) = found else {
-            let name = &reference.name;
-            let text = format!("{kind} not found: {name}; create it with: skep {kind} create {name} FILE");
-            return Err(ControlError::Precondition(text));
-        };
-        if reference.version == 0 {
-            reference.version = held.latest();
-        }
-        if held.content(reference.version).is_none() {
-            let name = &held.spec.name;
-            let version = reference.version;
-            let text = format!(
-                "{kind} '{name}' no longer has version {version}; the current one is {}",
-                held.latest()
-            );
-            return Err(ControlError::Precondition(text));
-        }
-        reference.id = Some(held.id);
-        reference.name.clone_from(&held.spec.name);
-    }
-    Ok(())
-}
-
 /// The names of the services that use a secret or config, sorted.
 fn users<I: ContentKind>(view: &View, id: I) -> Vec<&str> {
     let uses = |spec: &ServiceSpec| I::references(spec).any(|reference| reference.id == Some(id));
     let using = view.references().filter(|reference| reference.is_in_use() && uses(reference.spec));
     using.map(|reference| reference.spec.name.as_str()).collect::<BTreeSet<_>>().into_iter().collect()
-}
-
-/// The spec with this version of the content; none if it does not use it or already has
-/// that version.
-fn with_content_version<I: ContentKind>(spec: &ServiceSpec, id: I, number: u64) -> Option<ServiceSpec> {
-    let mut spec = spec.clone();
-    let mut changed = false;
-    for reference in I::references_mut(&mut spec) {
-        if reference.id == Some(id) && reference.version != number {
-            reference.version = number;
-            changed = true;
-        }
-    }
-    changed.then_some(spec)
-}
-
-/// All content versions that services, their previous specs or tasks refer to.
-pub(super) fn referenced_versions(view: &View) -> BTreeSet<ContentKey> {
-    view.references().flat_map(|reference| reference.spec.contents()).collect()
 }

@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
-use skep_model::{
-    Change, RevisionOutcome, Service, ServiceSpec, StackRevision, Timestamp, Transaction, UpdateStatus,
-};
+use skep_intent::services::{set_update_held, update_spec};
+use skep_model::{Change, RevisionOutcome, Service, ServiceSpec, StackRevision, Timestamp, Transaction};
 use skep_store::View;
 
-use super::service::update_spec;
 use super::{ControlApi, ControlError};
 
 /// Whose updates are meant.
@@ -52,14 +50,6 @@ impl ControlApi {
             })
             .await
     }
-}
-
-/// The change that pauses or resumes an update in progress; none if it is so already.
-pub(super) fn set_update_held(service: &Service, held: bool) -> Option<Change> {
-    let update =
-        service.update.as_deref().filter(|update| update.state.is_running() && update.held != held)?;
-    let update = Some(Box::new(UpdateStatus { held, ..update.clone() }));
-    Some(Change::Update(Service { update, ..service.clone() }.into()))
 }
 
 /// The change that lifts the time limit of the stack's deployment in progress. Whoever pauses a deployment

@@ -3,13 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sha2::{Digest, Sha256};
-use skep_model::{
-    Change, Content, ContentObject, Kind, Service, ServiceSpec, StackContent, Transaction, limits,
-};
+use skep_intent::contents::{ContentKind, digest};
+use skep_model::{Change, ContentObject, Kind, Service, ServiceSpec, Transaction, limits};
 use skep_store::{Hold, Reference, View};
 
-use super::content_kind::ContentKind;
 use super::{ControlApi, ControlError};
 
 impl ControlApi {
@@ -86,23 +83,4 @@ fn update_previous_specs<I: ContentKind>(view: &View, held: &ContentObject<I>) -
 
 fn has_old_version<I: ContentKind>(spec: &ServiceSpec, held: &ContentObject<I>) -> bool {
     I::references(spec).any(|reference| reference.id == Some(held.id) && reference.version != held.latest())
-}
-
-/// Refuses a deployment whose files still have a secret that was purged, as after a leak.
-pub(super) fn refuse_purged(view: &View, secrets: &[StackContent]) -> Result<(), ControlError> {
-    for StackContent { spec, content } in secrets {
-        let name = &spec.name;
-        let Some(held) = view.secret_named(name) else { continue };
-        if held.content(held.latest()) != Some(content) && held.purged.contains(&digest(name, content)) {
-            return Err(ControlError::Precondition(format!(
-                "the file of secret {name} has a content that was purged: put the current content in it, or declare the \
-                 secret as external. To use the purged one again, run skep secret update --update-from FILE {name}"
-            )));
-        }
-    }
-    Ok(())
-}
-
-fn digest(name: &str, content: &Content) -> Content {
-    Content(Sha256::new().chain_update(name).chain_update([0]).chain_update(&content.0).finalize().to_vec())
 }

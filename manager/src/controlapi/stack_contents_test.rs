@@ -1,13 +1,13 @@
 //! Tests of secrets and configs that are deployed with stacks.
 
 use skep_model::{
-    Content, ContentSpec, FileTarget, SecretId, SecretReference, ServiceSpec, StackContent, StackSpec,
+    Content, ContentSpec, FileTarget, STACK_LABEL, SecretId, SecretReference, ServiceSpec, StackContent,
+    StackSpec,
 };
 use skep_runtime::Env;
 use skep_store::testing::DirectProposer;
 
-use super::*;
-use crate::ControlApi;
+use crate::{ContentKind, ContentsDeployed, ControlApi};
 
 fn api() -> ControlApi {
     let env = Env::real();
@@ -87,7 +87,7 @@ async fn pruning_removes_what_no_file_names() {
     next.services[0].task.container.image = "web:3".into();
     let view = api.view();
     let id: SecretId = view.secret_named("app_key").unwrap().id;
-    let named = referenced_versions(&view);
+    let named = Vec::from_iter(view.references().flat_map(|reference| reference.spec.contents()));
     let gone = api.deploy_stack(next, true).await.unwrap().secrets.removed;
     assert_eq!(gone.is_empty(), named.contains(&id.version(1)));
 }

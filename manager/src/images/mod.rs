@@ -1,4 +1,4 @@
-//! The images of services: which node has which, whether there are enough copies, and the logins for their registries.
+//! The images of services: which node has which, and whether there are enough copies.
 //!
 //! Nodes report their images when they connect to a leader and whenever something changes. The leader keeps the
 //! reports in memory only. Its answer says which copies are missing; the node that has the image then asks
@@ -6,10 +6,9 @@
 
 mod catalogue;
 mod client;
-mod logins;
 mod pulled;
 mod used;
 
 pub(crate) use catalogue::{ImageCatalogue, Report, SwarmSnapshot};
 pub use client::{find, find_pulled, report};
-pub use logins::RegistryLogins;
+pub use skep_intent::services::RegistryLogins;

@@ -117,11 +117,12 @@ pub use spec::{
     PREFER_LOCAL_LABEL, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, Placement, Platform, PortConfig, PortMode,
     PreStartStep, ProjectFile, Propagation, Protocol, PullPolicy, RELATIVE_PATHS_LABEL, RESERVED_DOMAINS,
     RateLimit, Recursion, RedirectPattern, ReleasePolicy, RequestedNetwork, Reservations, Resources,
-    RestartCondition, RestartMode, RestartPolicy, Retention, Rights, Role, Route, RunOverlap, STACK_LABEL,
-    STOPPED_LABEL, SUSPENDED_LABEL, Schedule, SeccompMode, SecretReference, ServiceMode, ServiceNetwork,
-    ServiceSpec, SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork, StandaloneSpec, TaskSpec,
-    Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumePolicy, VolumesFrom, address_range,
-    host_matches, is_private_name, is_reserved_name, name_matches,
+    RestartCondition, RestartMode, RestartPolicy, Retention, Rights, Role, Route, RunOverlap, SETTING_LABELS,
+    STACK_LABEL, STOPPED_LABEL, SUSPENDED_LABEL, Schedule, SeccompMode, SecretReference, ServiceMode,
+    ServiceNetwork, ServiceSpec, SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork,
+    StandaloneSpec, TaskSpec, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumePolicy,
+    VolumesFrom, address_range, host_matches, is_private_name, is_reserved_name, is_scratch_path,
+    name_matches,
 };
 pub use spec::{
     Compound, DAILY_BACKUPS_MIN, Grant, GrantKind, HIDDEN, HOST_SETTINGS, JsonField, LinkOptions,

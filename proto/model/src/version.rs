@@ -10,6 +10,15 @@ pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The oldest version of a node or client that this one works with.
 pub const LAST_RELEASE: Version = Version::new(0, 6, 0);
 
+/// The first version whose managers guard the changes to services and stacks. Clients rely on that.
+const FIRST_WITH_GUARDS: &str = "0.7.0";
+
+/// Whether a client may leave it to a daemon of this version to refuse harmful changes.
+#[must_use]
+pub fn has_guards(version: &str) -> bool {
+    !is_older(version, FIRST_WITH_GUARDS)
+}
+
 /// Whether a node or client of this version works with this program. One that states no version is older than all that do.
 #[must_use]
 pub fn is_supported(version: &str) -> bool {
@@ -34,6 +43,12 @@ pub enum TooOld {
          any other host that is as old, and restart those daemons together, or upgrade them to {LAST_RELEASE} first"
     )]
     Daemon(String),
+    /// A daemon of the last release that was to change a service or a stack.
+    #[error(
+        "{0} runs a version of Skep before {FIRST_WITH_GUARDS}, which leaves it to its own client to protect the data of \
+         services. Nothing was changed: upgrade the swarm (\"skep swarm upgrade\"), or use the client of its version"
+    )]
+    Unguarded(String),
     /// The client that has called this daemon.
     #[error(
         "this client is older than Skep {LAST_RELEASE}, and the daemon has {VERSION}: install {VERSION} on this computer"

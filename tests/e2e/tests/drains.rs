@@ -110,7 +110,10 @@ mod tests {
         skep("node update --availability active host1").ok();
         skep("node update --availability pause host0").ok();
         let stranded = skep("node drain host1");
-        assert!(stranded.code == 1 && stranded.err.contains("web: no suitable node"), "{stranded:?}");
+        assert!(
+            stranded.code == 8 && stranded.err.contains("active again: no suitable node"),
+            "{stranded:?}"
+        );
         assert_eq!(skep("node inspect -f {{.Spec.Availability}} host1").ok(), "active\n");
     }
 }

@@ -24,6 +24,7 @@ mod compose_day;
 mod compose_habits;
 mod compose_projects;
 mod compose_rules;
+mod consent;
 mod containment;
 mod course;
 mod current_clients;

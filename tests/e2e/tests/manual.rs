@@ -70,6 +70,7 @@ mod tests {
         hosts: "hosts",
         commands: "commands",
         exit_codes: "exit-codes",
+        consent: "consent",
         glossary: "glossary",
         from_traefik: "from-traefik",
         updates: "updates",

@@ -97,7 +97,8 @@ volumes: {{files: }}
 
         assert!(skep("node drain host0").failed().contains("rows.db"));
         skep("service rm shop_file shop_site").ok();
-        let drain = skep("node drain host0");
+        assert_eq!(skep("node drain host0").code, 8);
+        let drain = skep("node drain --consent lost-data:shop_logs host0");
         assert!(drain.code == 0 && drain.err.contains("logs stays on host0"), "{drain:?}");
         until("why says so", || skep("why shop_logs").out.contains("logs stays on host0").then_some(()));
     }

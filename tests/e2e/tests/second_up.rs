@@ -18,7 +18,7 @@ mod tests {
     }
 
     #[test]
-    fn a_renamed_service_is_warned_of_its_former_self() {
+    fn a_renamed_service_does_not_start_beside_its_former_self() {
         let host = host_with_busybox();
         up(
             &host,
@@ -26,12 +26,11 @@ mod tests {
         );
         let file = host.path("shop/compose.yml");
         fs::write(&file, fs::read_to_string(&file).unwrap().replace("db:", "pg:")).unwrap();
-        let is_warned = |line| skep(&host, line).out.contains("writes to the same data as shop_db");
-        assert!(is_warned("up --dry-run") && !is_warned("up --dry-run --prune"));
+        let is_planned = |line| skep(&host, line).ok().contains("Needs consent (second-writer:shop_pg)");
+        assert!(is_planned("up --dry-run") && !is_planned("up --dry-run --prune"));
 
-        let with_client = "  web: {<<: *quick, command: [sleep, '600'], depends_on: [pg]}\n  pg:";
-        fs::write(&file, fs::read_to_string(&file).unwrap().replace("  pg:", with_client)).unwrap();
-        assert!(skep(&host, "up").err.contains("skep service rm shop_db"));
+        let refused = skep(&host, "up");
+        assert!(refused.code == 8 && refused.err.contains("skep service rm shop_db"), "{refused:?}");
         assert_eq!(skep(&host, "service ls -q").ok().lines().count(), 1);
         skep(&host, "up --prune").ok();
     }

@@ -137,6 +137,7 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-access",
             "skep-files",
             "skep-identity",
+            "skep-intent",
             "skep-log",
             "skep-macros",
             "skep-model",
@@ -152,6 +153,7 @@ const TABLE: &[(&str, &[&str])] = &[
     // The second one only with the feature `sim`.
     ("skep-raft", &["skep-log", "skep-macros", "skep-runtime"]),
     ("skep-plan", &["skep-model", "skep-runtime", "skep-store"]),
+    ("skep-intent", &["skep-identity", "skep-model", "skep-plan", "skep-store"]),
     (
         "skep-worker",
         &[

@@ -4,7 +4,13 @@ use std::path::Path;
 
 use crate::tree::rust_files;
 
-const CORE: [&str; 4] = ["manager/plan/src", "proto/model/src", "manager/src/controlapi", "worker/agent/src"];
+const CORE: [&str; 5] = [
+    "manager/intent/src",
+    "manager/plan/src",
+    "proto/model/src",
+    "manager/src/controlapi",
+    "worker/agent/src",
+];
 
 /// A piece of code, and what to write in its place.
 const HABITS: [(&str, &str); 3] =

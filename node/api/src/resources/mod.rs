@@ -3,6 +3,7 @@
 pub(crate) mod alerts;
 pub(crate) mod containers;
 pub(crate) mod images;
+pub(crate) mod intents;
 pub(crate) mod networks;
 pub(crate) mod published_ports;
 pub(crate) mod secrets;

@@ -131,6 +131,7 @@ const SWARM: &[Route] = routes! {
     POST "/swarm/restore" => swarm::membership::restore, Admin All Host "swarm restore";
     DELETE "/nodes/{id}" => swarm::nodes::remove, Admin All Change "node rm";
     POST "/nodes/{id}/update" => swarm::nodes::update, Admin All Change "node update";
+    POST "/nodes/{id}/drain" => swarm::nodes::drain, Admin All Change "node drain";
     GET "/nodes/{id}/stranded" => swarm::nodes::stranded, Admin All Read "node drain";
     GET "/nodes/{id}/df" => system::usage::disk, Admin All Read "system df";
     POST "/networks/prune" => networks::calls::prune, Admin All Change "network prune";
@@ -217,6 +218,14 @@ const RELEASES: &[Route] = routes! {
     POST "/routes/renew" => services::routes::renew, Admin All Change "route renew";
 };
 
+/// Dry runs: the same handlers, which change nothing below `/plan` (`resources/intents.rs`).
+const PLANS: &[Route] = routes! {
+    POST "/plan/services/{id}/update" => services::change::update, Operate Service Read "plan of service update";
+    DELETE "/plan/services/{id}" => services::change::remove, Deploy Service Read "plan of service rm";
+    DELETE "/plan/stacks/{name}" => stacks::deploy::remove, Deploy Stack Read "plan of stack rm";
+    POST "/plan/nodes/{id}/drain" => swarm::nodes::drain, Admin All Read "plan of node drain";
+};
+
 /// Calls about backups and about moving volumes, which Docker does not have.
 const DATA: &[Route] = routes! {
     POST "/swarm/volumes/{name}/move" => volumes::operations::move_to, Admin All Change "volume move";
@@ -266,7 +275,7 @@ const TEAM: &[Route] = routes! {
 };
 
 pub(crate) fn all_routes() -> impl Iterator<Item = &'static Route> {
-    [NODE, REPORTS, SWARM, RELEASES, DATA, TEAM].into_iter().flatten()
+    [NODE, REPORTS, SWARM, RELEASES, PLANS, DATA, TEAM].into_iter().flatten()
 }
 
 /// What every call on this node starts from.

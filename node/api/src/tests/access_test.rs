@@ -86,7 +86,7 @@ async fn send(bench: &Bench, token: &str, method: &str, path: &str, body: &Value
 
 /// A request that the route would carry out on this stack.
 fn request(bench: &Bench, route: &Route, stack: &str) -> (String, Value) {
-    let first = route.path.split('/').nth(1).unwrap();
+    let first = route.path.trim_start_matches("/plan").split('/').nth(1).unwrap();
     let name = match first {
         "stacks" => stack.to_owned(),
         "tasks" => TaskId::new(if stack == "shop" { 1 } else { 2 }).to_string(),
@@ -179,7 +179,7 @@ async fn row(route: &Route) -> Row {
     }
     for (role, token) in &tokens {
         let (path, mut body) = request(&bench, route, "shop");
-        if *role < Role::Deploy && route.path == "/services/{id}/update" {
+        if *role < Role::Deploy && route.path.ends_with("/services/{id}/update") {
             body["TaskTemplate"]["ContainerSpec"]["Env"] = json!(["PASSWORD=(hidden)"]);
         }
         let (status, text) = send(&bench, token, route.method, &path, &body).await;
@@ -200,7 +200,8 @@ async fn row(route: &Route) -> Row {
             assert_eq!(role, Role::Admin, "{label}");
             continue;
         };
-        let needed = if route.path == "/services/{id}/update" { Role::Deploy } else { route.rule.role };
+        let needed =
+            if route.path.ends_with("/services/{id}/update") { Role::Deploy } else { route.rule.role };
         assert_eq!(
             status != StatusCode::FORBIDDEN,
             role >= needed,
@@ -341,7 +342,7 @@ const NO_CHANGES: [&str; 10] = [
 async fn every_write_of_the_router_is_audited() {
     let writes =
         all_routes().filter(|it| !["GET", "HEAD"].contains(&it.method) && !NO_CHANGES.contains(&it.path));
-    for route in writes {
+    for route in writes.filter(|it| !it.path.starts_with("/plan/")) {
         let label = format!("{} {}", route.method, route.path);
         assert!(!matches!(route.rule.audit, Audit::Read | Audit::Named), "{label}");
         let bench = team().await;
@@ -354,6 +355,27 @@ async fn every_write_of_the_router_is_audited() {
             |class| view.audit(class).any(|it| it.action == route.rule.action && it.source == "10.0.0.9");
         assert!(AuditClass::ALL.into_iter().any(has_entry), "{label}: {status} {text}");
         assert!(state(&bench) == before || has_entry(AuditClass::Change), "{label}");
+    }
+}
+
+#[tokio::test]
+async fn a_dry_run_changes_nothing_unlike_the_same_call_without_its_prefix() {
+    for route in all_routes().filter(|it| it.path.starts_with("/plan/")) {
+        let bench = team().await;
+        let admin = token(&bench, Role::Admin, &[]).await;
+        let (path, body) = request(&bench, route, "shop");
+        let before = state(&bench);
+        let mut findings = Value::Null;
+        for path in [path.clone(), format!("/v1.51{path}")] {
+            let (status, text) = send(&bench, &admin, route.method, &path, &body).await;
+            assert!(status == StatusCode::OK && state(&bench) == before, "{path}: {status} {text}");
+            findings = serde_json::from_str::<Value>(&text).unwrap()["Findings"].take();
+        }
+        let consents = findings.as_array().unwrap().iter().filter_map(|it| it["Consent"].as_str());
+        let real = Request::builder().method(route.method).uri(path.trim_start_matches("/plan"));
+        let real = real.header(skep_rest::CONSENT_HEADER, Vec::from_iter(consents).join(","));
+        let status = bench.open(real.body(Body::from(body.to_string())).unwrap()).await.status();
+        assert!(status.is_success() && state(&bench) != before, "{path}: {status}");
     }
 }
 

@@ -143,6 +143,7 @@ async fn a_plan_changes_nothing_and_is_what_the_deployment_then_does() {
     );
     assert_eq!(plan.as_object_mut().unwrap().remove("BaseRevision"), Some(json!(1)));
     assert_eq!(plan.as_object_mut().unwrap().remove("MayReuseImages"), Some(json!(true)));
+    assert_eq!(plan.as_object_mut().unwrap().remove("Findings"), Some(json!([])));
     let steps = plan.as_object_mut().unwrap().remove("Steps").unwrap();
     assert_eq!(steps[0]["Action"], "remove", "danger comes first: {steps}");
     plan["Recorded"] = json!(true);

@@ -39,7 +39,7 @@ pub struct Service {
     pub paused_routes: Vec<String>,
     /// Tasks that will be moved to other nodes to balance the service again, in this order.
     pub rebalance: Vec<TaskId>,
-    /// Its logins by registry, which only `manager/src/images/logins.rs` reads. Empty if there are none.
+    /// Its logins by registry, which only `manager/intent/src/services/logins.rs` reads. Empty if there are none.
     pub registry_login: Content,
 }
 

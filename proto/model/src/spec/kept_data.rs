@@ -57,10 +57,29 @@ pub enum MountRole {
     Unkept,
 }
 
+/// Whether this path of a host is a place for logs, caches or temporary files, which nobody needs to guard.
+pub fn is_scratch_path(path: &str) -> bool {
+    let path = std::path::Path::new(path);
+    path == std::path::Path::new("/tmp") || path.starts_with("/var/log") || path.starts_with("/var/cache")
+}
+
 impl VolumeMount {
     /// Whether its options bind it to a directory of the host.
     pub fn is_directory(&self) -> bool {
         self.options.get("o").is_some_and(|all| all.split(',').any(|word| matches!(word, "bind" | "rbind")))
+    }
+}
+
+impl Mount {
+    /// The path of the host that it shows, whether it is written as a bind mount or as a volume.
+    pub fn host_path(&self) -> Option<String> {
+        let path = match &self.kind {
+            MountKind::Volume(volume) if volume.is_directory() => {
+                format!("{}/{}", volume.options.get("device")?, volume.subpath)
+            }
+            _ => self.bind_source()?.to_owned(),
+        };
+        Some(format!("/{}", clean_path(&path)))
     }
 }
 
@@ -138,6 +157,21 @@ impl ServiceSpec {
         *label = Vec::from_iter(lines).join("\n");
     }
 
+    /// The mounts through which it may write data that has a name outside the service: named volumes, and paths of the host.
+    pub fn data_writing_mounts(&self) -> impl Iterator<Item = &Mount> {
+        let has_opted_out = self.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value != "true");
+        let writable = self.task.container.mounts.iter().filter(|mount| !mount.read_only);
+        writable.filter(move |mount| match &mount.kind {
+            MountKind::Volume(volume) => !volume.name.is_empty(),
+            MountKind::Bind { source, .. } => {
+                // A project may well be in /etc.
+                let is_of_host = self.relative_path_of(source).is_none() && mount.is_of_system();
+                !has_opted_out && !is_of_host && self.role_of(mount) != MountRole::Configuration
+            }
+            MountKind::Tmpfs { .. } => false,
+        })
+    }
+
     /// The named volumes and project paths of a slot. `current` is the service's spec, which may be newer.
     pub fn data_mounts(&self, service: ServiceId, slot: u32, current: &Self) -> Vec<DataMount> {
         let of_mount = |mount: &Mount| {
@@ -201,7 +235,7 @@ impl ServiceSpec {
     }
 
     /// Takes the labels about kept data and its home from `other`, as far as it has none of its own.
-    pub fn inherit_data_labels(&mut self, other: &Self) {
+    pub(super) fn inherit_data_labels(&mut self, other: &Self) {
         if !other.keeps_data() {
             return;
         }

@@ -38,6 +38,7 @@ mod route;
 mod schedule;
 mod service;
 mod service_mode;
+mod setting_labels;
 mod settings;
 mod stack;
 mod standalone;
@@ -66,7 +67,7 @@ pub use host_settings::{
 pub use isolation::{Device, NamespaceMode, NetworkMode, SeccompMode};
 pub use kept_data::{
     BindingRule, DataMount, KEEP_DATA_LABEL, MountRole, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL,
-    RELATIVE_PATHS_LABEL,
+    RELATIVE_PATHS_LABEL, is_scratch_path,
 };
 pub use link_options::LinkOptions;
 pub use log_files::{LOG_DRIVERS, LogFiles};
@@ -91,6 +92,7 @@ pub use route::{
 pub use schedule::{RunOverlap, Schedule};
 pub use service::{ServiceSpec, TaskSpec};
 pub use service_mode::ServiceMode;
+pub use setting_labels::SETTING_LABELS;
 pub use settings::{
     Compound, DAILY_BACKUPS_MIN, HIDDEN, HOST_SETTINGS, JsonField, SERVICE_SETTINGS, SettingRow,
 };

@@ -109,6 +109,13 @@ impl ServiceSpec {
         familiar_image(&self.task.container.image) == familiar_image(&other.task.container.image)
     }
 
+    /// Whether both images are versions of one program, or one image under two names.
+    pub fn has_same_repository(&self, other: &Self) -> bool {
+        let [one, other] = [self, other].map(|spec| crate::ImageName::split(&spec.task.container.image));
+        (one.full_registry(), one.full_path()) == (other.full_registry(), other.full_path())
+            || (one.digest.is_some() && one.digest == other.digest)
+    }
+
     /// The spec in the normalized form in which it is stored. The image's name stays as it was written, because
     /// programs compare it with theirs.
     #[must_use]

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use super::ErrorCode;
+use super::{ChangeFinding, ErrorCode};
 
 /// The body of every error answer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -13,6 +13,9 @@ pub struct ErrorMessage {
     /// Docker sends none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub code: Option<ErrorCode>,
+    /// With the code `needs-consent`, what the request was refused for.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<ChangeFinding>,
 }
 
 impl ErrorMessage {

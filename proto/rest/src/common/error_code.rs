@@ -23,6 +23,8 @@ pub enum ErrorCode {
     NoSuchCall,
     Conflict,
     NameTaken,
+    /// The request would do harm to which nobody has consented.
+    NeedsConsent,
     /// A deployment would undo what was done after its command began.
     Overtaken,
     /// Somebody else has changed the object since it was read.

@@ -17,6 +17,11 @@ pub fn read_request<T: DeserializeOwned + Default>(json: &[u8]) -> Result<T, Req
     }
     let value: Value =
         serde_json::from_slice(json).map_err(|error| RequestError::Invalid(error.to_string()))?;
+    read_value(value)
+}
+
+/// The same for JSON that is parsed already.
+pub(crate) fn read_value<T: DeserializeOwned + Default>(value: Value) -> Result<T, RequestError> {
     if value.is_null() {
         return Ok(T::default());
     }

@@ -10,6 +10,7 @@ mod error;
 mod missing;
 mod reader;
 
+pub(crate) use body::read_value;
 pub use body::{Whole, read_request};
 pub use error::RequestError;
 pub use missing::{MISSING_FIELDS, MissingFields, way_around};

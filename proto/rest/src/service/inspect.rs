@@ -90,7 +90,7 @@ pub struct ServiceCreated {
     pub warnings: Vec<String>,
 }
 
-/// The answer to a service's update.
+/// The answer to a service's update, and to other changes that only have warnings to report.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ServiceUpdated {

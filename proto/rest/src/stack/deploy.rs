@@ -32,6 +32,9 @@ pub struct StackDeploy {
     /// The full names of the services whose tasks are replaced even if nothing has changed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub recreate: Vec<String>,
+    /// The full names of the services that are in the file, but not part of this deployment.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub left_out: Vec<String>,
     /// What happens if the deployment fails.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub release: Option<crate::ReleasePolicy>,
@@ -128,6 +131,8 @@ pub struct StackPlan {
     pub base_revision: u64,
     /// All of it in the words of stack files, dangerous steps first.
     pub steps: Vec<crate::PlanStep>,
+    /// The steps show them too.
+    pub findings: Vec<crate::ChangeFinding>,
     /// Whether the builds of this deployment may keep the images that run, if their source is unchanged.
     pub may_reuse_images: bool,
 }

@@ -75,6 +75,8 @@ pub struct StackRolledBack {
     /// Whether the revision is new, and its outcome in the history says how the change ends.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub recorded: bool,
+    /// The steps show them too.
+    pub findings: Vec<crate::ChangeFinding>,
 }
 
 /// The answer to pausing or resuming updates.

@@ -11,4 +11,4 @@ pub use deploy::{
 };
 pub use history::{HistoryEntry, StackDiff, StackRollback, StackRolledBack, UpdatesChanged};
 pub use paths::{NodePath, StackPath};
-pub use plan::{PlanStep, Setting, SettingChange};
+pub use plan::{ChangePlan, PlanStep, Setting, SettingChange};

@@ -2,13 +2,23 @@
 
 use serde::{Deserialize, Serialize};
 
+/// What a call would do: the answer when it is made below `/plan`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct ChangePlan {
+    pub steps: Vec<PlanStep>,
+    /// The steps show them too.
+    pub findings: Vec<crate::ChangeFinding>,
+    pub warnings: Vec<String>,
+}
+
 /// What happens to one service, network, secret or config.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct PlanStep {
     /// `create`, `update`, `remove` or `keep`.
     pub action: String,
-    /// `service`, `network`, `secret`, `config` or `stack`.
+    /// `service`, `network`, `secret`, `config`, `stack` or `node`.
     pub kind: String,
     pub name: String,
     /// Number of tasks that are replaced.

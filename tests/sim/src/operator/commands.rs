@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use skep_manager::intent::stacks::RollBackStack;
 use skep_manager::{ContentKind, ControlApi, ControlError, RevisionRequest, Rotation, Updates};
 use skep_model::{BackupTarget, ConfigId, Content, ContentSpec, Grant, GrantKind, NetworkSpec, SecretId};
 
@@ -85,9 +86,17 @@ impl Command {
     async fn roll_back(&self) {
         self.say(format_args!("stack rollback"));
         let call = |control: ControlApi| async move {
-            control.rollback_stack(STACK, None, &RevisionRequest::default()).await
+            control
+                .insist(RollBackStack {
+                    name: STACK.into(),
+                    revision: None,
+                    request: RevisionRequest::default(),
+                })
+                .await
         };
-        let Some((before, after)) = self.ask(call).await.map(|done| done.views) else { return };
+        let Some((before, after)) = self.ask(call).await.map(|done| (done.before, done.after)) else {
+            return;
+        };
         for old in before.stack_services(STACK).iter().flat_map(|service| &service.spec.volume_policies) {
             let services = after.stack_services(STACK);
             let is_mounted =

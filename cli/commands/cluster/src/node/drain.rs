@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use skep_client::{Client, Failure, Filters};
 use skep_model::units::parse_duration;
-use skep_rest::{Node, SwarmVolume};
-use skep_terminal::output;
+use skep_rest::{Node, ServiceUpdated, SwarmVolume};
 use skep_terminal::progress::volume::{VOLUME_POLL, active, operation_line, swarm_volumes};
 use skep_terminal::progress::{ProgressDisplay, get_patiently};
+use skep_terminal::{confirm, output};
 
-use super::change::{change, resolve};
+use super::change::resolve;
 use super::successors::{PendingSlots, Successors, tasks};
 use super::volumes;
 
@@ -23,8 +23,8 @@ const LOOKS_PATIENT: u32 = 25;
 /// Drain a node, and wait until its tasks run on other nodes.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Exit code: 0 if the node is empty, 1 if a volume or a whole service cannot leave it, 3 if a service does not run \
-elsewhere, 4 after the timeout. Once the drain has begun, the node stays drained and the managers keep trying."
+    after_help = "Exit code: 0 if the node is empty, 1 if a volume cannot leave it, 3 if a service does not run elsewhere, 4 after the \
+timeout, 8 if a service or its data would stay behind and there is no --consent. Once the drain has begun, the node stays drained and the managers keep trying."
 )]
 pub struct Drain {
     /// Suppress progress output.
@@ -38,41 +38,6 @@ pub struct Drain {
 }
 
 impl Drain {
-    /// Refuses before anything stops, if data cannot leave the node.
-    fn check(&self, held: &[SwarmVolume]) -> Result<(), Failure> {
-        let (node, mut used) = (&self.node, held.iter().filter(|it| it.in_use && it.slot > 0));
-        let lost: Vec<String> = used.clone().filter(|it| it.node_state == "down").map(way_out).collect();
-        if !lost.is_empty() {
-            return Err(Failure::Invalid(format!(
-                "{node} is down, so its volumes cannot be moved. Bring it back, or:\n{}\nTo give up the node and all its data at \
-                 once: skep node update --availability drain {node}",
-                lost.join("\n")
-            )));
-        }
-        used.find(|it| !it.directory.is_empty()).map_or(Ok(()), |SwarmVolume { service, slot, directory, .. }| {
-            Err(Failure::Invalid(format!(
-                "{service}.{slot} keeps data in the directory {directory} of {node}, and Skep does not move those: see \
-                 \"Directories of the host\" in docs/volumes.md. Nothing was changed.\nTo stop that task until the node is \
-                 active again: skep node update --availability drain {node}"
-            )))
-        })
-    }
-
-    /// Refuses before anything stops, if a service could run nowhere else.
-    async fn check_services(&self, client: &Client, id: &str) -> Result<(), Failure> {
-        let stranded: BTreeMap<String, String> =
-            get_patiently(client, &format!("/nodes/{id}/stranded")).await?;
-        if stranded.is_empty() {
-            return Ok(());
-        }
-        let (node, lines) =
-            (&self.node, String::from_iter(stranded.iter().map(|(name, why)| format!("  {name}: {why}\n"))));
-        Err(Failure::Invalid(format!(
-            "Without {node}, these services would be down:\n{lines}Nothing was changed. To stop them until the node is active \
-             again: skep node update --availability drain {node}"
-        )))
-    }
-
     fn check_timeout(&self, began: Instant, outstanding: &PendingSlots) -> Result<(), Failure> {
         let Some(limit) = self.timeout.filter(|limit| began.elapsed() >= *limit) else { return Ok(()) };
         let (node, lines) =
@@ -106,18 +71,13 @@ impl Drain {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let id = resolve(client, &self.node).await?;
         let held = volumes::on(client, &id).await?;
-        self.check(&held)?;
-        self.check_services(client, &id).await?;
-        // Afterwards, their records have followed the tasks.
-        for path in held.iter().filter(|it| it.host_path) {
-            volumes::warn_of_host_path(&path.service, path.slot, &path.directory, &path.hostname);
-        }
         // The results of earlier operations say nothing about this drain.
         let earlier: BTreeSet<String> =
             held.into_iter().filter_map(|it| Some(it.protection?.operation?.id)).collect();
         let mut successors = Box::pin(Successors::of(client, &id)).await?;
         let (mut empty, began) = (0, Instant::now());
-        change(client, &self.node, |spec| spec.availability = "drain".into()).await?;
+        let begun: ServiceUpdated = client.post(&format!("/nodes/{id}/drain"), &()).await?;
+        confirm::warn(&begun.warnings);
         let (mut display, mut lines, mut stuck) = (ProgressDisplay::new(self.quiet), BTreeMap::new(), 0);
         loop {
             let all = swarm_volumes(client).await?;
@@ -163,20 +123,6 @@ impl Drain {
             self.check_timeout(began, &outstanding)?;
             tokio::time::sleep(VOLUME_POLL).await;
         }
-    }
-}
-
-/// What is left of a volume whose node is down.
-fn way_out(volume: &SwarmVolume) -> String {
-    let (name, own) = (&volume.name, volume.protection.clone().unwrap_or_default());
-    if own.copies.iter().any(|copy| !copy.time.is_empty()) {
-        format!("  skep volume failover {name}")
-    } else if own.backup.last_success.is_empty() {
-        format!("  {name} has neither a copy nor a backup")
-    } else if own.backup.dump {
-        format!("  {name} has only dumps: remove the node, then load one with \"skep backup cat\"")
-    } else {
-        format!("  skep volume restore {name}")
     }
 }
 

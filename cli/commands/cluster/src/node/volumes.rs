@@ -167,7 +167,7 @@ fn has_another_user(record: &SwarmVolume, on_node: &[SwarmVolume]) -> bool {
     !record.in_use && on_node.iter().any(|other| other.in_use && other.name == record.name)
 }
 
-pub(super) fn warn_of_host_path(service: &str, slot: u32, path: &str, host: &str) {
+fn warn_of_host_path(service: &str, slot: u32, path: &str, host: &str) {
     output::warning(&format!(
         "WARNING: what {service}.{slot} has written to {path} stays on {host}: on another node, it has that node's {path}"
     ));

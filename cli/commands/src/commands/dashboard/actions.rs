@@ -1,17 +1,32 @@
-//! Changes the swarm, as the commands do with `--detach`.
+//! Changes the swarm, as the commands do with `--detach`. Below `/plan`, as in the daemon's API, that is a dry run.
+
+use std::convert::Infallible;
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::{FromRequestParts, Path, State};
 use http::Uri;
+use http::request::Parts;
 use serde::Deserialize;
 use serde_json::Value;
 use skep_client::{Client, Failure, Nothing, Query};
 use skep_cluster_commands::node;
-use skep_rest::{ServiceSpec, ServiceUpdated};
+use skep_rest::{CONSENT_HEADER, ServiceSpec};
 use skep_workload_commands::pin::Pins;
 use skep_workload_commands::service;
 
 use super::answer::Refusal;
+
+/// The daemon's client, with the consents that the user has given in a dialog.
+pub(super) struct Consenting(pub(super) Client);
+
+impl FromRequestParts<Client> for Consenting {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, client: &Client) -> Result<Self, Infallible> {
+        let given = parts.headers.get(CONSENT_HEADER).and_then(|value| value.to_str().ok());
+        Ok(Self(client.with_consents(given.into_iter().map(str::to_owned).collect(), None)))
+    }
+}
 
 #[derive(Deserialize)]
 pub(super) enum ServiceAction {
@@ -23,12 +38,14 @@ pub(super) enum ServiceAction {
 }
 
 pub(super) async fn service(
-    State(client): State<Client>,
+    Consenting(client): Consenting,
     Path(id): Path<String>,
+    uri: Uri,
     Json(action): Json<ServiceAction>,
-) -> Result<Json<ServiceUpdated>, Refusal> {
+) -> Result<Json<Value>, Refusal> {
+    let plan = if uri.path().starts_with("/plan/") { "/plan" } else { "" };
     let service = service::one(&client, &id).await?;
-    let mut path = Query::new(format!("/services/{}/update", service.id))
+    let mut path = Query::new(format!("{plan}/services/{}/update", service.id))
         .with("version", service.version.index.to_string());
     let mut spec = service.spec.clone();
     match action {
@@ -36,14 +53,14 @@ pub(super) async fn service(
             service::set_replicas(&mut spec, replicas)?;
             // An update without a change would retry a release that has failed.
             if spec.mode == service.spec.mode {
-                return Ok(Json(ServiceUpdated::default()));
+                return Ok(Json(serde_json::json!({})));
             }
         }
         ServiceAction::Restart => {
             spec.task_template.force_update += 1;
             path = path.with_flag("restart", true);
         }
-        ServiceAction::Run => path = Query::new(format!("/jobs/{}/run", service.id)),
+        ServiceAction::Run => path = Query::new(format!("{plan}/jobs/{}/run", service.id)),
         ServiceAction::Image(image) => spec = Box::pin(with_image(&client, spec, image)).await?,
         ServiceAction::RollBack => path = path.with("rollback", "previous"),
     }
@@ -70,7 +87,7 @@ pub(super) async fn node(
 
 /// Makes the same call to the daemon.
 pub(super) async fn pass(
-    State(client): State<Client>,
+    Consenting(client): Consenting,
     uri: Uri,
     Json(body): Json<Value>,
 ) -> Result<Json<Value>, Refusal> {
@@ -78,6 +95,6 @@ pub(super) async fn pass(
 }
 
 /// Removes the service, stack or node that has the same path in the daemon's API.
-pub(super) async fn remove(State(client): State<Client>, uri: Uri) -> Result<Json<Nothing>, Refusal> {
+pub(super) async fn remove(Consenting(client): Consenting, uri: Uri) -> Result<Json<Nothing>, Refusal> {
     Ok(Json(client.delete(uri.path()).await?))
 }

@@ -24,9 +24,9 @@ impl From<Failure> for Refusal {
     fn from(failure: Failure) -> Self {
         match failure {
             Failure::Daemon { status: 404, message, .. } => Self(StatusCode::NOT_FOUND, message),
-            Failure::Daemon { message, .. } | Failure::Invalid(message) => {
-                Self(StatusCode::BAD_REQUEST, message)
-            }
+            Failure::Daemon { message, .. }
+            | Failure::NeedsConsent { message, .. }
+            | Failure::Invalid(message) => Self(StatusCode::BAD_REQUEST, message),
             other => Self(StatusCode::BAD_GATEWAY, other.to_string()),
         }
     }
@@ -34,7 +34,7 @@ impl From<Failure> for Refusal {
 
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
-        (self.0, Json(ErrorMessage { message: self.1, code: None })).into_response()
+        (self.0, Json(ErrorMessage { message: self.1, code: None, findings: Vec::new() })).into_response()
     }
 }
 

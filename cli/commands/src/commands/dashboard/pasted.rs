@@ -13,6 +13,7 @@ use skep_rest::{StackDeploy, StackDeployed, StackPlan};
 use skep_workload_commands::stack;
 use skep_workload_commands::stack::ResolveImage;
 
+use super::actions::Consenting;
 use super::answer::Refusal;
 
 /// Stands for the directory that a pasted file does not have.
@@ -61,7 +62,7 @@ pub(super) async fn plan(
 }
 
 pub(super) async fn deploy(
-    State(client): State<Client>,
+    Consenting(client): Consenting,
     uri: Uri,
     Json(request): Json<String>,
 ) -> Result<Json<StackDeployed>, Refusal> {

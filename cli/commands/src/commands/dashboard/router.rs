@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::extract::DefaultBodyLimit;
-use axum::routing::{get, post};
+use axum::routing::{delete, get, post};
 use axum::{Extension, Json, Router, middleware};
 use skep_client::Client;
 use skep_model::limits;
@@ -31,6 +31,10 @@ pub(super) fn router(client: Client, guard: Arc<Guard>, name: Option<String>) ->
         .route("/tasks/{id}/logs", get(reads::logs))
         .route("/services/{id}", post(actions::service).delete(actions::remove))
         .route("/nodes/{id}", post(actions::node).delete(actions::remove))
+        .route("/nodes/{id}/drain", post(actions::pass))
+        .route("/plan/services/{id}", post(actions::service).delete(actions::remove))
+        .route("/plan/stacks/{name}", delete(actions::remove))
+        .route("/plan/nodes/{id}/drain", post(actions::pass))
         .route("/stacks/{name}", get(reads::pass).put(pasted::deploy).delete(actions::remove))
         .route("/stacks/{name}/file", get(stack_file::file))
         .route("/stacks/{name}/history", get(reads::pass))
@@ -44,7 +48,8 @@ pub(super) fn router(client: Client, guard: Arc<Guard>, name: Option<String>) ->
         .route("/shells/{id}", post(shell::send))
         .layer(DefaultBodyLimit::max(limits::REQUEST_BYTES_MAX))
         .layer(Extension(Shells::default()))
-        .with_state(client);
+        // Its questions are asked in the browser, not at the terminal.
+        .with_state(client.with_consents(Vec::new(), None));
     Router::new()
         .route("/enter", post(guard::enter).with_state(Arc::clone(&guard)))
         .nest("/api", api)

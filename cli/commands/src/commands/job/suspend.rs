@@ -28,11 +28,12 @@ impl Jobs {
 }
 
 async fn change(client: &Client, name: &str, is_suspended: bool) -> Result<(), Failure> {
-    let mut job = service::one(client, name).await?;
+    let job = service::one(client, name).await?;
     if job.spec.schedule.is_none() {
         return Err(Failure::Invalid(format!("service {name} has no schedule")));
     }
-    let labels = job.spec.labels.get_or_insert_default();
+    let mut spec = job.spec.clone();
+    let labels = spec.labels.get_or_insert_default();
     if is_suspended {
         labels.insert(SUSPENDED_LABEL.into(), "true".into());
     } else {
@@ -40,7 +41,7 @@ async fn change(client: &Client, name: &str, is_suspended: bool) -> Result<(), F
     }
     let update =
         Query::new(format!("/services/{}/update", job.id)).with("version", job.version.index.to_string());
-    let _: ServiceUpdated = client.post(update.as_str(), &job.spec).await?;
+    let _: ServiceUpdated = client.post(update.as_str(), &spec.as_update_of(&job.spec)).await?;
     if !is_suspended && client.get::<Job>(&path(name)).await?.suspended {
         return Err(Failure::Invalid(format!("job {name} is scaled to 0: run skep service scale {name}=1")));
     }

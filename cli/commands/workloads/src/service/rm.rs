@@ -1,9 +1,10 @@
 //! `skep service rm`.
 
 use clap::Args;
-use skep_client::{Client, Failure, Nothing, Query};
-use skep_terminal::each;
+use skep_client::{Client, Failure, Query};
+use skep_rest::ServiceUpdated;
 use skep_terminal::output;
+use skep_terminal::{confirm, each};
 
 /// Remove one or more services.
 #[derive(Debug, Args)]
@@ -15,17 +16,18 @@ pub struct Rm {
 
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let mut removed = Vec::new();
-        let outcome = each(&self.services, async |name| {
-            let path = format!("/services/{}", Query::segment(name));
-            // If there is no such service, the removal says so.
-            let service = client.get::<skep_rest::Service>(&path).await.ok();
-            let _: Nothing = client.delete(&path).await?;
-            removed.extend(service);
+        each(&self.services, async |name| {
+            remove(client, name).await?;
             output::line(name)
         })
-        .await;
-        super::opened_routes::warn_of_opened_routes(client, &removed).await;
-        outcome
+        .await
     }
+}
+
+/// Removes a service, and prints the managers' warnings.
+pub(crate) async fn remove(client: &Client, name: &str) -> Result<(), Failure> {
+    let removed: Option<ServiceUpdated> =
+        client.delete(&format!("/services/{}", Query::segment(name))).await?;
+    confirm::warn(&removed.unwrap_or_default().warnings);
+    Ok(())
 }

@@ -6,9 +6,9 @@ use clap::Args;
 use skep_client::{Client, Failure, Query};
 use skep_model::units::parse_duration;
 use skep_rest::{ServiceSpec, ServiceUpdated};
-use skep_terminal::each;
 use skep_terminal::output;
 use skep_terminal::progress::{Goal, converge};
+use skep_terminal::{confirm, each};
 
 use super::one;
 
@@ -56,23 +56,9 @@ async fn scale(client: &Client, name: &str, replicas: u64, timeout: Duration) ->
     }
     let path = Query::new(format!("/services/{}/update", service.id));
     let path = path.with("version", service.version.index.to_string());
-    let _: ServiceUpdated = client.post(path.as_str(), &spec).await?;
-    if let Some(volume) =
-        service.spec.try_into().ok().and_then(|before| newly_shared_volume(&before, replicas))
-    {
-        output::warning(&format!(
-            "WARNING: replicas of {name} on one node write to volume {volume} at the same time, which ruins a database, and \
-             those on other nodes each get their own"
-        ));
-    }
+    let updated: ServiceUpdated = client.post(path.as_str(), &spec).await?;
+    confirm::warn(&updated.warnings);
     Ok(goal.operating())
-}
-
-/// A volume that has had one writer, and now gets several.
-fn newly_shared_volume(before: &skep_model::ServiceSpec, replicas: u64) -> Option<String> {
-    let written = |slot| before.written_volumes(skep_model::ServiceId::new(0), slot);
-    let gets_second = replicas > 1 && before.mode.replicas().is_some_and(|count| count <= 1);
-    written(1).into_iter().find(|name| gets_second && written(2).contains(name))
 }
 
 /// Sets the number of tasks of a service, or of completions of a job.
@@ -105,26 +91,5 @@ mod tests {
         for bad in ["web", "web=", "web=-1", "web=many"] {
             assert!(read(bad).unwrap_err().to_string().contains(bad), "{bad}");
         }
-    }
-
-    #[test]
-    fn only_the_second_writer_of_a_volume_gets_a_warning() {
-        let shared = |source: &str, replicas, wanted| {
-            let mut spec = skep_model::ServiceSpec {
-                mode: skep_model::ServiceMode::Replicated { replicas },
-                ..Default::default()
-            };
-            spec.task
-                .container
-                .mounts
-                .push(crate::mount_flag::model(&format!("source={source},target=/d")).unwrap());
-            newly_shared_volume(&spec, wanted).is_some()
-        };
-        assert!(
-            shared("db", 1, 2)
-                && !shared("db", 2, 3)
-                && !shared("db", 0, 1)
-                && !shared("db{{.Task.Slot}}", 1, 2)
-        );
     }
 }

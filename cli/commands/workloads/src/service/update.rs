@@ -105,8 +105,8 @@ impl Update {
         let goal = Goal::service(client, &service.id, self.waiting.timeout, self.waiting.quiet).await?;
         let path = Query::new(format!("/services/{}/update", service.id))
             .with("version", service.version.index.to_string());
-        let updated: ServiceUpdated =
-            caller.post(path.as_str(), &skep_rest::ServiceSpec::from(&spec)).await?;
+        let body = skep_rest::ServiceSpec::from(&spec).as_update_of(&(&before).into());
+        let updated: ServiceUpdated = caller.post(path.as_str(), &body).await?;
         updated.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
         output::line(&self.service)?;
         if self.waiting.detach {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use skep_client::{Client, Failure};
-use skep_model::{COMPOSE_LABEL, KEEP_DATA_LABEL, ServiceSpec, StackSpec};
+use skep_model::{ServiceSpec, StackSpec};
 use skep_terminal::stack_services::of_stack;
 
 /// The stack's current services by name.
@@ -14,19 +14,12 @@ pub(super) async fn specs(client: &Client, stack: &str) -> Result<BTreeMap<Strin
     Ok(specs.map(|spec| (spec.name.clone(), spec)).collect())
 }
 
-/// Orders lists as the deployed services have them, so that no task is replaced only for another order. A service that
-/// `skep up` has deployed keeps its data and its host names under `skep stack deploy` too.
+/// Orders lists as the deployed services have them, so that no task is replaced only for another order.
 pub async fn keep_order(client: &Client, stack: &mut StackSpec) -> Result<(), Failure> {
     let deployed = specs(client, &stack.name).await?;
     for spec in &mut stack.services {
         if let Some(known) = deployed.get(&spec.name) {
             skep_compose::keep_order(spec, known);
-            if known.follows_compose() && !spec.labels.contains_key(COMPOSE_LABEL) {
-                spec.copy_label(COMPOSE_LABEL, known);
-            }
-            if !spec.labels.contains_key(KEEP_DATA_LABEL) {
-                spec.inherit_data_labels(known);
-            }
         }
     }
     Ok(())

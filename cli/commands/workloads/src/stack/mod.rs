@@ -28,7 +28,6 @@ mod ps;
 mod pulled_images;
 mod quota;
 mod release_flags;
-mod renamed_database;
 mod replaced_project;
 mod rm;
 mod rollback;

@@ -318,7 +318,7 @@ impl TagFacts {
     }
 }
 
-pub(super) fn is_needed(services: &[ServiceSpec], name: &str) -> bool {
+fn is_needed(services: &[ServiceSpec], name: &str) -> bool {
     services.iter().flat_map(|other| &other.depends_on).any(|dependency| dependency.service == name)
 }
 

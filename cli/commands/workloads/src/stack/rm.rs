@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
-use skep_client::{Client, Failure, Filters, Nothing, Query};
+use skep_client::{Client, Failure, Filters, Query};
 use skep_model::units::parse_duration;
 use skep_rest::{Service, StackRemoved};
 use skep_terminal::each;
@@ -11,7 +11,6 @@ use skep_terminal::output;
 use skep_terminal::progress::gone;
 
 use crate::service::dependants::stop_dependants;
-use crate::service::opened_routes::warn_of_opened_routes;
 
 /// Remove one or more stacks.
 #[derive(Debug, Args)]
@@ -59,9 +58,8 @@ pub(crate) async fn remove_services(
     let mut tasks = Filters::default();
     for service in services {
         output::line(format!("Removing service {}", service.spec.name))?;
-        let _: Nothing = client.delete(&format!("/services/{}", service.id)).await?;
+        crate::service::remove(client, &service.id).await?;
         tasks.add("service", &service.id);
     }
-    warn_of_opened_routes(client, services).await;
     if services.is_empty() { Ok(()) } else { gone(client, &tasks, timeout).await }
 }

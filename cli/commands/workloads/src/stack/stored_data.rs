@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use skep_client::{Client, Failure};
-use skep_model::{ImageReference, KEEP_DATA_LABEL, MountKind, MountRole, ServiceSpec};
+use skep_model::{ImageReference, MountKind, ServiceSpec};
 use skep_rest::{Info, SwarmVolume};
 
 /// The data that the swarm knows of, also of services that have been removed.
@@ -64,26 +64,15 @@ pub(super) fn share_data(one: &ServiceSpec, other: &ServiceSpec) -> bool {
 /// Where the service may keep data: paths of the host, and `VOLUME/SUBPATH` for named volumes. A global service's paths count too,
 /// although they need not hold its tasks to their nodes.
 fn written_places(spec: &ServiceSpec) -> impl Iterator<Item = PathBuf> {
-    let has_opted_out = spec.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value != "true");
-    let writable = spec.task.container.mounts.iter().filter(|mount| !mount.read_only);
-    writable.filter_map(move |mount| match &mount.kind {
-        MountKind::Volume(volume) if !volume.name.is_empty() => {
-            Some(Path::new(&volume.name).join(&volume.subpath))
-        }
-        MountKind::Bind { source, .. }
-            if !has_opted_out && spec.role_of(mount) != MountRole::Configuration =>
-        {
-            // A project may well be in /etc.
-            let is_of_host = spec.relative_path_of(source).is_none() && mount.is_of_system();
-            (!is_of_host).then(|| source.into())
-        }
-        _ => None,
+    spec.data_writing_mounts().filter_map(|mount| match &mount.kind {
+        MountKind::Volume(volume) => Some(Path::new(&volume.name).join(&volume.subpath)),
+        _ => mount.bind_source().map(PathBuf::from),
     })
 }
 
 #[cfg(test)]
 mod tests {
-    use skep_model::{Mount, ServiceMode, VolumeMount};
+    use skep_model::{KEEP_DATA_LABEL, Mount, ServiceMode, VolumeMount};
 
     use super::*;
 

@@ -3,7 +3,7 @@
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use skep_rest::{ErrorCode, ErrorMessage};
+use skep_rest::{ChangeFinding, ErrorCode, ErrorMessage};
 
 /// An error response: an HTTP status, a stable code and a message for the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,11 +12,14 @@ pub struct Refusal {
     pub code: ErrorCode,
     /// What failed, why, and what to do.
     pub message: String,
+    /// What needs consent, if that is why.
+    pub findings: Vec<ChangeFinding>,
 }
 
 impl Refusal {
     pub fn new(status: StatusCode, message: impl std::fmt::Display) -> Self {
-        Self { status, code: ErrorCode::of_status(status.as_u16()), message: message.to_string() }
+        let code = ErrorCode::of_status(status.as_u16());
+        Self { status, code, message: message.to_string(), findings: Vec::new() }
     }
 
     /// With a code that says more than the status.
@@ -52,7 +55,11 @@ impl Refusal {
 
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
-        let body = ErrorMessage { message: self.message.clone(), code: Some(self.code) };
+        let body = ErrorMessage {
+            message: self.message.clone(),
+            code: Some(self.code),
+            findings: self.findings.clone(),
+        };
         (self.status, Extension(self), Json(body)).into_response()
     }
 }

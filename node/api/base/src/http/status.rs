@@ -7,6 +7,7 @@ use skep_store::{FindError, ProposeError};
 
 use crate::host::error::{HostError, HostErrorKind};
 use crate::http::refusal::Refusal;
+use crate::plan::shown_findings;
 
 impl From<ControlError> for Refusal {
     fn from(error: ControlError) -> Self {
@@ -20,6 +21,10 @@ impl From<ControlError> for Refusal {
             ControlError::Denied(_) => (StatusCode::FORBIDDEN, ErrorCode::Forbidden),
             ControlError::NotFound(_) => (StatusCode::NOT_FOUND, ErrorCode::NotFound),
             ControlError::NameTaken { .. } => (StatusCode::CONFLICT, ErrorCode::NameTaken),
+            ControlError::NeedsConsent(findings) => {
+                let refusal = Self::new(StatusCode::CONFLICT, &error).coded(ErrorCode::NeedsConsent);
+                return Self { findings: shown_findings(findings), ..refusal };
+            }
             // The status is Docker's. Its clients look for "update out of sequence" in the text.
             ControlError::OutOfSequence => (StatusCode::INTERNAL_SERVER_ERROR, ErrorCode::OutOfSequence),
             ControlError::Unavailable(ProposeError::Unknown | ProposeError::Storage { .. }) => {

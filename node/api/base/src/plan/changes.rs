@@ -6,7 +6,6 @@ use skep_store::View;
 
 use super::compare::compare;
 use super::settings::settings;
-use super::volumes::host_path;
 
 /// The settings that differ, dangerous ones first. `before` is none for a new service. The view says which volumes exist.
 pub fn changes(view: &View, before: Option<&ServiceSpec>, after: &ServiceSpec) -> Vec<SettingChange> {
@@ -127,13 +126,13 @@ fn lost_command(old: &BackupPolicy, new: &BackupPolicy, volume: &str) -> Option<
 }
 
 /// Where the data is that tasks see at this path.
-pub(super) fn data(spec: &ServiceSpec, target: &str) -> Option<String> {
+fn data(spec: &ServiceSpec, target: &str) -> Option<String> {
     let mount = spec.task.container.mounts.iter().find(|mount| mount.target == target)?;
     // Configuration that is sent with each release.
     if mount.read_only && spec.task.container.has_copy_of(mount) {
         return None;
     }
-    if let Some(path) = host_path(mount) {
+    if let Some(path) = mount.host_path() {
         return Some(format!("host path {path}"));
     }
     match &mount.kind {

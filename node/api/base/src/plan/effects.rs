@@ -125,6 +125,6 @@ fn restarts(view: &View, service: &Service, step: &mut PlanStep) {
     ));
 }
 
-fn tasks(count: u64) -> String {
+pub(super) fn tasks(count: u64) -> String {
     format!("{count} task{}", if count == 1 { "" } else { "s" })
 }

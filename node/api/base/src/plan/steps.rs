@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use skep_manager::intent::Finding;
 use skep_manager::{recorded_spec, unplaceable};
 use skep_model::{
-    ContentObject, NetworkId, NetworkTarget, RevisionOutcome, STACK_LABEL, Service, ServiceId, ServiceSpec,
-    StackRevision, Timestamp,
+    ContentObject, NetworkId, NetworkTarget, RevisionOutcome, Route, STACK_LABEL, Service, ServiceId,
+    ServiceSpec, StackRevision, Timestamp,
 };
 use skep_rest::PlanStep;
 use skep_store::View;
@@ -70,9 +71,15 @@ pub fn between_revisions(view: &View, from: &StackServices, to: &StackServices) 
     steps
 }
 
-/// What a transaction does to a stack, and to other services that use its secrets and configs. Dangerous steps come
+/// What a decision does to a stack, and to the services outside it. For a single service, `stack` is empty. Dangerous steps come
 /// first, and unchanged services last.
-pub fn between_views(before: &View, after: &View, stack: &str, now: Timestamp) -> Vec<PlanStep> {
+pub fn between_views(
+    before: &View,
+    after: &View,
+    stack: &str,
+    findings: &[Finding],
+    now: Timestamp,
+) -> Vec<PlanStep> {
     let deployed = before
         .stack_revisions(stack)
         .rfind(|record| record.cause.sets_whole_stack())
@@ -81,10 +88,11 @@ pub fn between_views(before: &View, after: &View, stack: &str, now: Timestamp) -
     let changed: Vec<_> = after.services().filter(is_changed).collect();
     let waiting = unplaceable(after, &changed.iter().map(|it| it.id).collect::<Vec<ServiceId>>(), now);
     let own = [before, after].into_iter().flat_map(|view| view.stack_services(stack));
+    let removed = before.services().filter(|service| after.service(service.id).is_none());
     // For the others, the changed mount is a danger already.
     let abandoned = super::volumes::abandoned(before, after, |record| !record.target.is_empty());
     let mut steps = Vec::new();
-    for name in own.chain(changed).map(|it| &it.spec.name).collect::<BTreeSet<_>>() {
+    for name in own.chain(changed).chain(removed).map(|it| &it.spec.name).collect::<BTreeSet<_>>() {
         let (old, new) = (before.service_named(name), after.service_named(name));
         let specs = (old.map(|it| with_names(before, &it.spec)), new.map(|it| with_names(after, &it.spec)));
         let mut step = service(before, name, specs.0.as_ref(), specs.1.as_ref());
@@ -98,12 +106,10 @@ pub fn between_views(before: &View, after: &View, stack: &str, now: Timestamp) -
                 effects::describe(after, now, old.map(|it| &**it), new, waiting.get(&new.id), &mut step)
             }
             Some(_) => {}
-            None => step
-                .dangers
-                .push("Its tasks stop, and it is deleted with its logs. Named volumes stay.".into()),
+            None => step.dangers.extend(old.map(|old| removal(old))),
         }
         step.dangers.extend(abandoned.iter().filter(|it| it.0 == *name).map(|it| it.1.clone()));
-        step.dangers.extend(super::warnings::of_service(before, after, name));
+        step.dangers.extend(super::findings::dangers(findings, name));
         steps.push(step);
     }
     steps.extend(contents("secret", [before, after].map(|view| view.secrets().map(|it| &**it).collect())));
@@ -111,6 +117,21 @@ pub fn between_views(before: &View, after: &View, stack: &str, now: Timestamp) -
     steps.extend(networks(before, after, stack));
     steps.sort_by_cached_key(|step| (step.all_dangers().next().is_none(), step.action == "keep"));
     steps
+}
+
+/// What goes with a service that is removed.
+fn removal(service: &Service) -> String {
+    let mut text = "Its tasks stop, and it is deleted. Named volumes stay.".to_owned();
+    let ports = service.spec.endpoint.ports.iter().filter(|port| port.published != 0);
+    let ports = Vec::from_iter(ports.map(|port| format!("{}/{}", port.published, port.protocol)));
+    if !ports.is_empty() {
+        text += &format!(" These ports close: {}.", ports.join(", "));
+    }
+    let routes = Vec::from_iter(service.served_routes().iter().map(Route::url));
+    if !routes.is_empty() {
+        text += &format!(" It no longer serves {}.", routes.join(", "));
+    }
+    text
 }
 
 /// The spec without ids. They mean nothing to a reader, and those of new objects differ from one plan to the next.
@@ -229,6 +250,6 @@ fn networks(before: &View, after: &View, stack: &str) -> Vec<PlanStep> {
     created.chain(old.difference(&new).map(|name| step("remove", "network", name))).collect()
 }
 
-fn step(action: &str, kind: &str, name: &str) -> PlanStep {
+pub(super) fn step(action: &str, kind: &str, name: &str) -> PlanStep {
     PlanStep { action: action.into(), kind: kind.into(), name: name.into(), ..PlanStep::default() }
 }

@@ -30,7 +30,7 @@ pub(super) fn describe(view: &View, service: &Service, step: &mut PlanStep) {
 }
 
 /// A sentence for each volume of the service whose backups have nowhere to go.
-pub fn missing_targets(view: &View, service: &Service) -> Vec<String> {
+pub(super) fn missing_targets(view: &View, service: &Service) -> Vec<String> {
     let lacks_target = |name: &String| {
         let backup =
             service.spec.volume_policy(service.id, 1, name).and_then(|policy| policy.backup.as_ref());
@@ -198,20 +198,9 @@ pub(super) fn separate(view: &View, service: &Service) -> Vec<String> {
     notes
 }
 
-/// The path of the host that a mount shows, whether it is written as a bind mount or as a volume.
-pub(super) fn host_path(mount: &Mount) -> Option<String> {
-    let path = match &mount.kind {
-        MountKind::Volume(volume) if volume.is_directory() => {
-            format!("{}/{}", volume.options.get("device")?, volume.subpath)
-        }
-        _ => mount.bind_source()?.to_owned(),
-    };
-    Some(format!("/{}", skep_model::clean_path(&path)))
-}
-
 /// The data that a change of a stack takes from its tasks, by the service's name. A named volume needs no word if its service
 /// is removed or scaled down: the name leads back to it.
-pub fn abandoned(before: &View, after: &View, counts: fn(&Volume) -> bool) -> Vec<(String, String)> {
+pub(super) fn abandoned(before: &View, after: &View, counts: fn(&Volume) -> bool) -> Vec<(String, String)> {
     let is_left = |record: &&Arc<Volume>| {
         let is_mounted = || {
             let mounts = |it: &Arc<Service>| it.spec.data_mounts(it.id, record.slot, &it.spec);
@@ -232,7 +221,7 @@ pub fn abandoned(before: &View, after: &View, counts: fn(&Volume) -> bool) -> Ve
                 .flat_map(|it| &it.spec.task.container.mounts);
             mounts
                 .filter(|it| it.bind_source().is_none())
-                .filter_map(host_path)
+                .filter_map(Mount::host_path)
                 .any(|path| path == record.directory)
         };
         counts(record)

@@ -4,7 +4,9 @@ use std::slice;
 
 use axum::Json;
 use axum::extract::Path;
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use serde_json::Value;
 use skep_api_base::context::api::Api;
 use skep_api_base::host::daemon::DaemonHost;
 use skep_api_base::host::registries::RegistryHost;
@@ -12,13 +14,17 @@ use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
 use skep_api_base::uses;
+use skep_manager::intent::Decision;
+use skep_manager::intent::services::{
+    CreateService, RemoveService, RestartService, RollBackService, UpdateService,
+};
 use skep_manager::{RollbackOptions, ServiceRequest};
-use skep_model::SUSPENDED_LABEL;
-use skep_rest::{ServiceCreated, ServiceSpec, ServiceUpdated};
+use skep_rest::{AuthConfig, ServiceCreated, ServiceSpec, ServiceUpdated};
 
 use super::logins;
 use crate::access::prove_images;
 use crate::resources::images::registries::RegistryLogin;
+use crate::resources::intents::{self, Run};
 use crate::resources::published_ports::check_ports;
 
 uses! {
@@ -28,99 +34,96 @@ uses! {
 
 /// `POST /services/create`.
 pub(crate) async fn create(
-    SpecChecks { api, registries, daemon }: SpecChecks,
+    checks: SpecChecks,
+    run: Run,
     RegistryLogin(login): RegistryLogin,
     JsonBody(spec): JsonBody<ServiceSpec>,
 ) -> Result<(StatusCode, Json<ServiceCreated>), Refusal> {
-    let managing = api.managing()?;
-    let spec = skep_model::ServiceSpec::try_from(spec)?;
-    let logins = logins::sent_with(&spec, &login);
-    prove_images(&api, &*registries, slice::from_ref(&spec), |_| Some(&logins)).await?;
-    let mut warnings = check_ports(&*daemon, &managing.control.view(), slice::from_ref(&spec)).await?;
-    warnings.extend(logins::unused(&spec, &logins));
-    let request = ServiceRequest { spec, logins };
-    let id = managing.control.create_service(request).await?;
-    Ok((StatusCode::CREATED, Json(ServiceCreated { id: id.to_string(), warnings })))
+    let control = checks.api.managing()?.control;
+    let (request, mut warnings) = checked(&checks, spec, login).await?;
+    let intent = CreateService::new(request, &|| checks.api.env.random().id())?;
+    let decision = run.of(&control, &intent).await?;
+    warnings.extend(intents::warnings(&decision));
+    Ok((StatusCode::CREATED, Json(ServiceCreated { id: decision.outcome.to_string(), warnings })))
 }
 
 /// `POST /services/{id}/update?version=`. `rollback=previous` uses the previous spec instead of the one in
 /// the body, and `restart=1` restarts the release that runs: with `dead=1`, only its replicas that are down.
 pub(crate) async fn update(
-    SpecChecks { api, registries, daemon }: SpecChecks,
+    checks: SpecChecks,
+    run: Run,
     Path(reference): Path<String>,
     params: Params,
-    headers: HeaderMap,
     RegistryLogin(login): RegistryLogin,
-    JsonBody(spec): JsonBody<ServiceSpec>,
-) -> Result<Json<ServiceUpdated>, Refusal> {
-    let managing = api.reading().await?;
-    let version = version(&params, "service")?;
+    JsonBody(sent): JsonBody<Value>,
+) -> Result<Response, Refusal> {
+    let (api, managing) = (&checks.api, checks.api.reading().await?);
+    let version = Some(version(&params, "service")?);
     // The gate has checked whose the service is, and nothing of it is shown.
     let view = managing.control.view();
     let service = view.find_service(&reference)?;
-    let id = service.id.to_string();
-    let warnings = match params.get("rollback") {
-        None if params.flag("restart") && params.flag("dead") => {
-            managing.control.restart_dead_replicas(&id).await?;
-            Vec::new()
-        }
+    let reference = service.id.to_string();
+    match params.get("rollback") {
         None if params.flag("restart") => {
-            managing.control.restart_service(&id).await?;
-            Vec::new()
+            let intent = RestartService { reference, only_dead: params.flag("dead") };
+            Ok(answer(api, &run, &run.of(&managing.control, &intent).await?, Vec::new()))
         }
         None | Some("none") => {
-            let spec = if has_dockers_types(&headers) {
-                // As the caller has read it, which may be with hidden values.
-                let current = ServiceSpec::from(&*managing.view().find_service(&id)?.spec);
-                spec.with_extensions_of(&current)
-            } else {
-                spec
-            };
-            let mut spec = skep_model::ServiceSpec::try_from(spec)?;
-            // `docker stack deploy` sends only the labels of the file.
-            if has_dockers_types(&headers)
-                && spec.schedule.is_some()
-                && !spec.labels.contains_key(SUSPENDED_LABEL)
-            {
-                spec.copy_label(SUSPENDED_LABEL, &service.spec);
-            }
-            let logins = logins::sent_with(&spec, &login);
-            prove_images(&api, &*registries, slice::from_ref(&spec), |_| Some(&logins)).await?;
-            let mut warnings = check_ports(&*daemon, &view, slice::from_ref(&spec)).await?;
-            warnings.extend(logins::unused(&spec, &logins));
-            let request = ServiceRequest { spec, logins };
-            managing.control.update_service(&id, Some(version), request).await?;
-            warnings
+            // As the caller has read it, which may be with hidden values.
+            let current = ServiceSpec::from(&*managing.view().find_service(&reference)?.spec);
+            let (request, warnings) =
+                checked(&checks, ServiceSpec::read_update(&sent, &current)?, login).await?;
+            let intent = UpdateService::new(&reference, version, request)?;
+            Ok(answer(api, &run, &run.of(&managing.control, &intent).await?, warnings))
         }
         Some("previous") => {
             let previous = service.previous_spec.as_deref().map_or(&[][..], slice::from_ref);
-            let mut warnings = check_ports(&*daemon, &view, previous).await?;
+            let mut warnings = check_ports(&*checks.daemon, &view, previous).await?;
             let options = RollbackOptions {
                 lift_restrictions: params.flag("liftRestrictions"),
                 restore_secrets: params.flag("restoreSecrets"),
             };
-            warnings.extend(managing.control.rollback_service(&id, Some(version), options).await?);
-            warnings
+            let decision =
+                run.of(&managing.control, &RollBackService { reference, version, options }).await?;
+            warnings.extend(decision.outcome.iter().cloned());
+            Ok(answer(api, &run, &decision, warnings))
         }
         Some(other) => {
-            return Err(Refusal::malformed(format!(
-                "invalid value '{other}' for rollback: use previous or none"
-            )));
+            Err(Refusal::malformed(format!("invalid value '{other}' for rollback: use previous or none")))
         }
-    };
-    Ok(Json(ServiceUpdated { warnings }))
+    }
 }
 
-/// Whether the client is Docker's, or built on its Go library. Others pass on the JSON that they have read.
-fn has_dockers_types(headers: &HeaderMap) -> bool {
-    let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
-    ["Docker-Client/", "Go-http-client/", "moby-client/"].iter().any(|name| agent.contains(name))
+/// The request for a spec, and the warnings of the checks that take I/O.
+async fn checked(
+    SpecChecks { api, registries, daemon }: &SpecChecks,
+    spec: ServiceSpec,
+    login: Option<AuthConfig>,
+) -> Result<(ServiceRequest, Vec<String>), Refusal> {
+    let spec = skep_model::ServiceSpec::try_from(spec)?;
+    let logins = logins::sent_with(&spec, &login);
+    prove_images(api, &**registries, slice::from_ref(&spec), |_| Some(&logins)).await?;
+    let mut warnings =
+        check_ports(&**daemon, &api.managing()?.control.view(), slice::from_ref(&spec)).await?;
+    warnings.extend(logins::unused(&spec, &logins));
+    Ok((ServiceRequest { spec, logins }, warnings))
 }
 
-/// `DELETE /services/{id}`.
-pub(crate) async fn remove(api: Api, Path(reference): Path<String>) -> Result<StatusCode, Refusal> {
-    api.reading().await?.control.remove_service(&reference).await?;
-    Ok(StatusCode::OK)
+fn answer<T>(api: &Api, run: &Run, decision: &Decision<T>, mut warnings: Vec<String>) -> Response {
+    if run.is_dry {
+        return intents::plan(api, decision, "", warnings);
+    }
+    warnings.extend(intents::warnings(decision));
+    Json(ServiceUpdated { warnings }).into_response()
+}
+
+/// `DELETE /services/{id}`. As in Docker, the answer is empty, unless there are warnings.
+pub(crate) async fn remove(api: Api, run: Run, Path(reference): Path<String>) -> Result<Response, Refusal> {
+    let decision = run.of(&api.reading().await?.control, &RemoveService { reference }).await?;
+    if !run.is_dry && decision.findings.is_empty() {
+        return Ok(StatusCode::OK.into_response());
+    }
+    Ok(answer(&api, &run, &decision, Vec::new()))
 }
 
 /// The parameter `version`: the version of the object that the client has read.

@@ -4,19 +4,19 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::Path;
+use axum::response::{IntoResponse, Response};
 use skep_api_base::context::api::Api;
-use skep_api_base::context::uses::Uses;
-use skep_api_base::host::daemon::DaemonHost;
-use skep_api_base::host::registries::RegistryHost;
 use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
-use skep_api_base::plan::{between_views, differences};
+use skep_api_base::plan::{between_views, deployment_warnings, differences, shown_findings};
 use skep_api_base::views::routes::{FailingRequests, REQUESTS_UNKNOWN, failing_requests};
 use skep_api_monitoring::monitoring::overview::spec_change;
 use skep_manager::access::may_reuse_images;
 use skep_manager::controlapi::Ticket;
 use skep_manager::health::{Shortfall, problems};
+use skep_manager::intent::Decision;
+use skep_manager::intent::stacks::{DeployStack, RemoveStack};
 use skep_manager::{ProjectOrigin, RevisionRequest, StackRequest, current_revision, give_homes, stack_state};
 use skep_model::Timestamp;
 use skep_rest::{
@@ -26,7 +26,9 @@ use skep_rest::{
 use skep_store::View;
 
 use crate::access::prove_images;
+use crate::resources::intents::{self, Run};
 use crate::resources::published_ports::check_ports;
+use crate::resources::services::change::SpecChecks;
 use crate::resources::services::logins;
 
 /// `GET /stacks`.
@@ -59,63 +61,31 @@ pub(crate) async fn ticket(api: Api, Path(name): Path<String>) -> Result<Json<St
 
 /// `PUT /stacks/{name}`.
 pub(crate) async fn deploy(
-    api: Api,
-    daemon_host: Uses<dyn DaemonHost>,
-    registry_host: Uses<dyn RegistryHost>,
+    checks: SpecChecks,
+    run: Run,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackDeployed>, Refusal> {
-    let managing = api.managing()?;
-    let (prune, origin) = (request.prune, origin(&request));
-    let mut request = model(&api, &*registry_host, request, &name).await?;
-    let mut warnings = match origin {
-        // A manager that lags behind might not know the home that the last deployment has chosen.
-        Some(origin) => give_homes(&api.reading().await?.control.view(), &mut request.spec, origin),
-        None => Vec::new(),
-    };
-    let before = managing.control.view();
-    warnings.extend(check_ports(&*daemon_host, &before, &request.spec.services).await?);
-    for service in &request.spec.services {
-        if let Some(sent) = request.registry_logins.get(&service.name) {
-            warnings.extend(logins::unused(service, sent));
-        }
-    }
-    let done = managing.control.deploy_stack(request, prune).await?;
-    let after = managing.control.view();
-    let unsaved = after
-        .stack_services(&name)
-        .into_iter()
-        .flat_map(|it| skep_api_base::plan::missing_targets(&after, it));
-    warnings.extend(unsaved.collect::<std::collections::BTreeSet<_>>());
-    let left = skep_api_base::plan::abandoned(&before, &after, |_| true).into_iter();
-    warnings.extend(
-        left.filter(|it| {
-            [&done.created, &done.updated, &done.removed].iter().any(|names| names.contains(&it.0))
-        })
-        .map(|it| it.1),
-    );
-    warnings.extend(skep_api_base::plan::deployment_warnings(&before, &after, &name, &done));
-    Ok(Json(deployed(done, warnings)))
+    let control = checks.api.managing()?.control;
+    let (intent, mut warnings) = intent(&checks, request, &name).await?;
+    let decision = run.of(&control, &intent).await?;
+    warnings.extend(deployment_warnings(&decision, &name));
+    Ok(Json(deployed(decision.outcome, warnings)))
 }
 
 /// `POST /stacks/{name}/plan`, with the body of a deployment.
 pub(crate) async fn plan(
-    api: Api,
-    daemon_host: Uses<dyn DaemonHost>,
-    registry_host: Uses<dyn RegistryHost>,
+    checks: SpecChecks,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackPlan>, Refusal> {
-    let managing = api.reading().await?;
+    let control = checks.api.reading().await?.control;
+    let (intent, warnings) = intent(&checks, request, &name).await?;
     // Ports, names and the room on nodes depend on all stacks. Only this one's steps are shown.
-    let (before, prune) = (managing.control.view(), request.prune);
-    let origin = origin(&request);
-    let mut request = model(&api, &*registry_host, request, &name).await?;
-    let mut warnings =
-        origin.map(|origin| give_homes(&before, &mut request.spec, origin)).unwrap_or_default();
-    warnings.extend(check_ports(&*daemon_host, &before, &request.spec.services).await?);
-    let (done, after) = managing.control.plan_stack(&before, request, prune)?;
-    let mut steps = between_views(&before, &after, &name, managing.control.now());
+    let decision = control.dry_run(&control.view(), &intent)?;
+    let after = decision.after_success(&decision.outcome.removed);
+    let Decision { before, findings, outcome: done, .. } = decision;
+    let mut steps = between_views(&before, &after, &name, &findings, control.now());
     for step in
         steps.iter_mut().filter(|step| step.kind == "service" && done.kept.binary_search(&step.name).is_ok())
     {
@@ -131,6 +101,7 @@ pub(crate) async fn plan(
         changes: done.updated.iter().filter_map(changed).collect(),
         base_revision: current_revision(&before, &name),
         steps,
+        findings: shown_findings(&findings),
         may_reuse_images: may_reuse_images(&after, &name),
         result: StackDeployed { recorded: false, ..deployed(done, warnings) },
     }))
@@ -171,12 +142,12 @@ fn origin(request: &StackDeploy) -> Option<ProjectOrigin> {
     Some(ProjectOrigin { node: origin.node_id.parse().ok(), is_local: origin.local })
 }
 
-async fn model(
-    api: &Api,
-    registry_host: &dyn RegistryHost,
+/// The intent of a request, and the warnings of the checks that take I/O.
+async fn intent(
+    SpecChecks { api, registries, daemon }: &SpecChecks,
     request: StackDeploy,
     name: &str,
-) -> Result<StackRequest, Refusal> {
+) -> Result<(DeployStack, Vec<String>), Refusal> {
     let (own_logins, step_logins) = (request.registry_logins.clone(), request.step_logins.clone());
     let ticket =
         request.ticket.map(|it| Ticket { revision: it.revision, at: Timestamp::from_nanos(it.time_nano) });
@@ -186,9 +157,9 @@ async fn model(
         ticket,
         ..RevisionRequest::default()
     };
-    let accepts_unhealthy = request.accepts_unhealthy;
-    let recreate = request.recreate.clone();
-    let spec = request.into_spec(name)?;
+    let (accepts_unhealthy, prune, origin) = (request.accepts_unhealthy, request.prune, origin(&request));
+    let (recreate, left_out) = (request.recreate.clone(), request.left_out.clone());
+    let mut spec = request.into_spec(name)?;
     if let Some(other) = recreate.iter().find(|name| spec.services.iter().all(|it| it.name != **name)) {
         return Err(Refusal::malformed(format!("Recreate: the request has no service {other}")));
     }
@@ -197,8 +168,21 @@ async fn model(
         let sent = step_logins.get(&service.name).into_iter().flatten().chain(own_logins.get(&service.name));
         registry_logins.insert(service.name.clone(), logins::sent_with(service, sent));
     }
-    prove_images(api, registry_host, &spec.services, |service| registry_logins.get(&service.name)).await?;
-    Ok(StackRequest { registry_logins, revision, recreate, accepts_unhealthy, spec })
+    prove_images(api, &**registries, &spec.services, |service| registry_logins.get(&service.name)).await?;
+    let mut warnings = match origin {
+        // A manager that lags behind might not know the home that the last deployment has chosen.
+        Some(origin) => give_homes(&api.reading().await?.control.view(), &mut spec, origin),
+        None => Vec::new(),
+    };
+    warnings.extend(check_ports(&**daemon, &api.managing()?.control.view(), &spec.services).await?);
+    for service in &spec.services {
+        if let Some(sent) = registry_logins.get(&service.name) {
+            warnings.extend(logins::unused(service, sent));
+        }
+    }
+    let request =
+        StackRequest { spec, registry_logins, revision, recreate, accepts_unhealthy, prune, left_out };
+    Ok((DeployStack::new(request, &|| api.env.random().id())?, warnings))
 }
 
 fn deployed(done: skep_manager::StackDeployed, warnings: Vec<String>) -> StackDeployed {
@@ -222,15 +206,22 @@ fn contents(done: skep_manager::ContentsDeployed) -> ContentsDeployed {
 }
 
 /// `DELETE /stacks/{name}`.
-pub(crate) async fn remove(api: Api, Path(name): Path<String>) -> Result<Json<StackRemoved>, Refusal> {
-    let gone = api.reading().await?.control.remove_stack(&name).await?;
-    Ok(Json(StackRemoved {
+pub(crate) async fn remove(api: Api, run: Run, Path(name): Path<String>) -> Result<Response, Refusal> {
+    let decision = run.of(&api.reading().await?.control, &RemoveStack { name: name.clone() }).await?;
+    if run.is_dry {
+        return Ok(intents::plan(&api, &decision, &name, decision.outcome.warnings.clone()));
+    }
+    let mut warnings = intents::warnings(&decision);
+    let gone = decision.outcome;
+    warnings.extend(gone.warnings);
+    let removed = StackRemoved {
         services: gone.services,
         networks: gone.networks,
-        warnings: gone.warnings,
+        warnings,
         secrets: gone.secrets,
         configs: gone.configs,
-    }))
+    };
+    Ok(Json(removed).into_response())
 }
 
 fn summary(view: &View, name: String, failing: Option<&FailingRequests>, now: Timestamp) -> StackSummary {

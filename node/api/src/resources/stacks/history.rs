@@ -6,10 +6,13 @@ use skep_api_base::context::api::Api;
 use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
-use skep_api_base::plan::{StackServices, between_revisions, between_views};
+use skep_api_base::plan::{StackServices, between_revisions, between_views, shown_findings};
+use skep_manager::intent::Decision;
+use skep_manager::intent::stacks::RollBackStack;
 use skep_manager::{RevisionRequest, RollbackOptions, current_revision, find_revision};
-use skep_model::Role;
-use skep_rest::{HistoryEntry, PlanStep, StackDiff, StackRollback, StackRolledBack};
+use skep_rest::{HistoryEntry, StackDiff, StackRollback, StackRolledBack};
+
+use crate::resources::intents::{Run, shown};
 
 /// `GET /stacks/{name}/history?changes=`: newest first.
 pub(crate) async fn history(
@@ -59,18 +62,10 @@ pub(crate) async fn diff(
     Ok(Json(StackDiff { from, to, steps: shown(&api, between_revisions(&view, &of(from)?, &new)) }))
 }
 
-/// Hides the values that the caller may not read. Specs are compared before that, in the whole view, or a new password would
-/// look like no change. The gate has checked that the caller may see the stack.
-fn shown(api: &Api, mut steps: Vec<PlanStep>) -> Vec<PlanStep> {
-    if api.confined().is_some_and(|call| call.caller.rights.role < Role::Deploy) {
-        steps.iter_mut().for_each(PlanStep::hide_values);
-    }
-    steps
-}
-
 /// `POST /stacks/{name}/rollback`.
 pub(crate) async fn rollback(
     api: Api,
+    mut run: Run,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackRollback>,
 ) -> Result<Json<StackRolledBack>, Refusal> {
@@ -81,26 +76,17 @@ pub(crate) async fn rollback(
     if let Some(call) = api.call.as_ref().filter(|_| dry_run) {
         call.mark_recorded();
     }
-    let done = match dry_run {
-        true => managing.control.plan_rollback(&managing.control.view(), &name, revision, options)?,
-        false => {
-            managing
-                .control
-                .rollback_stack(
-                    &name,
-                    revision,
-                    &RevisionRequest { message, if_revision, ticket: None, options },
-                )
-                .await?
-        }
-    };
-    let (before, after) = &done.views;
+    run.is_dry = dry_run;
+    let request = RevisionRequest { message, if_revision, ticket: None, options };
+    let intent = RollBackStack { name: name.clone(), revision, request };
+    let Decision { before, after, findings, outcome: done, .. } = run.of(&managing.control, &intent).await?;
     Ok(Json(StackRolledBack {
-        base_revision: current_revision(before, &name),
+        base_revision: current_revision(&before, &name),
         revision: done.revision,
-        recorded: !dry_run && done.revision != current_revision(before, &name),
+        recorded: !dry_run && done.revision != current_revision(&before, &name),
         restores: done.restores,
-        steps: between_views(before, after, &name, managing.control.now()),
+        steps: between_views(&before, &after, &name, &findings, managing.control.now()),
+        findings: shown_findings(&findings),
         warnings: done.warnings,
     }))
 }

@@ -5,13 +5,17 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
 use skep_api_base::context::api::{Api, Managing};
 use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
-use skep_model::NodeState;
-use skep_rest::{ManagerStatus, Node, NodeSpec};
+use skep_api_base::plan::{drain_steps, shown_findings};
+use skep_manager::intent::nodes::{DrainNode, RemoveNode, UpdateNode};
+use skep_model::{NodeRole, NodeState};
+use skep_rest::{ChangePlan, ManagerStatus, Node, NodeSpec, ServiceUpdated};
 
+use crate::resources::intents::{self, Run};
 use crate::resources::services::change::version;
 
 const FILTERS: &[&str] = &["id", "name", "label", "node.label", "role", "membership"];
@@ -58,23 +62,39 @@ pub(crate) async fn stranded(
 /// `POST /nodes/{id}/update?version=`.
 pub(crate) async fn update(
     api: Api,
+    run: Run,
     Path(reference): Path<String>,
     params: Params,
     JsonBody(spec): JsonBody<NodeSpec>,
 ) -> Result<StatusCode, Refusal> {
     let managing = api.reading().await?;
     let version = version(&params, "node")?;
-    managing.control.update_node(&reference, version, spec.try_into()?).await?;
+    let spec = skep_model::NodeSpec::try_from(spec)?;
+    if spec.role == NodeRole::Worker {
+        managing.control.until_managers_are_known(&reference).await;
+    }
+    run.of(&managing.control, &UpdateNode { reference, version, spec }).await?;
     Ok(StatusCode::OK)
+}
+
+/// `POST /nodes/{id}/drain`. Unlike an update of the availability, it is meant to keep all services running, with their data.
+pub(crate) async fn drain(api: Api, run: Run, Path(reference): Path<String>) -> Result<Response, Refusal> {
+    let decision = run.of(&api.reading().await?.control, &DrainNode { reference }).await?;
+    if !run.is_dry {
+        return Ok(Json(ServiceUpdated { warnings: intents::warnings(&decision) }).into_response());
+    }
+    let findings = shown_findings(&decision.findings);
+    Ok(Json(ChangePlan { steps: drain_steps(&decision), findings, warnings: Vec::new() }).into_response())
 }
 
 /// `DELETE /nodes/{id}?force=`.
 pub(crate) async fn remove(
     api: Api,
+    run: Run,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
-    api.reading().await?.control.remove_node(&reference, params.flag("force")).await?;
+    run.of(&api.reading().await?.control, &RemoveNode { reference, force: params.flag("force") }).await?;
     Ok(StatusCode::OK)
 }
 

@@ -1,14 +1,15 @@
-// The buttons that change the swarm. Each first says what will happen.
+// The buttons that change the swarm. Each first says what will happen, which it learns from the managers' dry run.
 
-import { call, session } from './api.js';
+import { call, carryOut, session } from './api.js';
 import { confirm, warning } from './dialog.js';
 import { h, redraw } from './dom.js';
 import { count, imageName, sentence } from './format.js';
 import { dangers, stepList } from './plan.js';
 import { changeList } from './settings.js';
-import { nodes, nodeState, services, stackServices, taskName, tasksOf } from './swarm.js';
+import { nodes, stackServices } from './swarm.js';
 
-const VOLUMES = 'Named volumes stay; anonymous ones are deleted. This cannot be undone.';
+// A plan is asked for when the user has stopped typing for so long.
+const TYPING_MS = 400;
 
 // `question` may be a function, which is called when the button is clicked.
 function button(verb, question) {
@@ -17,40 +18,44 @@ function button(verb, question) {
   return !session.ReadOnly && h(dangerous ? 'button.danger' : 'button', { onclick }, verb);
 }
 
-const names = (all) => all.slice(0, 8).map((one) => one.Name).join(', ') + (all.length > 8 ? ` and ${all.length - 8} more` : '');
-const closing = (ports) => ports.length > 0 && `These ports close: ${ports.join(', ')}.`;
-
-const isAtOnce = ({ Parallelism, Desired }) => !Parallelism || Parallelism >= Desired;
-
-function replacing({ Mode, Desired, Parallelism, StartFirst }) {
-  if (Mode.endsWith('job')) return ['The job runs again.'];
-  if (!Desired) return ['The service has no tasks, so nothing is replaced now.'];
-  const atOnce = isAtOnce({ Parallelism, Desired });
+function describe({ Steps, Warnings }) {
+  const steps = (Steps ?? []).filter(({ Action }) => Action !== 'keep');
   return [
-    `This replaces ${count(Desired, 'task')}${Desired === 1 ? '' : atOnce ? ', all at once' : `, ${Parallelism} at a time`}.`,
-    StartFirst ? 'A new task starts before the old one stops.' : 'An old task stops before the new one starts.',
-    atOnce && !StartFirst && warning('The service does not answer in between.'),
+    dangers(steps) > 0 && warning(`This has ${count(dangers(steps), 'dangerous change')}.`),
+    steps.length ? stepList(steps) : 'This changes nothing.',
+    ...(Warnings ?? []).map(sentence),
   ];
 }
 
-function scaling({ id, Desired }) {
-  let hasVolume = false;
-  // Without the answer, the dialog only lacks this warning.
-  call('GET', `/overview/services/${id}`).then(({ Spec }) => {
-    hasVolume = Spec.TaskTemplate.ContainerSpec.Mounts?.some(({ Type, Source }) => Type === 'volume' && Source);
-    redraw();
-  }, () => {});
-  return (value) => {
-    if (!/^\d+$/.test(value)) return ['Enter a whole number.'];
-    const more = value - Desired;
-    if (!more) return [`It has ${count(Desired, 'task')} now.`];
-    return [
-      `This ${more > 0 ? 'starts' : 'stops'} ${count(Math.abs(more), 'task')}.`,
-      more === -Desired && warning('The service will no longer answer.'),
-      more > 0 && value > 1 && hasVolume && warning('Local volumes are not replicated: a new task on another node gets a separate, empty one.'),
-    ];
+// The part of a question that shows a dry run. `plan` and `run` get the value of the field, and `run` also the plan that was shown.
+// It is planned again when that value or the result of `stamp` changes, and after a failure.
+function planned(plan, run, stamp = () => '') {
+  let state = {};
+  const load = (own, value) => state === own && plan(value)
+    .then((answer) => (own.plan = answer), ({ message }) => (own.error = sentence(message)))
+    .then(redraw);
+  return {
+    consequences(value) {
+      const key = `${stamp()} ${value}`;
+      if (state.key !== key) setTimeout(load, state.key ? TYPING_MS : 0, (state = { key }), value);
+      return state.plan ? describe(state.plan) : [state.error ?? 'Planning…'];
+    },
+    async run(value) {
+      if (!state.plan) throw new Error(state.error ?? 'Wait for the plan.');
+      await run(value, state.plan).catch((failure) => {
+        state = {};
+        throw failure;
+      });
+    },
   };
 }
+
+// The same for one call, whose dry run is below /plan.
+const plannedCall = (method, path, body = () => undefined, stamp = undefined) => planned(
+  (value) => call(method, `/plan${path}`, body(value)),
+  (value, plan) => carryOut(plan, method, path, body(value)),
+  stamp,
+);
 
 function rollingBack({ id, Name }) {
   const read = () => call('GET', `/overview/services/${id}`);
@@ -71,36 +76,31 @@ function rollingBack({ id, Name }) {
 }
 
 export function serviceActions(service) {
-  const { id, Name, Mode, Desired, Image, Rollback, Ports, Job } = service;
-  const change = (action) => call('POST', `/services/${id}`, action);
+  const { id, Name, Mode, Desired, Image, Rollback, Job } = service;
+  const path = `/services/${id}`;
   return [
     Mode.startsWith('replicated') && button('Scale', () => ({
       title: `Scale ${Name}`, field: { label: 'Tasks', type: 'number', min: 0, value: Desired },
-      consequences: scaling(service),
-      run: (value) => change({ Scale: Number(value) }), done: `Scaling ${Name}.`,
+      ...plannedCall('POST', path, (value) => ({ Scale: Number(value) })), done: `Scaling ${Name}.`,
     })),
-    button(Job ? 'Run again' : 'Restart', {
-      title: Job ? `Run ${Name} again?` : `Restart ${Name}?`, consequences: () => replacing(service),
-      run: () => change(Job?.Schedule ? 'Run' : 'Restart'), done: `${Job ? 'Running' : 'Restarting'} ${Name}.`,
+    Job && button('Run again', {
+      title: `Run ${Name} again?`, consequences: () => ['This starts a run of the job.'],
+      run: () => call('POST', path, Job.Schedule ? 'Run' : 'Restart'), done: `Running ${Name}.`,
     }),
-    button('Update image', {
+    !Job && button('Restart', () => ({ title: `Restart ${Name}?`, ...plannedCall('POST', path, () => 'Restart'), done: `Restarting ${Name}.` })),
+    button('Update image', () => ({
       title: `Update ${Name}`, field: { label: 'Image', value: imageName(Image) },
-      consequences: (value) => [value === imageName(Image) && 'With the same name, tasks change only if the registry has another image for it.', ...replacing(service)],
-      run: (value) => change({ Image: value }), done: `Updating ${Name}.`,
-    }),
+      ...plannedCall('POST', path, (value) => ({ Image: value })), done: `Updating ${Name}.`,
+    })),
     Rollback && button('Roll back', () => rollingBack(service)),
-    button('Remove', {
-      title: `Remove ${Name}?`,
-      consequences: () => [`This stops ${count(tasksOf(id).length, 'task')} and deletes the service with its logs.`, closing(Ports), VOLUMES],
-      run: () => call('DELETE', `/services/${id}`), done: `Removed ${Name}.`, next: '#/services',
-    }),
+    button('Remove', () => ({ title: `Remove ${Name}?`, ...plannedCall('DELETE', path), done: `Removed ${Name}.`, next: '#/services' })),
   ];
 }
 
 function rollingBackStack(name) {
   const path = `/stacks/${encodeURIComponent(name)}/rollback`;
   let shown = ['Comparing…'];
-  const planned = call('POST', path, { DryRun: true }).then((plan) => {
+  const dryRun = call('POST', path, { DryRun: true }).then((plan) => {
     const steps = plan.Steps.filter(({ Action }) => Action !== 'keep');
     shown = [
       dangers(steps) > 0 && warning(`This has ${count(dangers(steps), 'dangerous change')}.`),
@@ -111,9 +111,9 @@ function rollingBackStack(name) {
     ];
     return plan;
   });
-  planned.catch(({ message }) => (shown = [sentence(message)])).then(redraw);
+  dryRun.catch(({ message }) => (shown = [sentence(message)])).then(redraw);
   // The daemon refuses it if the stack has changed since the plan.
-  const run = () => planned.then(({ Restores, BaseRevision }) => call('POST', path, { Revision: Restores, IfRevision: BaseRevision }));
+  const run = () => dryRun.then((plan) => carryOut(plan, 'POST', path, { Revision: plan.Restores, IfRevision: plan.BaseRevision }));
   return { title: `Roll back the stack ${name}?`, consequences: () => shown, run, done: `Rolling back ${name}.` };
 }
 
@@ -121,31 +121,22 @@ function restartingStack(name) {
   // After a failure, the next click goes on with the services that are left.
   const restarted = new Set();
   const left = () => stackServices(name).filter(({ id, Job, Desired }) => !Job && Desired > 0 && !restarted.has(id));
-  const consequences = () => {
-    const [all, interrupted] = [left(), left().filter((one) => isAtOnce(one) && !one.StartFirst)];
-    if (!all.length) return ['No service of the stack runs, so nothing is restarted.'];
-    return [
-      `This replaces the tasks of ${count(all.length, 'service')}, each by its own update settings: ${names(all)}. Jobs do not run again.`,
-      interrupted.length > 0 && warning(`These do not answer in between: ${names(interrupted)}.`),
-    ];
+  const plan = async () => {
+    const plans = await Promise.all(left().map(({ id }) => call('POST', `/plan/services/${id}`, 'Restart')));
+    return { Steps: plans.flatMap(({ Steps }) => Steps) };
   };
   const run = async () => {
     for (const { id } of left()) await call('POST', `/services/${id}`, 'Restart').then(() => restarted.add(id));
   };
-  return { title: `Restart the stack ${name}?`, consequences, run, done: `Restarting ${name}.` };
+  return { title: `Restart the stack ${name}?`, ...planned(plan, run), done: `Restarting ${name}.` };
 }
 
 export function stackActions(name) {
-  const consequences = () => {
-    const own = stackServices(name);
-    const rest = 'Its networks go too, and the secrets and configs that no other service uses.';
-    return [`This stops and deletes ${count(own.length, 'service')}: ${names(own)}.`, rest, closing(own.flatMap((one) => one.Ports)), VOLUMES];
-  };
-  const run = () => call('DELETE', `/stacks/${encodeURIComponent(name)}`);
+  const path = `/stacks/${encodeURIComponent(name)}`;
   return [
     button('Restart', () => restartingStack(name)),
     button('Roll back', () => rollingBackStack(name)),
-    button('Remove stack', { title: `Remove the stack ${name}?`, consequences, run, done: `Removed ${name}.`, next: '#/services' }),
+    button('Remove stack', () => ({ title: `Remove the stack ${name}?`, ...plannedCall('DELETE', path), done: `Removed ${name}.`, next: '#/services' })),
   ];
 }
 
@@ -171,47 +162,31 @@ export function backupAction({ Name, Node, Hostname }) {
   return button('Back up', { title: `Back up ${Name}?`, consequences, run, done: `Backing up ${Name}.` });
 }
 
-// What becomes of the slots whose data is on a node: they move with it, unless the swarm gives the node up.
-function withData(volumes, givenUp) {
+// What becomes of the slots whose data is on a node that is removed.
+function withData(volumes) {
   if (!volumes) return ['The volumes on this node are not known yet.'];
-  return volumes.filter(({ Slots }) => Slots.length).map(({ Name, Slots, Hostname, Protection }) => {
-    const [who, s] = [Slots.join(', '), Slots.length > 1 ? '' : 's'];
-    const isSaved = Protection?.Copies.some(({ Time }) => Time) || (Protection?.Schedule && Protection.Backup.LastSuccess);
+  return volumes.filter(({ Slots }) => Slots.length).map(({ Name, Slots, Protection }) => {
+    const isSaved = Protection?.Copies.some(({ Time }) => Time) || (Protection?.Backup.LastSuccess && !Protection.Backup.Dump);
     const without = isSaved ? `what was written to volume ${Name} since its last copy or backup` : `the data in volume ${Name}`;
-    return warning(givenUp
-      ? `${who} start${s} on another node without ${without}.`
-      : `${who} move${s} with volume ${Name}, and restart${s}. If no other node fits, ${who} stop${s} and stay${s} down until ${Hostname} is active again.`);
+    return warning(`${Slots.join(', ')} start${Slots.length > 1 ? '' : 's'} on another node without ${without}.`);
   });
-}
-
-function draining({ id, State }, volumes) {
-  const live = tasksOf(id).filter((task) => !['complete', 'failed', 'rejected'].includes(task.State));
-  const bound = (volumes ?? []).flatMap(({ Slots }) => Slots);
-  const moving = live.filter((task) => task.Slot && !bound.includes(taskName(task.id)));
-  const onlyHere = [...new Set(moving.map((task) => services.get(task.Service)))].filter((one) => tasksOf(one.id).every((task) => task.Node === id));
-  const hasOthers = [...nodes.values()].some((node) => node.id !== id && nodeState(node) === 'ready');
-  return [
-    ...withData(volumes, State === 'down'),
-    State === 'down' ? 'The node is down, so its other tasks have already been replaced.' : `This stops ${count(live.length, 'task')} here, and the node gets no new ones.`,
-    State !== 'down' && moving.length > 0 && (hasOthers ? `${moving.length} of them can start again on other nodes that fit.` : warning('No other node can take tasks.')),
-    State !== 'down' && hasOthers && onlyHere.length > 0 && `These run only here, and are interrupted meanwhile: ${names(onlyHere)}.`,
-  ];
 }
 
 // `volumes` gives those on the node, once they are read.
 export function nodeActions(node, volumes) {
   const { id, Name, Availability, State } = node;
-  const set = (availability) => () => call('POST', `/nodes/${id}`, availability);
   return [
     Availability !== 'active' && button('Activate', {
       title: `Activate ${Name}?`,
       consequences: () => ['The node gets tasks again: those of global services, those that wait, and new ones.', 'Running tasks move here only when their service is rebalanced.'],
-      run: set('active'), done: `Activated ${Name}.`,
+      run: () => call('POST', `/nodes/${id}`, 'active'), done: `Activated ${Name}.`,
     }),
-    Availability !== 'drain' && button('Drain', { title: `Drain ${Name}?`, consequences: () => draining(nodes.get(id) ?? node, volumes()), run: set('drain'), done: `Draining ${Name}.` }),
+    Availability !== 'drain' && button('Drain', () => ({
+      title: `Drain ${Name}?`, ...plannedCall('POST', `/nodes/${id}/drain`, () => ({}), () => nodes.get(id)?.State), done: `Draining ${Name}.`,
+    })),
     State === 'down' && button('Remove', {
       title: `Remove ${Name}?`,
-      consequences: () => [...withData(volumes(), true), 'The swarm forgets this node. To come back, its host must leave the swarm and join again.'],
+      consequences: () => [...withData(volumes()), 'The swarm forgets this node. To come back, its host must leave the swarm and join again.'],
       run: () => call('DELETE', `/nodes/${id}`), done: `Removed ${Name}.`, next: '#/',
     }),
   ];

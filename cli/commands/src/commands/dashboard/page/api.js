@@ -20,8 +20,8 @@ export async function enter(code) {
   }
 }
 
-async function send(method, path, body, signal) {
-  const headers = { 'content-type': 'application/json', 'x-skep-token': session.Token ?? '' };
+async function send(method, path, body, signal, more) {
+  const headers = { 'content-type': 'application/json', 'x-skep-token': session.Token ?? '', ...more };
   const answer = await fetch(path, { method, headers, body: JSON.stringify(body), signal }).catch(() => {
     throw new Error(NO_ANSWER);
   });
@@ -32,6 +32,12 @@ async function send(method, path, body, signal) {
 }
 
 export const call = async (method, path, body, life) => (await send(method, `/api${path}`, body, life)).json();
+
+// Makes a change with the consents that the findings of its plan need. The user has seen those.
+export async function carryOut({ Findings }, method, path, body) {
+  const consents = (Findings ?? []).map(({ Consent }) => Consent).filter(Boolean);
+  return (await send(method, `/api${path}`, body, undefined, { 'skep-consent': consents.join() })).json();
+}
 
 // Reads an answer with one value in each line.
 export async function stream(method, path, life, { begin, each }) {

@@ -1,6 +1,6 @@
 // Deploys a pasted stack file, after showing what that would do.
 
-import { call } from '../api.js';
+import { call, carryOut } from '../api.js';
 import { toast } from '../dialog.js';
 import { changing, h, redraw } from '../dom.js';
 import { card, empty, heading } from '../parts.js';
@@ -31,7 +31,7 @@ export default function deploy() {
     const [seen, target] = [own.planned, path()];
     own.planned = await plan();
     if (seen.Request !== own.planned.Request || JSON.stringify(seen.Plan.Specs) !== JSON.stringify(own.planned.Plan.Specs)) throw new Error('The swarm or an image has changed. Check the new plan.');
-    await call('PUT', target, seen.Request);
+    await carryOut(seen.Plan, 'PUT', target, seen.Request);
     toast(`Deploying ${draft.name}.`);
     location.hash = '#/services';
   });

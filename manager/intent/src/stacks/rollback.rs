@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use skep_model::{Invalid, RevisionCause, StackRevision, Timestamp, Transaction, limits};
+use skep_model::{Change, Invalid, RevisionCause, StackRevision, Timestamp, limits};
 use skep_plan::{
     NewRevision, RollbackOptions, RolledBack, current_revision, default_target, roll_back, service_changes,
 };
 use skep_store::{Scratch, View};
 
-use super::{ControlApi, ControlError};
+use crate::services::rollback_asks_for;
+use crate::{Context, ControlError, FindingCode, Intent};
 
 /// What a user says about a deployment or rollback, apart from its content.
 #[derive(Clone, Debug, Default)]
@@ -31,8 +32,6 @@ pub struct StackRolledBack {
     /// The earlier revision that the stack returns to.
     pub restores: u64,
     pub warnings: Vec<String>,
-    /// The state before the rollback, and the state after it.
-    pub views: (View, View),
 }
 
 impl RevisionRequest {
@@ -52,41 +51,48 @@ impl RevisionRequest {
     }
 }
 
-impl ControlApi {
-    /// Makes an earlier revision the new one, in one transaction. With none, that is the last one that worked.
-    ///
-    /// # Errors
-    /// If there is no such revision, or something that it needs is gone or taken.
-    pub async fn rollback_stack(
-        &self,
-        name: &str,
-        revision: Option<u64>,
-        request: &RevisionRequest,
-    ) -> Result<StackRolledBack, ControlError> {
-        let now = self.env.now();
-        self.writer.change(|view| decide_rollback(view, name, revision, request, now)).await
-    }
+/// Makes an earlier revision of a stack the new one.
+#[derive(Clone, Debug)]
+pub struct RollBackStack {
+    pub name: String,
+    /// With none, it is the last one that worked.
+    pub revision: Option<u64>,
+    pub request: RevisionRequest,
+}
 
-    /// What [`Self::rollback_stack`] would do to this view. Nothing is changed.
-    ///
-    /// # Errors
-    /// If the rollback would be refused.
-    pub fn plan_rollback(
+impl Intent for RollBackStack {
+    type Outcome = StackRolledBack;
+
+    fn changes(
         &self,
         view: &View,
-        name: &str,
-        revision: Option<u64>,
-        options: RollbackOptions,
-    ) -> Result<StackRolledBack, ControlError> {
-        let (transaction, done) = decide_rollback(
-            view,
-            name,
-            revision,
-            &RevisionRequest { options, ..RevisionRequest::default() },
-            self.env.now(),
-        )?;
-        self.writer.check_plan(view, &transaction)?;
-        Ok(done)
+        context: Context<'_>,
+    ) -> Result<(Vec<Change>, StackRolledBack), ControlError> {
+        let Self { name, revision, request } = self;
+        request.check(view, name)?;
+        let revision = match revision {
+            Some(revision) => *revision,
+            None => default_revision(view, name, request.options, context.now)?,
+        };
+        let target = find_revision(view, name, revision)?;
+        let new = NewRevision {
+            cause: RevisionCause::Rollback,
+            message: request.message.clone(),
+            at: context.now,
+            ..NewRevision::default()
+        };
+        let RolledBack { changes, revision, warnings } = roll_back(view, target, new, request.options)
+            .map_err(|obstacle| {
+                ControlError::Precondition(format!(
+                    "stack {name} cannot be rolled back to revision {}: {obstacle}",
+                    target.revision
+                ))
+            })?;
+        Ok((changes, StackRolledBack { revision, restores: target.revision, warnings }))
+    }
+
+    fn asks_for(&self, code: FindingCode) -> bool {
+        rollback_asks_for(self.request.options, code)
     }
 }
 
@@ -110,43 +116,6 @@ pub fn find_revision<'v>(
             format!("stack {name} has no revision {revision}; its history has: {}", kept.join(", "))
         })
     })
-}
-
-fn decide_rollback(
-    view: &View,
-    name: &str,
-    revision: Option<u64>,
-    request: &RevisionRequest,
-    now: Timestamp,
-) -> Result<(Transaction, StackRolledBack), ControlError> {
-    request.check(view, name)?;
-    let revision = match revision {
-        Some(revision) => revision,
-        None => default_revision(view, name, request.options, now)?,
-    };
-    let target = find_revision(view, name, revision)?;
-    let new = NewRevision {
-        cause: RevisionCause::Rollback,
-        message: request.message.clone(),
-        at: now,
-        ..NewRevision::default()
-    };
-    let RolledBack { changes, revision, warnings } =
-        roll_back(view, target, new, request.options).map_err(|obstacle| {
-            ControlError::Precondition(format!(
-                "stack {name} cannot be rolled back to revision {}: {obstacle}",
-                target.revision
-            ))
-        })?;
-    let mut after = Scratch::new(view.clone());
-    after.apply(changes.clone());
-    let done = StackRolledBack {
-        revision,
-        restores: target.revision,
-        warnings,
-        views: (view.clone(), after.view()),
-    };
-    Ok((Transaction { changes }, done))
 }
 
 /// The revision that a rollback returns to if the user names none.

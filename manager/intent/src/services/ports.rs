@@ -3,12 +3,12 @@
 use skep_model::{ServiceId, ServiceSpec};
 use skep_store::View;
 
-use super::ControlError;
-use super::route::{check_secrets, check_wildcards};
+use super::{check_secrets, check_wildcards};
+use crate::ControlError;
 
 /// Returns an error if another service has a port or route of the spec, or a route cannot get its certificate or
 /// its users.
-pub(super) fn check_ports(
+pub(crate) fn check_ports(
     view: &View,
     service: Option<ServiceId>,
     spec: &ServiceSpec,

@@ -5,6 +5,8 @@ use skep_model::{Invalid, Kind};
 use skep_store::{FindError, ProposeError, Refused, WriteError};
 use thiserror::Error;
 
+use crate::finding::{Finding, refusal};
+
 /// A user's request failed. Nothing was changed, unless the message says that the outcome is unknown.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ControlError {
@@ -23,6 +25,9 @@ pub enum ControlError {
     /// The request would harm the swarm.
     #[error("{0}")]
     Harmful(String),
+    /// The request would do this harm, and nobody has consented to it.
+    #[error("{}", refusal(.0))]
+    NeedsConsent(Vec<Finding>),
     /// The caller lacks a right.
     #[error("{0}")]
     Denied(String),

@@ -8,8 +8,7 @@ use skep_model::{
 };
 use skep_store::{Scratch, View};
 
-use super::content::{new_content, referenced_versions, replace_content};
-use super::content_kind::ContentKind;
+use crate::contents::{ContentKind, new_content, referenced_versions, replace_content};
 
 /// The result of a deployment for a stack's secrets or configs. All names are full names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -137,7 +136,3 @@ fn is_referenced<I: ContentKind>(held: &ContentObject<I>, referenced: &BTreeSet<
 fn removal<I: ContentKind>(held: &ContentObject<I>) -> Change {
     Change::Remove { key: held.id.key(), version: held.meta.version }
 }
-
-#[cfg(test)]
-#[path = "stack_contents_test.rs"]
-mod tests;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use skep_model::{
     Change, ConfigId, Dependency, DependencyCondition, Meta, Network, NetworkId, NetworkTarget, ReleaseState,
     RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service, ServiceId, ServiceSpec, Stack, StackId,
-    StackSpec, Timestamp, Transaction,
+    StackSpec, Timestamp,
 };
 use skep_plan::{
     DeployKind, NewRevision, Transition, current_revision, defer_taken_routes, failed_for_good,
@@ -15,18 +15,19 @@ use skep_plan::{
 };
 use skep_store::{Scratch, View};
 
-use super::network::{
+use super::contents::{deploy_contents, prune_contents, without_data};
+use super::{RevisionRequest, StackDeployed, StackRequest};
+use crate::ControlError;
+use crate::contents::refuse_purged;
+use crate::networks::{
     cancel_removal, check_subnets, is_leaving, known_network, remove_later, still_leaving_message,
 };
-use super::port::check_ports;
-use super::purge::refuse_purged;
-use super::route::refuse_invalid_certificates;
-use super::service::{check_mode, removal, resolve_names};
-use super::stack_contents::{deploy_contents, prune_contents, without_data};
-use super::{ControlError, RevisionRequest, StackDeployed, StackRequest};
-use crate::images::RegistryLogins;
+use crate::services::{
+    RegistryLogins, check_mode, check_ports, refuse_invalid_certificates, removal, resolve_names,
+};
 
 /// Ids for new objects. They are drawn in advance, because the decision may have to be repeated.
+#[derive(Clone, Debug)]
 pub(super) struct Ids {
     pub(super) stack: StackId,
     pub(super) networks: Vec<NetworkId>,
@@ -36,7 +37,7 @@ pub(super) struct Ids {
 }
 
 /// Computes the changes that bring the cluster from one view to a stack's spec.
-pub(super) struct Deploy<'a> {
+pub(super) struct Deployment<'a> {
     view: &'a View,
     spec: &'a StackSpec,
     registry_logins: &'a BTreeMap<String, RegistryLogins>,
@@ -48,9 +49,14 @@ pub(super) struct Deploy<'a> {
     done: StackDeployed,
 }
 
-impl<'a> Deploy<'a> {
-    pub(super) fn new(view: &'a View, request: &'a StackRequest, now: Timestamp) -> Self {
-        let StackRequest { spec, registry_logins, revision, recreate, accepts_unhealthy } = request;
+impl<'a> Deployment<'a> {
+    pub(super) fn new(
+        view: &'a View,
+        spec: &'a StackSpec,
+        request: &'a StackRequest,
+        now: Timestamp,
+    ) -> Self {
+        let StackRequest { registry_logins, revision, recreate, accepts_unhealthy, .. } = request;
         Self {
             view,
             spec,
@@ -68,9 +74,13 @@ impl<'a> Deploy<'a> {
         mut self,
         ids: &Ids,
         prune: bool,
-    ) -> Result<(Transaction, StackDeployed), ControlError> {
+    ) -> Result<(Vec<Change>, StackDeployed), ControlError> {
         self.revision.check(self.view, &self.spec.name)?;
-        refuse_purged(self.view, &self.spec.secrets)?;
+        for secret in &self.spec.secrets {
+            if let Some(held) = self.view.secret_named(&secret.spec.name) {
+                refuse_purged(held, &secret.content)?;
+            }
+        }
         self.deploy_networks(&ids.networks)?;
         self.mark_pruned(prune);
         let spec = self.spec;
@@ -109,7 +119,7 @@ impl<'a> Deploy<'a> {
         if is_change && let Some(ticket) = self.revision.ticket {
             ticket.check(self.view, spec, prune)?;
         }
-        Ok((self.scratch.into_transaction(), self.done))
+        Ok((self.scratch.into_transaction().changes, self.done))
     }
 
     fn deploy_networks(&mut self, ids: &[NetworkId]) -> Result<(), ControlError> {

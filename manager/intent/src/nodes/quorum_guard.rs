@@ -3,7 +3,7 @@
 use skep_model::{Node, NodeId, NodeRole, NodeState};
 use skep_store::View;
 
-use super::ControlError;
+use crate::ControlError;
 
 /// Returns an error if, without this manager, the remaining reachable managers would not be a majority.
 pub(super) fn check(view: &View, leaving: NodeId) -> Result<(), ControlError> {
@@ -40,14 +40,14 @@ fn describe_missing(left: usize, missing: &[String]) -> String {
 }
 
 /// Whether this node is a manager, and the state of another manager is not known yet.
-pub(super) fn is_unsettled(view: &View, reference: &str) -> bool {
+pub fn is_unsettled(view: &View, reference: &str) -> bool {
     let Ok(leaving) = view.find_node(reference) else { return false };
     let mut others = managers(view).filter(|node| node.id != leaving.id);
     leaving.manager.is_some() && others.any(|node| node.status.state == NodeState::Unknown)
 }
 
 /// The warning for `swarm leave` on a manager, based on Docker's; none if the node is not a manager.
-pub(super) fn warning(view: &View, leaving: NodeId) -> Option<String> {
+pub fn warning(view: &View, leaving: NodeId) -> Option<String> {
     let head = "You are attempting to leave the swarm on a node that is participating as a manager.";
     let all: Vec<_> = managers(view).collect();
     if !all.iter().any(|node| node.id == leaving) {

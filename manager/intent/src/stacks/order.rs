@@ -9,7 +9,7 @@ use skep_model::{RevisionCause, Stack, StackSpec, Timestamp};
 use skep_plan::current_revision;
 use skep_store::View;
 
-use super::ControlError;
+use crate::ControlError;
 
 /// The point in a stack's history at which a command began.
 #[derive(Clone, Copy, Debug)]

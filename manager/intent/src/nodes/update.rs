@@ -1,0 +1,63 @@
+//! Changes a node's labels, availability and role.
+
+use skep_model::{Availability, Change, Node, NodeRole, NodeSpec, NodeState, NodeStatus};
+use skep_store::View;
+
+use super::quorum_guard;
+use crate::{Context, ControlError, Intent};
+
+/// Replaces a node's spec, as Docker does: a drain stops the tasks that no other node can take. A new role takes effect a little
+/// later, once the node has a new certificate and the Raft members have changed.
+#[derive(Clone, Debug)]
+pub struct UpdateNode {
+    pub reference: String,
+    /// The version that was read.
+    pub version: u64,
+    pub spec: NodeSpec,
+}
+
+impl Intent for UpdateNode {
+    type Outcome = ();
+
+    fn changes(&self, view: &View, _: Context<'_>) -> Result<(Vec<Change>, ()), ControlError> {
+        let node = view.find_node(&self.reference)?;
+        if !node.meta.is_current(self.version) {
+            return Err(ControlError::OutOfSequence);
+        }
+        if node.spec.role == NodeRole::Manager && self.spec.role == NodeRole::Worker {
+            quorum_guard::check(view, node.id)?;
+        }
+        Ok((vec![with_spec(node, self.spec.clone())], ()))
+    }
+}
+
+/// The change that gives a node this spec.
+pub(super) fn with_spec(node: &Node, spec: NodeSpec) -> Change {
+    let mut next = Node { spec, ..node.clone() };
+    if next.spec.role != node.spec.role {
+        next.spec.labels.remove(Node::PROMOTABLE_LABEL);
+    }
+    next.status.given_up = drains_down_node(&node.status, &node.spec, &next.spec);
+    Change::Update(next.into())
+}
+
+/// Whether this spec drains a node that is down, or an earlier one did. Repeating the spec of a node that was
+/// drained while it was up does not count, because tools such as Ansible do that during maintenance.
+fn drains_down_node(status: &NodeStatus, before: &NodeSpec, spec: &NodeSpec) -> bool {
+    let is_deliberate = status.given_up || before.availability != Availability::Drain;
+    is_deliberate && spec.availability == Availability::Drain && status.state == NodeState::Down
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_drain_of_a_node_that_is_down_gives_up_its_volumes() {
+        let drain = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
+        let (active, is) = (NodeSpec::default(), |state| NodeStatus { state, ..NodeStatus::default() });
+        assert!(drains_down_node(&is(NodeState::Down), &active, &drain));
+        assert!(!drains_down_node(&is(NodeState::Ready), &active, &drain));
+        assert!(!drains_down_node(&is(NodeState::Down), &drain, &drain));
+    }
+}

@@ -1,0 +1,11 @@
+//! The rules for changes to services. Each compares the state before a change with the state after it, and never asks which
+//! client or command has made it. A rule reads other objects only if it has to, because the write depends on all that was read.
+
+mod change;
+mod dependencies;
+mod routes;
+#[cfg(test)]
+mod rules_test;
+mod writers;
+
+pub(crate) use change::findings;

@@ -1,0 +1,137 @@
+//! Finds the changes that let in clients whom a route has kept out.
+
+use skep_model::{Route, Service};
+use skep_store::View;
+
+use super::change::{ServiceChange, is_lasting};
+use crate::{Finding, FindingCode};
+
+pub(super) fn findings(change: ServiceChange<'_>) -> Vec<Finding> {
+    let ServiceChange { before, old, new, .. } = change;
+    let mut findings = Vec::new();
+    if let Some(old) = old {
+        let restricted = old.served_routes().iter().filter(|route| route.is_restricted());
+        findings.extend(restricted.filter_map(|route| lost_restriction(change, old, route)));
+    }
+    let Some(new) = new else { return findings };
+    let name = &new.spec.name;
+    let mut loosened = Vec::new();
+    for route in &new.spec.routes {
+        let stack = new.spec.stack().map(|stack| before.stack_services(stack)).unwrap_or_default();
+        if let Some(former) = route.covering(stack.into_iter().flat_map(|service| service.served_routes())) {
+            loosened.extend(lost_protection(former, route));
+        }
+    }
+    if let Some(old) = old {
+        loosened.extend(unguarded_alias(old, new));
+        loosened.extend(unguarded_port(old, new));
+    }
+    findings.extend(loosened.into_iter().map(|text| Finding::new(FindingCode::LoosenedRoute, name, text)));
+    for route in &new.paused_routes {
+        if old.is_none_or(|old| !old.paused_routes.contains(route)) {
+            let text = format!("{route} is in maintenance, until: skep route resume {route}");
+            findings.push(Finding::new(FindingCode::PausedRoute, name, text));
+        }
+    }
+    findings
+}
+
+/// A spec that names the URL with a weaker restriction asks for that. One that drops the route leaves its requests to a wider
+/// one, which is harmless only if what the route has guarded goes too.
+fn lost_restriction(change: ServiceChange<'_>, old: &Service, route: &Route) -> Option<Finding> {
+    let (owner, next) = successor(change.after, route)?;
+    if !next.is_more_open_than(route) {
+        return None;
+    }
+    let is_still_served = next.forwards()
+        && (!route.forwards() || owner.spec.has_same_repository(&old.spec) || owner.id == old.id);
+    // A release that has not succeeded yet may have dropped it already.
+    let is_dropped_now =
+        !next.has_same_name(route) && old.spec.routes.iter().any(|own| own.has_same_name(route));
+    let (name, url) = (&old.spec.name, route.url());
+    Some(if is_still_served && is_dropped_now {
+        let text = format!("{url} loses a restriction: its requests would take the route {}.", next.url());
+        Finding::new(FindingCode::OpenedRoute, name, text)
+    } else {
+        Finding::new(FindingCode::LoosenedRoute, name, format!("{url} loses a restriction."))
+    })
+}
+
+/// The route that the requests for this one take once all releases have succeeded, and its service.
+fn successor<'v>(view: &'v View, route: &Route) -> Option<(&'v Service, &'v Route)> {
+    let services = || view.routed_services().filter(|service| is_lasting(service));
+    let next = route.covering(services().flat_map(|service| &service.spec.routes))?;
+    Some((services().find(|service| service.spec.routes.contains(next))?, next))
+}
+
+/// What a URL loses when it gets this route in place of the one that has served it.
+fn lost_protection(former: &Route, route: &Route) -> Vec<String> {
+    let mut dangers = Vec::new();
+    if route.plain && !former.plain {
+        dangers.push(format!("{} is no longer served over HTTPS.", route.name()));
+    }
+    if !route.has_same_name(former) && route.is_more_open_than(former) {
+        dangers.push(format!(
+            "{} loses a restriction: it inherits nothing from {}.",
+            route.url(),
+            former.url()
+        ));
+    }
+    dangers
+}
+
+/// A published port does not pass the proxy.
+fn unguarded_port(old: &Service, new: &Service) -> Option<String> {
+    let mut added = new
+        .spec
+        .endpoint
+        .ports
+        .iter()
+        .filter(|port| port.address.is_none() && !old.spec.endpoint.ports.contains(port));
+    added.find_map(|port| {
+        let guarded = old
+            .served_routes()
+            .iter()
+            .find(|route| route.is_restricted() && [0, port.target].contains(&route.port))?;
+        Some(format!("Its port {} is published without the restriction of {}.", port.target, guarded.url()))
+    })
+}
+
+/// A restriction belongs to one host name, so a further name leads past it.
+fn unguarded_alias(old: &Service, new: &Service) -> Option<String> {
+    let routes = &new.spec.routes;
+    for alias in routes.iter().filter(|route| old.routes().all(|known| known.host != route.host)) {
+        for guarded in
+            routes.iter().filter(|route| route.is_restricted() && route.path.len() > alias.path.len())
+        {
+            let same_page = Route { host: alias.host.clone(), ..guarded.clone() };
+            if same_page
+                .covering(routes)
+                .is_some_and(|taken| taken.forwards() && taken.port == guarded.port && !taken.is_restricted())
+            {
+                return Some(format!(
+                    "{} is open, although {} is restricted.",
+                    same_page.url(),
+                    guarded.url()
+                ));
+            }
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_route_below_a_restricted_one_is_a_danger_unless_it_repeats_the_restriction() {
+        let site = Route { allow: vec!["10.0.0.0/8".into()], ..Route::at("shop.test").unwrap() };
+        assert!(
+            lost_protection(&site, &Route::at("shop.test/api").unwrap())
+                .concat()
+                .contains("/api loses a restriction")
+        );
+        assert!(lost_protection(&site, &Route { path: "/api".into(), ..site.clone() }).is_empty());
+    }
+}

@@ -1,0 +1,132 @@
+//! Finds the changes that give data a second writer.
+//!
+//! A lock file does not protect a database from that: PostgreSQL's names a process, which is not found from another container.
+
+use std::collections::BTreeSet;
+
+use skep_model::{Mount, MountKind, STOPPED_LABEL, Service, ServiceSpec, is_scratch_path};
+use skep_plan::fit_together;
+use skep_store::View;
+
+use super::change::{ServiceChange, is_lasting};
+use crate::{Finding, FindingCode};
+
+pub(super) fn findings(change: ServiceChange<'_>) -> Vec<Finding> {
+    let Some(new) = change.new else { return Vec::new() };
+    twin(change, new).into_iter().chain(further_replicas(change, new)).collect()
+}
+
+/// A service that was renamed in its file also runs on under its old name, unless it is pruned. And a second project from the same
+/// directory has the same paths.
+fn twin(change: ServiceChange<'_>, new: &Service) -> Option<Finding> {
+    let own = places(new);
+    let is_as_before = |old: &Service| places(old) == own && runs_same_command(&old.spec, &new.spec);
+    if own.is_empty() || change.old.is_some_and(is_as_before) {
+        return None;
+    }
+    let others = change.after.services().filter(|other| {
+        other.id != new.id
+            && is_lasting(other)
+            && runs_same_command(&other.spec, &new.spec)
+            && !own.is_disjoint(&places(other))
+            && !is_spelled_out(change, new, other)
+            && !has_shared_data(change.before, new, other)
+            && fit_together(change.after, &[&new.spec, &other.spec])
+    });
+    others.filter_map(|other| of_pair(new, other)).max_by_key(|finding| finding.code.needs_consent())
+}
+
+fn of_pair(new: &Service, other: &Service) -> Option<Finding> {
+    let (own, theirs) = (places(new), places(other));
+    let is_same_program = new.spec.has_same_repository(&other.spec);
+    let is_twin =
+        is_same_program && (own.is_subset(&theirs) || theirs.is_subset(&own)) && replicas(&other.spec) == 1;
+    let name = &other.spec.name;
+    // The caller may have no right to know of another stack.
+    let (code, text) = match (is_twin, other.spec.stack() == new.spec.stack()) {
+        (true, true) => (
+            FindingCode::SecondWriter,
+            format!(
+                "It would run the same program on the same data as {name}, which keeps running. That corrupts a database. If you \
+                 have renamed it, deploy the whole file with --prune, or first run: skep service rm {name}"
+            ),
+        ),
+        (true, false) => (
+            FindingCode::SecondWriter,
+            "It would run the same program on the same data as a service of another stack. That corrupts a database: give it \
+             its own directory or volume."
+                .to_owned(),
+        ),
+        (false, true) => (FindingCode::SharedData, format!("It writes to the same data as {name}, which keeps running.")),
+        (false, false) if is_same_program => {
+            (FindingCode::SharedData, "It writes to the same data as a service of another stack.".to_owned())
+        }
+        (false, false) => return None,
+    };
+    Some(Finding::new(code, &new.spec.name, text))
+}
+
+/// Whether the user has written down both. Docker's client sends the services of a file one by one, so a request without a file
+/// is taken to mean another service if its variables differ.
+fn is_spelled_out(change: ServiceChange<'_>, new: &Service, other: &Service) -> bool {
+    if let Some(names) = change.declared {
+        return names.contains(&other.spec.name.as_str());
+    }
+    let file = new.spec.stack().and_then(|stack| change.after.stack_named(stack));
+    let is_in_file = |service: &Service| {
+        file.is_some_and(|file| file.spec.services.iter().any(|listed| listed.name == service.spec.name))
+    };
+    let [own, theirs] =
+        [new, other].map(|service| BTreeSet::from_iter(&service.spec.task.container.environment));
+    (is_in_file(new) && is_in_file(other)) || own != theirs
+}
+
+/// Whether both have written to one place before this change.
+fn has_shared_data(before: &View, one: &Service, other: &Service) -> bool {
+    let both = before.service(one.id).zip(before.service(other.id));
+    both.is_some_and(|(one, other)| !places(one).is_disjoint(&places(other)))
+}
+
+fn runs_same_command(one: &ServiceSpec, other: &ServiceSpec) -> bool {
+    let (one, other) = (&one.task.container, &other.task.container);
+    one.entrypoint == other.entrypoint && one.command == other.command
+}
+
+/// Where a service writes for as long as it runs: paths of the host, and `VOLUME/SUBPATH` for volumes.
+fn places(service: &Service) -> BTreeSet<String> {
+    let spec = &service.spec;
+    if spec.mode.is_job() || replicas(spec) == 0 {
+        return BTreeSet::new();
+    }
+    let place = |mount: &Mount| match (mount.host_path(), &mount.kind) {
+        (Some(path), _) => Some(path),
+        (None, MountKind::Volume(volume)) => Some(format!("{}/{}", volume.name, volume.subpath)),
+        (None, _) => None,
+    };
+    let written = spec.data_writing_mounts().filter_map(place).filter(|place| !is_scratch_path(place));
+    written.filter_map(|place| spec.expand_for_slot(service.id, 1, &place)).collect()
+}
+
+/// How many tasks a service can have on one node. One that is stopped comes back with the next start.
+fn replicas(spec: &ServiceSpec) -> u64 {
+    match spec.mode.replicas() {
+        Some(0) => spec.labels.get(STOPPED_LABEL).and_then(|count| count.parse().ok()).unwrap_or(0),
+        count => count.unwrap_or(1),
+    }
+}
+
+/// A volume that only the first slot has ever had, and that a second one is about to mount.
+fn further_replicas(change: ServiceChange<'_>, new: &Service) -> Option<Finding> {
+    let spec = &new.spec;
+    if spec.mode.is_job() || replicas(spec) < 2 || replicas(&change.old?.spec) > 1 {
+        return None;
+    }
+    let of_second = spec.written_volumes(new.id, 2);
+    let has_had = |slot: u32, volume: &str| change.before.slot_volume(&spec.name, slot, volume).is_some();
+    let volume = of_second.iter().find(|volume| has_had(1, volume) && !has_had(2, volume))?;
+    let text = format!(
+        "Replicas on one node would write to volume {volume} at the same time, which ruins a database. Those on other nodes \
+         each get their own."
+    );
+    Some(Finding::new(FindingCode::SharedVolume, &spec.name, text))
+}
