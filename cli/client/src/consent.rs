@@ -22,11 +22,16 @@ impl Client {
         client
     }
 
+    /// Whether a change with these findings would be refused unless the user is asked.
+    pub fn lacks_consent_to(&self, findings: &[ChangeFinding]) -> bool {
+        let given = &self.consents.given;
+        findings.iter().any(|finding| !finding.consent.is_empty() && !given.contains(&finding.consent))
+    }
+
     /// A client with which to repeat a change that was refused for these findings; none unless the user agrees to them.
     pub(crate) fn consenting_to(&self, findings: &[ChangeFinding]) -> Option<Self> {
         let Consents { given, ask } = &self.consents;
-        let is_new = findings.iter().any(|finding| !given.contains(&finding.consent));
-        if !is_new || !(*ask)?(findings) {
+        if !self.lacks_consent_to(findings) || !(*ask)?(findings) {
             return None;
         }
         let more = findings.iter().map(|finding| finding.consent.clone());

@@ -80,7 +80,7 @@ impl ControlApi {
     }
 
     pub async fn remove_service(&self, reference: &str) -> Result<ServiceId, ControlError> {
-        Ok(self.insist(RemoveService { reference: reference.into() }).await?.outcome)
+        Ok(self.insist(RemoveService { reference: reference.into(), with: Vec::new() }).await?.outcome)
     }
 
     pub async fn deploy_stack(

@@ -74,6 +74,25 @@ mod tests {
     }
 
     #[test]
+    fn a_refused_removal_stops_nothing_and_routes_that_go_together_need_no_consent() {
+        let host = host_with_busybox();
+        let worker = "\n  worker: {<<: *quick, command: [sleep, '600'], depends_on: [admin]}";
+        up(&host, &format!("{SITE}{worker}"));
+        let (file, before) = (host.path("shop/compose.yml"), services(&host));
+        let whole = fs::read_to_string(&file).unwrap();
+
+        // A service that the file does not have stays, and would get the requests for /admin.
+        edit(&host, "  web:", "  renamed:");
+        let refused = skep(&host, "down");
+        assert!(refused.code == 8 && refused.err.contains("opened-route:shop_admin"), "{refused:?}");
+        assert_eq!(services(&host), before);
+
+        fs::write(&file, whole.replace(worker, "")).unwrap();
+        skep(&host, "down").ok();
+        assert_eq!(services(&host), "shop_worker=1/1\n");
+    }
+
+    #[test]
     fn a_terminal_is_asked() {
         let host = host_with_busybox();
         up(&host, DATABASE);

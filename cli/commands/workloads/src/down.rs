@@ -10,7 +10,7 @@ use skep_rest::{Service, StackVolumes};
 use skep_terminal::Running;
 use skep_terminal::output;
 use skep_terminal::progress::gone;
-use skep_terminal::stack_services::of_stack;
+use skep_terminal::stack_services::{of_stack, stack_path};
 
 use super::down_volumes;
 use super::migration::{self, DOCKER_SOCKET};
@@ -121,7 +121,7 @@ impl Down {
     }
 
     async fn whole(&self, client: &Client, name: &str) -> Result<(), Failure> {
-        stop_dependants(client, of_stack(client, name).await?, self.timeout).await;
+        stop_dependants(client, of_stack(client, name).await?, &stack_path(name), self.timeout).await;
         let tasks = remove(client, name).await?;
         gone(client, &tasks, self.timeout).await?;
         output::line(format!("Stack {name} is gone"))

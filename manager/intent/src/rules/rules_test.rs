@@ -239,10 +239,21 @@ fn a_restricted_route_does_not_go_while_what_it_guards_is_served() {
     for (image, needed) in [("app", &["opened-route:shop_admin"][..]), ("adminer", &[])] {
         let web = routed("shop_web", "app", &["shop.test"]);
         let swarm = Swarm::with(&[web.clone(), routed("shop_admin", image, &["shop.test/admin!"])]);
-        assert_eq!(swarm.needs(&RemoveService { reference: "shop_admin".into() }), needed);
+        let removal = |with| RemoveService { reference: "shop_admin".into(), with };
+        assert_eq!(swarm.needs(&removal(Vec::new())), needed);
+        assert_eq!(swarm.needs(&removal(vec![swarm.view.service_named("shop_web").unwrap().id])), NONE);
         assert_eq!(swarm.needs(&swarm.file(&[web], |request| request.prune = true)), needed);
         assert_eq!(swarm.needs(&RemoveStack { name: "shop".into() }), NONE);
     }
+}
+
+#[test]
+fn a_removal_takes_no_service_of_another_stack_with_it() {
+    let swarm = Swarm::with(&[db(), service("blog_web", "app", &[])]);
+    let with = vec![swarm.view.service_named("blog_web").unwrap().id];
+    let removal = RemoveService { reference: "shop_db".into(), with };
+    let refusal = decide(&swarm.view, &removal, Context { caller: None, now: NOW }).unwrap_err();
+    assert!(matches!(&refusal, crate::ControlError::NotFound(text) if !text.contains("blog")), "{refusal}");
 }
 
 #[test]

@@ -1,4 +1,6 @@
-//! Removes a service.
+//! Removes services.
+
+use std::collections::BTreeMap;
 
 use skep_model::{Change, ObjectKey, Service, ServiceId};
 use skep_store::View;
@@ -9,6 +11,8 @@ use crate::{Context, ControlError, Intent};
 #[derive(Clone, Debug)]
 pub struct RemoveService {
     pub reference: String,
+    /// Other services of its stack that go in the same transaction.
+    pub with: Vec<ServiceId>,
 }
 
 impl Intent for RemoveService {
@@ -16,7 +20,17 @@ impl Intent for RemoveService {
 
     fn changes(&self, view: &View, _: Context<'_>) -> Result<(Vec<Change>, ServiceId), ControlError> {
         let service = view.find_service(&self.reference)?;
-        Ok((vec![removal(service)], service.id))
+        let mut removals = BTreeMap::from([(service.id, removal(service))]);
+        for id in &self.with {
+            // The caller may have no right to know of another stack.
+            let Some(other) = view.service(*id).filter(|other| other.spec.stack() == service.spec.stack())
+            else {
+                let name = &service.spec.name;
+                return Err(ControlError::NotFound(format!("service {id} not found in the stack of {name}")));
+            };
+            removals.insert(*id, removal(other));
+        }
+        Ok((removals.into_values().collect(), service.id))
     }
 }
 

@@ -12,7 +12,7 @@ use skep_snapshot::Stop;
 use skep_terminal::confirm::confirmed;
 use skep_terminal::output;
 use skep_terminal::progress::gone;
-use skep_terminal::stack_services::of_stack;
+use skep_terminal::stack_services::{of_stack, stack_path};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::inventory::{Container, Inventory, resolve};
@@ -241,7 +241,7 @@ pub(crate) async fn move_back(
     let moved = Box::pin(async {
         staging.copy(&plan, true, &stop).await?;
         if !inventory.deployed.is_empty() {
-            stop_dependants(client, inventory.deployed.clone(), timeout).await;
+            stop_dependants(client, inventory.deployed.clone(), &stack_path(name), timeout).await;
             remove(client, name).await?;
         }
         gone(client, &Filters::default().with_stack(name), timeout).await?;

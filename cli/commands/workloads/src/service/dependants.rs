@@ -4,26 +4,32 @@
 
 use std::time::{Duration, Instant};
 
-use skep_client::{Client, Failure, Filters, Nothing, Query};
-use skep_rest::{Service, Task};
+use skep_client::{Client, Failure, Filters, Query};
+use skep_rest::{ChangePlan, Service, Task};
 use skep_terminal::output;
 use skep_terminal::progress::POLL_PERIOD;
-use skep_terminal::stack_services::{in_stop_order, stack_path};
+use skep_terminal::stack_services::in_stop_order;
 
 use super::flags::WaitFlags;
 use super::state::{Change, change_one};
 
 /// Stops a stack's services in order, except for the last group, which the removal ends. It gives up at the first obstacle, since the
 /// removal ends the others too, and reports what is wrong.
-pub(crate) async fn stop_dependants(client: &Client, services: Vec<Service>, timeout: Duration) {
-    let stack = services
-        .iter()
-        .find_map(|service| service.spec.labels.as_ref()?.get(skep_model::STACK_LABEL).cloned());
+///
+/// `removal` is the path of the call that follows. Nothing is stopped if its dry run says that it would be refused.
+pub(crate) async fn stop_dependants(
+    client: &Client,
+    services: Vec<Service>,
+    removal: &str,
+    timeout: Duration,
+) {
     let mut groups = in_stop_order(services);
     groups.pop();
-    let Some(stack) = stack.filter(|_| !groups.is_empty()) else { return };
-    // A ticket needs the same role as the removal. A user who may only stop services must not get halfway.
-    if client.get::<Nothing>(&format!("{}/ticket", stack_path(&stack))).await.is_err() {
+    if groups.is_empty() {
+        return;
+    }
+    let plan = client.delete::<ChangePlan>(&format!("/plan{removal}")).await;
+    if !plan.is_ok_and(|plan| !client.lacks_consent_to(&plan.findings)) {
         return;
     }
     let deadline = Instant::now() + timeout;

@@ -17,17 +17,16 @@ pub struct Rm {
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         each(&self.services, async |name| {
-            remove(client, name).await?;
+            remove(client, &format!("/services/{}", Query::segment(name))).await?;
             output::line(name)
         })
         .await
     }
 }
 
-/// Removes a service, and prints the managers' warnings.
-pub(crate) async fn remove(client: &Client, name: &str) -> Result<(), Failure> {
-    let removed: Option<ServiceUpdated> =
-        client.delete(&format!("/services/{}", Query::segment(name))).await?;
+/// Removes the services that this path names, and prints the managers' warnings.
+pub(crate) async fn remove(client: &Client, path: &str) -> Result<(), Failure> {
+    let removed: Option<ServiceUpdated> = client.delete(path).await?;
     confirm::warn(&removed.unwrap_or_default().warnings);
     Ok(())
 }

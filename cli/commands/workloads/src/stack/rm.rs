@@ -48,18 +48,22 @@ pub(crate) async fn remove(client: &Client, name: &str) -> Result<Filters, Failu
     Ok(Filters::default().with_stack(name))
 }
 
-/// Removes some services, and waits until their tasks have ended.
+/// Removes some services of a stack, all or none, and waits until their tasks have ended.
 pub(crate) async fn remove_services(
     client: &Client,
     services: &[Service],
     timeout: Duration,
 ) -> Result<(), Failure> {
-    stop_dependants(client, services.to_vec(), timeout).await;
+    let Some((first, others)) = services.split_first() else { return Ok(()) };
+    let removal = others
+        .iter()
+        .fold(Query::new(format!("/services/{}", first.id)), |query, other| query.with("with", &other.id));
+    stop_dependants(client, services.to_vec(), removal.as_str(), timeout).await;
+    crate::service::remove(client, removal.as_str()).await?;
     let mut tasks = Filters::default();
     for service in services {
         output::line(format!("Removing service {}", service.spec.name))?;
-        crate::service::remove(client, &service.id).await?;
         tasks.add("service", &service.id);
     }
-    if services.is_empty() { Ok(()) } else { gone(client, &tasks, timeout).await }
+    gone(client, &tasks, timeout).await
 }

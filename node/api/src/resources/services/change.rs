@@ -117,9 +117,20 @@ fn answer<T>(api: &Api, run: &Run, decision: &Decision<T>, mut warnings: Vec<Str
     Json(ServiceUpdated { warnings }).into_response()
 }
 
-/// `DELETE /services/{id}`. As in Docker, the answer is empty, unless there are warnings.
-pub(crate) async fn remove(api: Api, run: Run, Path(reference): Path<String>) -> Result<Response, Refusal> {
-    let decision = run.of(&api.reading().await?.control, &RemoveService { reference }).await?;
+/// `DELETE /services/{id}?with=`. As in Docker, the answer is empty, unless there are warnings.
+pub(crate) async fn remove(
+    api: Api,
+    run: Run,
+    Path(reference): Path<String>,
+    params: Params,
+) -> Result<Response, Refusal> {
+    let id = |text: &str| {
+        text.parse().map_err(|_| {
+            Refusal::malformed(format!("invalid value '{text}' for with: use the full id of a service"))
+        })
+    };
+    let with = params.all("with").map(id).collect::<Result<_, _>>()?;
+    let decision = run.of(&api.reading().await?.control, &RemoveService { reference, with }).await?;
     if !run.is_dry && decision.findings.is_empty() {
         return Ok(StatusCode::OK.into_response());
     }
