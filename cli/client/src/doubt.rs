@@ -38,7 +38,9 @@ impl Client {
 
     pub(crate) fn lost_answer(&self, method: &Method, path: &str) {
         let only_prepares = method == Method::POST && (path.ends_with("/plan") || path.contains("/build?"));
-        if !method.is_safe() && !only_prepares {
+        // The path begins with the API's version.
+        let is_dry_run = path.split('/').nth(2) == Some("plan");
+        if !method.is_safe() && !only_prepares && !is_dry_run {
             self.may_have_changed();
         }
     }
@@ -63,6 +65,7 @@ mod tests {
             ),
             ("/services/create", "HTTP/1.1 503 No\r\n\r\nno leader", false),
             ("/stacks/shop/plan", "", false),
+            ("/plan/services/web/update", "", false),
         ] {
             let dir = tempfile::tempdir().unwrap();
             let socket = dir.path().join("s");
