@@ -1,4 +1,5 @@
-//! Refuses a daemon from before the last release, and changes to services through one that does not guard them. Every answer of Skep names its version, as in `Server: Skep/0.6.0 (linux)`.
+//! Refuses a daemon from before the last release, and changes to services through one that does not guard them.
+//! Every answer of Skep names its version, as in `Server: Skep/0.6.0 (linux)`.
 
 use http::{HeaderMap, Method, header};
 use http_body_util::BodyExt;

@@ -97,7 +97,7 @@ pub(crate) fn refusal(findings: &[Finding]) -> String {
     let consents: BTreeSet<String> = findings.iter().filter_map(Finding::consent).collect();
     let codes: BTreeSet<&str> = findings.iter().map(|finding| finding.code.word()).collect();
     format!(
-        "{lines}Nothing was changed. To go ahead, repeat the command with --consent {}. With another client than skep, give \
+        "{lines}This change was not made. To go ahead, repeat the command with --consent {}. With a client other than skep, give \
          the service the label {CONSENT_LABEL}={}",
         Vec::from_iter(consents).join(","),
         Vec::from_iter(codes).join(",")
