@@ -16,10 +16,15 @@ pub(super) fn findings(change: ServiceChange<'_>) -> Vec<Finding> {
     let Some(new) = new else { return findings };
     let name = &new.spec.name;
     let mut loosened = Vec::new();
-    for route in &new.spec.routes {
-        let stack = new.spec.stack().map(|stack| before.stack_services(stack)).unwrap_or_default();
-        if let Some(former) = route.covering(stack.into_iter().flat_map(|service| service.served_routes())) {
-            loosened.extend(lost_protection(former, route));
+    if !new.spec.routes.is_empty()
+        && let Some(stack) = new.spec.stack()
+    {
+        let services = before.stack_services(stack);
+        for route in &new.spec.routes {
+            if let Some(former) = route.covering(services.iter().flat_map(|service| service.served_routes()))
+            {
+                loosened.extend(lost_protection(former, route));
+            }
         }
     }
     if let Some(old) = old {
