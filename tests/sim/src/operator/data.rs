@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_manager::groups::Request;
+use skep_manager::intent::nodes::DrainNode;
 use skep_manager::user_of;
 use skep_model::{
     Availability, BackupPlace, BackupTarget, Change, NodeId, NodeRole, NodeSpec, NodeState, Transaction,
@@ -95,6 +96,12 @@ impl Command {
     async fn set_availability(&self, host: usize, availability: Availability) {
         let node = view(&self.world).and_then(|view| view.node(self.world.agents.node(host)).cloned());
         let Some(node) = node.filter(|node| node.spec.availability != availability) else { return };
+        // Half of the hosts are drained as by `skep node drain`, the others as by Docker's client.
+        if availability == Availability::Drain && host.is_multiple_of(2) {
+            let intent = DrainNode { reference: node.id.to_string() };
+            self.ask(|control| async move { control.insist(intent).await.map(drop) }).await;
+            return;
+        }
         let spec = NodeSpec { availability, ..node.spec.clone() };
         self.ask(|control| async move {
             control.update_node(&node.id.to_string(), node.meta.version, spec).await

@@ -28,7 +28,7 @@ verbs! {
     Swarm 1 "POST /swarm/update" "POST /stacks/{name}/grants";
     Target 2 "POST /backups/targets" "DELETE /backups/targets/{name}" "POST /backups/targets/{name}/backup"
         "POST /backups/targets/{name}/pause" "POST /backups/targets/{name}/resume";
-    Drain 8 "POST /nodes/{id}/update";
+    Drain 8 "POST /nodes/{id}/update" "POST /nodes/{id}/drain";
     NodeRm 4 "DELETE /nodes/{id}";
     Rejoin 4 "POST /swarm/leave" "POST /swarm/join";
     Restart 2 "POST /system/restart";
@@ -62,6 +62,10 @@ mod tests {
         (
             "changes nothing in the swarm's state",
             &[
+                "POST /plan/services/{id}/update",
+                "DELETE /plan/services/{id}",
+                "DELETE /plan/stacks/{name}",
+                "POST /plan/nodes/{id}/drain",
                 "POST /stacks/{name}/plan",
                 "POST /stacks/{name}/files",
                 "POST /stacks/{name}/paths",
