@@ -66,6 +66,10 @@ pub const THREADS: usize = 8;
 pub const HOLD_TIME: Duration = Duration::from_secs(60);
 /// Time to connect to a task. Then another one is tried.
 pub const CONNECT_TIME: Duration = Duration::from_secs(3);
+/// How long a task is new. The hosts' networks learn of it apart from the proxy, and refuse connections to it until they have.
+pub const ARRIVAL_TIME: Duration = Duration::from_secs(3);
+/// Time between two attempts to connect to a new task.
+pub const ARRIVAL_PAUSE: Duration = Duration::from_millis(20);
 /// Attempts to get one request to a task.
 pub const ATTEMPTS: usize = 5;
 /// How long other tasks are preferred to one that could not be reached.

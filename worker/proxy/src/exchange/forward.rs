@@ -12,7 +12,7 @@ use super::links::{Destination, Link};
 use super::relay::{Attempts, RelayError};
 use super::visit::{RequestContext, Stop};
 use super::{Broken, Length, LocalResponse, Response, answer, fields};
-use crate::routing::{ReadyRoute, TaskPreference};
+use crate::routing::{Balancer, ReadyRoute, TaskPreference};
 use crate::{Forward, limits};
 
 /// How an attempt fails.
@@ -127,10 +127,18 @@ impl RequestContext<'_> {
             .then(|| fields::host_name(self.request.authority.as_bytes()).unwrap_or_default());
         let task = Destination { address: SocketAddr::new(claim.task.address, port), tls_name };
         let mut lost = std::pin::pin!(claim.task.lost.notified());
-        let (mut link, reused) = self.link(attempts, &task).await.map_err(|error| {
-            claim.task.shun();
-            AttemptError::Task(unreachable(&error))
-        })?;
+        let (mut link, reused) = loop {
+            match self.link(attempts, &task).await {
+                Ok(linked) => break linked,
+                Err(_) if claim.task.is_new() && self.is_last_resort(attempts, claim) => {
+                    Box::pin(tokio::time::sleep(limits::ARRIVAL_PAUSE)).await;
+                }
+                Err(error) => {
+                    claim.task.shun();
+                    return Err(AttemptError::Task(unreachable(&error)));
+                }
+            }
+        };
         let head = match link.send(self.request) {
             Ok(()) => tokio::select! {
                 biased;
@@ -152,6 +160,14 @@ impl RequestContext<'_> {
             thread.links.give_back(task, link);
         }
         Ok(())
+    }
+
+    /// Whether the pool still has the task, and no other that the request could try.
+    fn is_last_resort(&self, attempts: &Attempts<'_>, claim: &InFlightRequest<'_>) -> bool {
+        let routing = self.peer.thread.routing.borrow();
+        let tasks = routing.pools.get(&attempts.forward.pool).into_iter().flat_map(Balancer::tasks);
+        let untried = tasks.map(|task| task.address).filter(|address| !attempts.failed.contains(address));
+        untried.eq([claim.task.address])
     }
 
     /// Also returns whether the connection was used before.

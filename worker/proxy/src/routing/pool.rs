@@ -51,6 +51,7 @@ pub(crate) struct Task {
     pub(crate) superseded: Notify,
     /// Notified when its node is gone.
     pub(crate) lost: Notify,
+    arrived: Instant,
     /// In milliseconds since `BEGAN`, or 0.
     shunned_until: AtomicU64,
 }
@@ -94,7 +95,7 @@ impl Balancer {
         }
     }
 
-    pub(super) fn tasks(&self) -> impl Iterator<Item = &Task> {
+    pub(crate) fn tasks(&self) -> impl Iterator<Item = &Task> {
         self.sides.iter().flat_map(|side| &side.members).map(|member| &*member.task)
     }
 
@@ -124,12 +125,17 @@ impl Task {
             open: AtomicU64::new(0),
             superseded: Notify::new(),
             lost: Notify::new(),
+            arrived: Instant::now(),
             shunned_until: AtomicU64::new(0),
         })
     }
 
     pub(super) fn open(&self) -> u64 {
         self.open.load(Relaxed)
+    }
+
+    pub(crate) fn is_new(&self) -> bool {
+        self.arrived.elapsed() < limits::ARRIVAL_TIME
     }
 
     pub(crate) fn shun(&self) {

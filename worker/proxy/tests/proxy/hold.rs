@@ -33,6 +33,18 @@ fn requests_wait_for_the_successor_as_long_as_one_is_coming() {
 }
 
 #[test]
+fn requests_wait_until_the_network_leads_to_the_successor() {
+    let mut door = Door::open(1);
+    set_pool(&mut door, None, true);
+    let mut wire = held(&mut door);
+    set_pool(&mut door, Some(2), false);
+    std::thread::sleep(skep_proxy::limits::ARRIVAL_PAUSE * 5);
+    door.tasks.add(2);
+    assert_eq!(wire.message().unwrap().body, "2x");
+    assert_eq!(door.counts("a.test", Some(1)).unwrap().errors, 0);
+}
+
+#[test]
 fn endless_streams_do_not_keep_the_successor_waiting() {
     let mut door = Door::open(1);
     let [mut socket, mut events] = [door.socket(), door.connect()];

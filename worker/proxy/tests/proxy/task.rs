@@ -18,19 +18,21 @@ pub(crate) fn address(number: u8) -> IpAddr {
 
 impl Tasks {
     pub(crate) fn start(count: u8) -> Self {
-        let (mut port, seen) = (0, Arc::<Mutex<Vec<Message>>>::default());
-        for number in 1..=count {
-            let listener = TcpListener::bind((address(number), port)).unwrap();
-            port = listener.local_addr().unwrap().port();
-            let seen = Arc::clone(&seen);
-            std::thread::spawn(move || {
-                for stream in listener.incoming().flatten() {
-                    let seen = Arc::clone(&seen);
-                    std::thread::spawn(move || serve(stream, number, &seen));
-                }
-            });
-        }
-        Self { port, seen }
+        let mut tasks = Self { port: 0, seen: Arc::default() };
+        (1..=count).for_each(|number| tasks.add(number));
+        tasks
+    }
+
+    pub(crate) fn add(&mut self, number: u8) {
+        let listener = TcpListener::bind((address(number), self.port)).unwrap();
+        self.port = listener.local_addr().unwrap().port();
+        let seen = Arc::clone(&self.seen);
+        std::thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                let seen = Arc::clone(&seen);
+                std::thread::spawn(move || serve(stream, number, &seen));
+            }
+        });
     }
 
     pub(crate) fn seen(&self) -> Vec<Message> {
