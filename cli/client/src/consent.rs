@@ -23,7 +23,7 @@ impl Client {
     }
 
     /// Whether a change with these findings would be refused unless the user is asked.
-    pub fn lacks_consent_to(&self, findings: &[ChangeFinding]) -> bool {
+    fn lacks_consent_to(&self, findings: &[ChangeFinding]) -> bool {
         let given = &self.consents.given;
         findings.iter().any(|finding| !finding.consent.is_empty() && !given.contains(&finding.consent))
     }

@@ -10,17 +10,16 @@ use skep_rest::{Service, StackVolumes};
 use skep_terminal::Running;
 use skep_terminal::output;
 use skep_terminal::progress::gone;
-use skep_terminal::stack_services::{of_stack, stack_path};
+use skep_terminal::stack_services::of_stack;
 
 use super::down_volumes;
 use super::migration::{self, DOCKER_SOCKET};
-use super::service::dependants::stop_dependants;
 use super::stack::{ProjectFlags, invalid_file, remove, remove_services};
 
 /// Remove a stack and wait until its tasks are gone.
 #[derive(Debug, Args)]
 pub struct Down {
-    /// Maximum time to wait for the tasks to end. Before that, services that depend on others get the same time to stop.
+    /// Maximum time to wait for the tasks to end. Services stop before those that they depend on.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "2m")]
     timeout: Duration,
     /// Also delete the stack's named and anonymous volumes, on all nodes. External volumes and backups stay.
@@ -121,7 +120,6 @@ impl Down {
     }
 
     async fn whole(&self, client: &Client, name: &str) -> Result<(), Failure> {
-        stop_dependants(client, of_stack(client, name).await?, &stack_path(name), self.timeout).await;
         let tasks = remove(client, name).await?;
         gone(client, &tasks, self.timeout).await?;
         output::line(format!("Stack {name} is gone"))

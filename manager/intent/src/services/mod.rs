@@ -9,6 +9,7 @@ mod remove;
 mod resolve;
 mod restart;
 mod rollback;
+mod stop;
 mod update;
 
 pub use canary::end_trial;
@@ -22,4 +23,5 @@ pub(crate) use resolve::{check_mode, resolve_names};
 pub use restart::RestartService;
 pub use rollback::RollBackService;
 pub(crate) use rollback::rollback_asks_for;
+pub use stop::StopService;
 pub use update::{UpdateService, set_update_held, update_spec};

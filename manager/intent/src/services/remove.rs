@@ -1,13 +1,12 @@
 //! Removes services.
 
-use std::collections::BTreeMap;
-
 use skep_model::{Change, ObjectKey, Service, ServiceId};
 use skep_store::View;
 
+use super::resolve::find_together;
 use crate::{Context, ControlError, Intent};
 
-/// Removes a service. Its tasks are stopped and deleted.
+/// Removes a service. Its tasks are stopped and deleted. Of those that go together, the leader ends the dependants first.
 #[derive(Clone, Debug)]
 pub struct RemoveService {
     pub reference: String,
@@ -19,18 +18,8 @@ impl Intent for RemoveService {
     type Outcome = ServiceId;
 
     fn changes(&self, view: &View, _: Context<'_>) -> Result<(Vec<Change>, ServiceId), ControlError> {
-        let service = view.find_service(&self.reference)?;
-        let mut removals = BTreeMap::from([(service.id, removal(service))]);
-        for id in &self.with {
-            // The caller may have no right to know of another stack.
-            let Some(other) = view.service(*id).filter(|other| other.spec.stack() == service.spec.stack())
-            else {
-                let name = &service.spec.name;
-                return Err(ControlError::NotFound(format!("service {id} not found in the stack of {name}")));
-            };
-            removals.insert(*id, removal(other));
-        }
-        Ok((removals.into_values().collect(), service.id))
+        let removals = find_together(view, &self.reference, &self.with)?.map(removal).collect();
+        Ok((removals, view.find_service(&self.reference)?.id))
     }
 }
 

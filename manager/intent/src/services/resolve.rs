@@ -1,14 +1,33 @@
 //! Finds what a request for a service refers to.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use skep_model::{NetworkTarget, Service, ServiceSpec};
+use skep_model::{NetworkTarget, Service, ServiceId, ServiceSpec};
 use skep_store::View;
 
 use crate::ControlError;
 use crate::contents::resolve_contents;
 use crate::networks::known_network;
+
+/// A service, and the others of its stack that a request names with it.
+pub(super) fn find_together<'v>(
+    view: &'v View,
+    reference: &str,
+    with: &[ServiceId],
+) -> Result<impl Iterator<Item = &'v Service> + use<'v>, ControlError> {
+    let service = view.find_service(reference)?;
+    let mut all = BTreeMap::from([(service.id, &**service)]);
+    for id in with {
+        // The caller may have no right to know of another stack.
+        let Some(other) = view.service(*id).filter(|other| other.spec.stack() == service.spec.stack()) else {
+            let name = &service.spec.name;
+            return Err(ControlError::NotFound(format!("service {id} not found in the stack of {name}")));
+        };
+        all.insert(*id, other);
+    }
+    Ok(all.into_values())
+}
 
 /// Replaces the names of networks, secrets and configs in a spec with their ids.
 pub(crate) fn resolve_names(view: &View, mut spec: ServiceSpec) -> Result<ServiceSpec, ControlError> {

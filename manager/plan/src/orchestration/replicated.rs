@@ -1,7 +1,7 @@
 //! The orchestrator of replicated services: keeps as many slots as there should be replicas.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use skep_model::{
@@ -13,6 +13,7 @@ use crate::rollout::release::{version_for_new_slot, version_in_slot};
 use crate::rounds::reconciler::{Plan, Reconciler};
 use crate::tasks::new_task::{dismiss, new_task};
 use crate::tasks::slots::{SlotKey, free_slots};
+use crate::tasks::stop_order::{is_at_work, still_needed};
 use crate::volumes::Slot;
 
 /// Creates tasks for missing slots and removes those of surplus slots.
@@ -25,7 +26,7 @@ impl Reconciler for Replicated {
     }
 
     fn watches(&self) -> &'static [Kind] {
-        &[Kind::Service, Kind::Task]
+        &[Kind::Service, Kind::Task, Kind::Node]
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
@@ -42,14 +43,32 @@ impl Reconciler for Replicated {
         });
         let mut uneven: Vec<(usize, &Arc<Service>, usize)> = uneven.collect();
         uneven.sort_by_key(|(difference, ..)| *difference);
+        let mut needed = BTreeMap::new();
         for (_, service, replicas) in uneven {
             if plan.is_full() {
                 break;
+            }
+            if replicas == 0 {
+                let stack = service.spec.stack();
+                let needed = needed.entry(stack).or_insert_with(|| needed_in(view, now, stack, &mut plan));
+                if needed.contains(&service.id) {
+                    continue;
+                }
             }
             plan_service(view, now, service, replicas, &mut plan);
         }
         plan
     }
+}
+
+/// The stopped services of a stack that keep their tasks for now.
+fn needed_in(view: &View, now: Timestamp, stack: Option<&str>, plan: &mut Plan) -> BTreeSet<ServiceId> {
+    let is_stopping = |service: &&Arc<Service>| {
+        service.spec.mode == ServiceMode::Replicated { replicas: 0 }
+            || !view.service_tasks(service.id).any(|task| is_at_work(view, task))
+    };
+    let stopping = stack.into_iter().flat_map(|stack| view.stack_services(stack)).filter(is_stopping);
+    still_needed(view, now, stopping.map(|service| (service.id, &*service.spec)), plan)
 }
 
 fn plan_service(view: &View, now: Timestamp, service: &Service, replicas: usize, plan: &mut Plan) {

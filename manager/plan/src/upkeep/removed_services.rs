@@ -7,8 +7,9 @@ use skep_store::View;
 
 use crate::rounds::reconciler::{Plan, Reconciler};
 use crate::tasks::new_task::dismiss;
+use crate::tasks::stop_order::still_needed;
 
-/// Dismisses all tasks of removed services, so that the reaper can delete them.
+/// Dismisses all tasks of removed services, dependants first, so that the reaper can delete them.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RemovedServices;
 
@@ -18,7 +19,7 @@ impl Reconciler for RemovedServices {
     }
 
     fn watches(&self) -> &'static [Kind] {
-        &[Kind::Service, Kind::Task]
+        &[Kind::Service, Kind::Task, Kind::Node]
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
@@ -36,7 +37,9 @@ impl Reconciler for RemovedServices {
                 removed.insert((view.task_counts(id).all, id));
             }
         }
-        for (_, id) in removed {
+        let has_wanted = removed.iter().any(|(_, id)| view.wanted_tasks(*id).next().is_some());
+        let needed = if has_wanted { needed(view, now, &mut plan) } else { BTreeSet::new() };
+        for (_, id) in removed.into_iter().filter(|(_, id)| !needed.contains(id)) {
             let tasks = view.wanted_tasks(id).chain(view.retired_tasks(id)).take(plan.room());
             for task in tasks {
                 plan.group(dismiss(task, TaskState::Remove, now, &StopReason::ServiceRemoved));
@@ -44,4 +47,14 @@ impl Reconciler for RemovedServices {
         }
         plan
     }
+}
+
+/// The removed services that keep their tasks for now. One whose name is in use again has to make way.
+fn needed(view: &View, now: Timestamp, plan: &mut Plan) -> BTreeSet<ServiceId> {
+    let last_spec = |id| {
+        let spec = view.task_spec(view.service_tasks(id).max_by_key(|task| task.spec_version)?)?;
+        (spec.stack().is_some() && view.service_named(&spec.name).is_none()).then_some((id, &**spec))
+    };
+    let removed = view.services_with_tasks().filter(|id| view.owner(*id).is_none());
+    still_needed(view, now, removed.filter_map(last_spec), plan)
 }

@@ -34,6 +34,7 @@ mod scale_test;
 mod schedule_test;
 mod shared_network_test;
 mod steps_test;
+mod stop_order_test;
 mod update_test;
 mod visits_test;
 mod volumes_test;

@@ -183,6 +183,12 @@ impl Pages {
                 // Nobody asks for the tasks of a service without networks and ports.
                 ((!audience.is_empty()).then(|| compute::endpoint(view, service)), Some(audience))
             }
+            // Its dependants are still finishing, and the store has forgotten its virtual address. Its ports are free for others.
+            None if view.wanted_tasks(id).any(|task| compute::has_started(task)) => {
+                let last = self.services.get(id).cloned();
+                let endpoint = last.map(|last| EndpointService { published: Vec::new(), ..last });
+                (endpoint, self.audiences.get(id).cloned())
+            }
             None => {
                 let attached = view.attachment(AttachmentId::new(id.value()));
                 let endpoint = attached.and_then(|own| Some(compute::attached(view, own)?.0));

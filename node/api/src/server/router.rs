@@ -205,6 +205,7 @@ const RELEASES: &[Route] = routes! {
     POST "/stacks/{name}/resume" => services::pause::stack::<false>, Operate Stack Change "stack resume";
     POST "/services/{id}/pause" => services::pause::service::<true>, Operate Service Change "service pause";
     POST "/services/{id}/resume" => services::pause::service::<false>, Operate Service Change "service resume";
+    POST "/services/{id}/stop" => services::change::stop, Operate Service Change "service stop";
     POST "/services/{id}/promote" => services::routes::promote, Operate Service Change "service promote";
     GET "/jobs" => services::jobs::list, View Own Read "job ls";
     GET "/jobs/{id}" => services::jobs::inspect, View Service Read "job history";

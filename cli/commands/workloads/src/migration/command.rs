@@ -19,7 +19,6 @@ use super::inventory::{Container, Inventory, resolve};
 use super::plan::MovePlan;
 use super::volumes::Staging;
 use super::{DOCKER_SOCKET, images};
-use crate::service::dependants::stop_dependants;
 use crate::stack::{Deployment, Project, deploy, remove, with_dependencies};
 
 /// It also gives the containers their restart policies back.
@@ -241,7 +240,6 @@ pub(crate) async fn move_back(
     let moved = Box::pin(async {
         staging.copy(&plan, true, &stop).await?;
         if !inventory.deployed.is_empty() {
-            stop_dependants(client, inventory.deployed.clone(), &stack_path(name), timeout).await;
             remove(client, name).await?;
         }
         gone(client, &Filters::default().with_stack(name), timeout).await?;

@@ -3,7 +3,6 @@
 mod command;
 mod cp;
 mod create;
-pub(super) mod dependants;
 mod ended;
 pub mod exec;
 pub mod flags;
@@ -21,6 +20,7 @@ mod rollback;
 mod run;
 mod scale;
 pub(super) mod state;
+pub(super) mod stop;
 mod update;
 
 pub use command::Command;

@@ -1,5 +1,4 @@
-//! Restarts, stops and starts whole services: what `skep restart`, `stop` and `start` do with the name of a service
-//! or a stack.
+//! Finds what `skep restart`, `stop` and `start` mean by a name, and restarts or starts whole services.
 
 use std::time::Duration;
 
@@ -8,7 +7,6 @@ use skep_model::{STOPPED_LABEL, SUSPENDED_LABEL};
 use skep_rest::{Service, ServiceSpec, ServiceUpdated};
 use skep_terminal::output;
 use skep_terminal::progress::{Goal, converge};
-use skep_terminal::stack_services::in_stop_order;
 
 use super::ended::{ServiceExit, has_dead_replica, without_scripts};
 use super::flags::WaitFlags;
@@ -16,7 +14,7 @@ use crate::names;
 use crate::names::NamedObject;
 
 /// How long to wait for each service.
-const TIMEOUT: Duration = Duration::from_secs(300);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// What to do with a service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,7 +27,7 @@ pub(crate) enum Change {
     Start,
 }
 
-/// Changes the container with this name by posting to `of_container`, or else the service, or all services of the stack.
+/// Restarts or starts the container with this name by posting to `of_container`, or else the service, or all services of the stack.
 ///
 /// # Errors
 /// If there is none of them, with the error that the containers gave; or if it cannot be changed.
@@ -39,61 +37,40 @@ pub(crate) async fn change(
     change: Change,
     of_container: &str,
 ) -> Result<(), Failure> {
-    let find = async || match Box::pin(names::find(client, name)).await {
-        Ok(NamedObject::Service(service)) => Some(Ok(vec![vec![*service]])),
-        Ok(NamedObject::Stack(all)) => Some(Box::pin(groups_of_stack(client, all, change)).await),
-        Ok(NamedObject::Container(_) | NamedObject::Task(_)) | Err(_) => None,
-    };
-    let named = if names::may_start_id(name) { find().await } else { None };
-    let groups = match named {
-        Some(groups) => groups?,
-        None => match client.post::<Nothing>(of_container, &Nothing::Null).await {
-            Err(missing) if missing.is_not_found() => find().await.ok_or(missing)??,
-            done => return done.and_then(|_| output::line(name)),
-        },
-    };
-    // A task that does not end must not keep the others running.
-    let mut outcome = Ok(());
-    for (position, mut group) in groups.iter().cloned().enumerate() {
-        // An update names the version that it has read, and these have waited for their turn.
-        for service in group.iter_mut().filter(|_| position > 0) {
-            *service = client.get(&format!("/services/{}", service.id)).await?;
-        }
-        match Box::pin(change_together(client, group, change)).await {
-            Err(failure @ Failure::TimedOut(_)) => outcome = outcome.and(Err(failure)),
-            Err(failure) => {
-                for service in groups.iter().skip(position + 1).flatten() {
-                    output::warning(&format!(
-                        "WARNING: service {} has not been stopped: run the command again",
-                        service.spec.name
-                    ));
-                }
-                return Err(failure);
-            }
-            Ok(()) => {}
-        }
+    if let Some(services) = services_unless_container(client, name, change, of_container).await? {
+        Box::pin(change_together(client, services, change)).await?;
     }
-    outcome?;
     output::line(name)
 }
 
-/// The services that are changed with their stack, in groups that take turns.
-async fn groups_of_stack(
+/// The services that a name stands for. None if it is that of a container, which is changed by posting to `of_container`.
+pub(crate) async fn services_unless_container(
     client: &Client,
-    all: Vec<Service>,
+    name: &str,
     change: Change,
-) -> Result<Vec<Vec<Service>>, Failure> {
-    let mut chosen = without_scripts(client, &all, change).await?;
+    of_container: &str,
+) -> Result<Option<Vec<Service>>, Failure> {
+    let find = async || match Box::pin(names::find(client, name)).await {
+        Ok(NamedObject::Service(service)) => Some(Ok(vec![*service])),
+        Ok(NamedObject::Stack(all)) => Some(Box::pin(taking_part(client, &all, change)).await),
+        Ok(NamedObject::Container(_) | NamedObject::Task(_)) | Err(_) => None,
+    };
+    if names::may_start_id(name)
+        && let Some(services) = find().await
+    {
+        return services.map(Some);
+    }
+    match client.post::<Nothing>(of_container, &Nothing::Null).await {
+        Err(missing) if missing.is_not_found() => find().await.ok_or(missing)?.map(Some),
+        done => done.map(|_| None),
+    }
+}
+
+/// The services that are changed with their stack.
+async fn taking_part(client: &Client, all: &[Service], change: Change) -> Result<Vec<Service>, Failure> {
+    let mut chosen = without_scripts(client, all, change).await?;
     chosen.retain(|service| takes_part(service, change));
-    if change != Change::Stop {
-        return Ok(vec![chosen]);
-    }
-    // A service may depend on its database only through a migration, which is left alone.
-    let mut groups = in_stop_order(all);
-    for group in &mut groups {
-        group.retain(|service| chosen.iter().any(|other| other.id == service.id));
-    }
-    Ok(groups)
+    Ok(chosen)
 }
 
 async fn change_together(client: &Client, services: Vec<Service>, change: Change) -> Result<(), Failure> {
@@ -150,7 +127,7 @@ async fn begin(
     }
     let change = if has_ended || only_dead { Change::Restart } else { change };
     let mut spec = service.spec;
-    let is_changed = apply(&mut spec, change)?;
+    let is_changed = change == Change::Restart || start(&mut spec)?;
     let is_schedule = spec.schedule.is_some() && change != Change::Restart;
     if is_schedule && change == Change::Start && spec.labels.iter().any(|it| it.contains_key(SUSPENDED_LABEL))
     {
@@ -159,17 +136,14 @@ async fn begin(
             spec.name
         ));
     }
-    // The programs of a service that is stopped already may not have ended yet.
-    if !is_changed && change != Change::Stop {
+    if !is_changed {
         return Ok(None);
     }
     let goal = Goal::service(client, &service.id, waiting.timeout, waiting.quiet).await?;
-    if is_changed {
-        let path = Query::new(format!("/services/{}/update", service.id));
-        let path = path.with("version", service.version.index.to_string());
-        let path = path.with_flag("restart", change == Change::Restart).with_flag("dead", only_dead);
-        let _: ServiceUpdated = client.post(path.as_str(), &spec).await?;
-    }
+    let path = Query::new(format!("/services/{}/update", service.id));
+    let path = path.with("version", service.version.index.to_string());
+    let path = path.with_flag("restart", change == Change::Restart).with_flag("dead", only_dead);
+    let _: ServiceUpdated = client.post(path.as_str(), &spec).await?;
     Ok(Some(goal.operating().allowing_unhealthy()).filter(|_| !is_schedule))
 }
 
@@ -188,40 +162,22 @@ fn takes_part(service: &Service, change: Change) -> bool {
         }
 }
 
-/// Changes the spec; returns false if the service is already as it should be.
-fn apply(spec: &mut ServiceSpec, change: Change) -> Result<bool, Failure> {
-    if change == Change::Restart {
-        spec.task_template.force_update += 1;
-        return Ok(true);
+/// Gives a stopped service its replicas or its schedule back. Returns false if it is not stopped.
+fn start(spec: &mut ServiceSpec) -> Result<bool, Failure> {
+    let stopped = spec.labels.get_or_insert_default().remove(STOPPED_LABEL);
+    if spec.schedule.is_some() {
+        return Ok(stopped.is_some());
     }
-    let labels = spec.labels.get_or_insert_default();
-    match (&spec.schedule, change) {
-        (Some(_), Change::Stop) => return Ok(labels.insert(STOPPED_LABEL.into(), "1".into()).is_none()),
-        (Some(_), _) => return Ok(labels.remove(STOPPED_LABEL).is_some()),
-        (None, _) => {}
-    }
-    let replicated = spec.mode.get_or_insert_default().replicated.as_mut();
-    let Some(replicated) = replicated else {
+    let Some(replicated) = spec.mode.get_or_insert_default().replicated.as_mut() else {
         return Err(Failure::Invalid(format!(
-            "service {} is a job or runs on every node, so it cannot be stopped or started: remove it with \"skep service \
-             rm\", or drain nodes",
+            "service {} is a job, so it cannot be stopped or started. To run it again: skep restart {0}",
             spec.name
         )));
     };
-    let count = replicated.replicas.get_or_insert(1);
-    match change {
-        Change::Stop if *count == 0 => return Ok(false),
-        Change::Stop => {
-            labels.insert(STOPPED_LABEL.into(), count.to_string());
-            *count = 0;
-        }
-        _ => match labels.remove(STOPPED_LABEL) {
-            Some(before) if *count == 0 => *count = before.parse().unwrap_or(1),
-            Some(_) => {}
-            None => return Ok(false),
-        },
+    if let Some(before) = stopped.as_ref().filter(|_| replicated.replicas == Some(0)) {
+        replicated.replicas = Some(before.parse().unwrap_or(1));
     }
-    Ok(true)
+    Ok(stopped.is_some())
 }
 
 #[cfg(test)]
@@ -232,19 +188,16 @@ mod tests {
 
     #[test]
     fn a_stopped_service_starts_with_as_many_tasks_as_before() {
-        let replicated = Some(Replicated { replicas: Some(3) });
-        let mode = Some(ServiceMode { replicated, ..ServiceMode::default() });
-        let mut spec = ServiceSpec { name: "web".into(), mode, ..ServiceSpec::default() };
-        let count = |spec: &ServiceSpec| {
-            spec.mode.as_ref().and_then(|mode| mode.replicated.as_ref()?.replicas).unwrap()
+        let mode = |replicas| {
+            let replicated = Some(Replicated { replicas: Some(replicas) });
+            Some(ServiceMode { replicated, ..ServiceMode::default() })
         };
-        assert!(!apply(&mut spec, Change::Start).unwrap(), "it runs");
-        assert!(apply(&mut spec, Change::Stop).unwrap() && count(&spec) == 0);
-        assert!(!apply(&mut spec, Change::Stop).unwrap());
-        assert!(apply(&mut spec, Change::Start).unwrap() && count(&spec) == 3);
-        assert!(spec.labels.as_ref().unwrap().is_empty());
-        assert!(apply(&mut spec, Change::Restart).unwrap() && spec.task_template.force_update == 1);
+        let labels = Some([(STOPPED_LABEL.into(), "3".into())].into());
+        let mut spec = ServiceSpec { name: "web".into(), mode: mode(0), labels, ..ServiceSpec::default() };
+        assert!(start(&mut spec).unwrap());
+        assert_eq!((&spec.mode, spec.labels.as_ref().unwrap().len()), (&mode(3), 0));
+        assert!(!start(&mut spec).unwrap(), "it runs");
         spec.mode = Some(ServiceMode::default());
-        assert!(apply(&mut spec, Change::Stop).unwrap_err().to_string().contains("on every node"));
+        assert!(start(&mut spec).unwrap_err().to_string().contains("is a job"));
     }
 }

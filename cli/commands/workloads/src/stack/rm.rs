@@ -10,8 +10,6 @@ use skep_terminal::each;
 use skep_terminal::output;
 use skep_terminal::progress::gone;
 
-use crate::service::dependants::stop_dependants;
-
 /// Remove one or more stacks.
 #[derive(Debug, Args)]
 pub struct Rm {
@@ -58,7 +56,6 @@ pub(crate) async fn remove_services(
     let removal = others
         .iter()
         .fold(Query::new(format!("/services/{}", first.id)), |query, other| query.with("with", &other.id));
-    stop_dependants(client, services.to_vec(), removal.as_str(), timeout).await;
     crate::service::remove(client, removal.as_str()).await?;
     let mut tasks = Filters::default();
     for service in services {

@@ -1,4 +1,4 @@
-//! Creates, updates and removes services.
+//! Creates, updates, stops and removes services.
 
 use std::slice;
 
@@ -16,9 +16,10 @@ use skep_api_base::http::refusal::Refusal;
 use skep_api_base::uses;
 use skep_manager::intent::Decision;
 use skep_manager::intent::services::{
-    CreateService, RemoveService, RestartService, RollBackService, UpdateService,
+    CreateService, RemoveService, RestartService, RollBackService, StopService, UpdateService,
 };
 use skep_manager::{RollbackOptions, ServiceRequest};
+use skep_model::ServiceId;
 use skep_rest::{AuthConfig, ServiceCreated, ServiceSpec, ServiceUpdated};
 
 use super::logins;
@@ -124,17 +125,33 @@ pub(crate) async fn remove(
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Response, Refusal> {
-    let id = |text: &str| {
-        text.parse().map_err(|_| {
-            Refusal::malformed(format!("invalid value '{text}' for with: use the full id of a service"))
-        })
-    };
-    let with = params.all("with").map(id).collect::<Result<_, _>>()?;
+    let with = with(&params)?;
     let decision = run.of(&api.reading().await?.control, &RemoveService { reference, with }).await?;
     if !run.is_dry && decision.findings.is_empty() {
         return Ok(StatusCode::OK.into_response());
     }
     Ok(answer(&api, &run, &decision, Vec::new()))
+}
+
+/// `POST /services/{id}/stop?with=`.
+pub(crate) async fn stop(
+    api: Api,
+    run: Run,
+    Path(reference): Path<String>,
+    params: Params,
+) -> Result<Response, Refusal> {
+    let intent = StopService { reference, with: with(&params)? };
+    Ok(answer(&api, &run, &run.of(&api.reading().await?.control, &intent).await?, Vec::new()))
+}
+
+/// The parameter `with`: further services that change in the same transaction.
+fn with(params: &Params) -> Result<Vec<ServiceId>, Refusal> {
+    let id = |text: &str| {
+        text.parse().map_err(|_| {
+            Refusal::malformed(format!("invalid value '{text}' for with: use the full id of a service"))
+        })
+    };
+    params.all("with").map(id).collect()
 }
 
 /// The parameter `version`: the version of the object that the client has read.
