@@ -33,8 +33,7 @@ impl Client {
         path: &str,
         connections: &Connections,
     ) -> Result<(), Failure> {
-        // The path begins with the API's version.
-        let needs_guards = matches!(path.split('/').nth(2), Some("services" | "stacks"));
+        let needs_guards = is_decided_by_managers(path);
         let is_known =
             if needs_guards { connections.has_daemon_guards() } else { connections.is_daemon_supported() };
         if method.is_safe() || self.accepts_any_version || is_known {
@@ -52,6 +51,15 @@ impl Client {
         let _ = answer.into_body().collect().await;
         Ok(())
     }
+}
+
+/// Whether a change through this path relies on the managers' findings. The path begins with the API's version.
+fn is_decided_by_managers(path: &str) -> bool {
+    let segments = Vec::from_iter(path.split('?').next().unwrap_or_default().split('/').skip(2));
+    matches!(
+        segments[..],
+        ["services" | "stacks", _] | ["services" | "stacks", _, "update" | "stop" | "rollback"] | ["nodes", _, "drain"]
+    )
 }
 
 pub(crate) fn is_too_old(answer: &HeaderMap) -> bool {
@@ -132,7 +140,8 @@ mod tests {
         let change = daemon.client.put::<()>("/stacks/shop", &()).await;
         assert!(matches!(change, Err(Failure::TooOld(TooOld::Unguarded(_)))), "{change:?}");
         daemon.client.delete::<()>("/configs/lock").await.unwrap();
-        assert_eq!(*daemon.methods.lock(), ["GET", "GET", "DELETE"]);
+        daemon.client.post::<()>("/stacks/shop/pause", &()).await.unwrap();
+        assert_eq!(*daemon.methods.lock(), ["GET", "GET", "DELETE", "POST"]);
     }
 
     #[tokio::test]
