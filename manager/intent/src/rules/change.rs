@@ -1,9 +1,12 @@
 //! Applies the rules to each service that a decision changes.
 
+use std::cell::LazyCell;
+
 use skep_model::{Service, ServiceId};
 use skep_store::View;
 
-use super::{dependencies, routes, writers};
+use super::writers::{self, Writers};
+use super::{dependencies, routes};
 use crate::Finding;
 
 /// What a decision does to one service. A service that is pruned counts as removed.
@@ -24,11 +27,12 @@ pub(crate) fn findings(
     declared: Option<&[&str]>,
 ) -> Vec<Finding> {
     let mut findings = Vec::new();
+    let writers = LazyCell::new(|| Writers::of(after));
     for id in changed {
         let [old, new] = [before, after]
             .map(|view| view.service(*id).map(AsRef::as_ref).filter(|service| is_lasting(service)));
         let change = ServiceChange { before, after, old, new, declared };
-        findings.extend(writers::findings(change));
+        findings.extend(writers::findings(change, || &writers));
         findings.extend(routes::findings(change));
         findings.extend(dependencies::findings(change));
     }

@@ -2,7 +2,7 @@
 //!
 //! A lock file does not protect a database from that: PostgreSQL's names a process, which is not found from another container.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use skep_model::{Mount, MountKind, STOPPED_LABEL, Service, ServiceSpec, is_scratch_path};
 use skep_plan::fit_together;
@@ -11,24 +11,37 @@ use skep_store::View;
 use super::change::{ServiceChange, is_lasting};
 use crate::{Finding, FindingCode};
 
-pub(super) fn findings(change: ServiceChange<'_>) -> Vec<Finding> {
+/// The services that write to each place.
+pub(super) struct Writers<'v>(BTreeMap<String, Vec<&'v Service>>);
+
+impl<'v> Writers<'v> {
+    pub(super) fn of(view: &'v View) -> Self {
+        let mut by_place = BTreeMap::<_, Vec<&Service>>::new();
+        for service in view.services().filter(|service| is_lasting(service)) {
+            places(service).into_iter().for_each(|place| by_place.entry(place).or_default().push(service));
+        }
+        Self(by_place)
+    }
+}
+
+/// `writers` reads all services, so it is called only if the change gives the service another place or program.
+pub(super) fn findings<'w>(change: ServiceChange<'_>, writers: impl FnOnce() -> &'w Writers<'w>) -> Vec<Finding> {
     let Some(new) = change.new else { return Vec::new() };
-    twin(change, new).into_iter().chain(further_replicas(change, new)).collect()
+    twin(change, new, writers).into_iter().chain(further_replicas(change, new)).collect()
 }
 
 /// A service that was renamed in its file also runs on under its old name, unless it is pruned. And a second project from the same
 /// directory has the same paths.
-fn twin(change: ServiceChange<'_>, new: &Service) -> Option<Finding> {
+fn twin<'w>(change: ServiceChange<'_>, new: &Service, writers: impl FnOnce() -> &'w Writers<'w>) -> Option<Finding> {
     let own = places(new);
     let is_as_before = |old: &Service| places(old) == own && runs_same_command(&old.spec, &new.spec);
     if own.is_empty() || change.old.is_some_and(is_as_before) {
         return None;
     }
-    let others = change.after.services().filter(|other| {
+    let Writers(by_place) = writers();
+    let others = own.iter().filter_map(|place| by_place.get(place)).flatten().filter(|other| {
         other.id != new.id
-            && is_lasting(other)
             && runs_same_command(&other.spec, &new.spec)
-            && !own.is_disjoint(&places(other))
             && !is_spelled_out(change, new, other)
             && !has_shared_data(change.before, new, other)
             && fit_together(change.after, &[&new.spec, &other.spec])
