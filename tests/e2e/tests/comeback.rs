@@ -76,7 +76,7 @@ pub(crate) mod tests {
         let services = r#"
   web: {<<: *quick, command: [sh, -c, "busybox httpd; until [ -e /end ]; do sleep 0.2; done"], ports: ["8080:80"], restart: on-failure}
   pool: {<<: *quick, command: [sleep, "600"], mem_limit: 16m, memswap_limit: 16m, restart: always}
-  report: {<<: *quick, command: [sh, -c, "until [ -e /end ]; do sleep 0.2; done; echo no orders; exit 3"], restart: "no", deploy: {mode: replicated-job}, x-skep: {schedule: "@every 1h"}}
+  report: {<<: *quick, command: [sh, -c, "until [ -e /end ]; do sleep 0.2; done; echo no orders; exit 3"], restart: "no", deploy: {mode: replicated-job}, x-skep: {schedule: "@yearly"}}
 "#;
         up(&host, services);
         skep(&host, "job run -d shop_report").ok();
