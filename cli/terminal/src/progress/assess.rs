@@ -178,7 +178,7 @@ fn is_script_loop(service: &Service, mine: &[&Task]) -> bool {
     waits
         && last.is_some_and(|task| task.status.known_state() == "complete" && is_current(service, task))
         && skep_model::ServiceSpec::try_from(service.spec.clone()).is_ok_and(|spec| {
-            spec.follows_compose() && spec.endpoint.ports.is_empty() && spec.routes.is_empty()
+            spec.conventions().may_be_script && spec.endpoint.ports.is_empty() && spec.routes.is_empty()
         })
 }
 

@@ -39,9 +39,13 @@ fn ending(needs: &[&[&str]], removes: bool) -> World {
     let view = world.view();
     let changes = view.services().flat_map(|service| {
         if removes {
-            return vec![Change::Remove { key: ObjectKey::Service(service.id), version: service.meta.version }];
+            return vec![Change::Remove {
+                key: ObjectKey::Service(service.id),
+                version: service.meta.version,
+            }];
         }
-        let stopped = ServiceSpec { mode: ServiceMode::Replicated { replicas: 0 }, ..(*service.spec).clone() };
+        let stopped =
+            ServiceSpec { mode: ServiceMode::Replicated { replicas: 0 }, ..(*service.spec).clone() };
         Transition::to(&view, service, stopped, world.now).changes()
     });
     world.write(changes.collect());
@@ -51,7 +55,9 @@ fn ending(needs: &[&[&str]], removes: bool) -> World {
 
 fn stopping(world: &World) -> String {
     let is_stopping = |id| {
-        world.count(|task| task.service == ServiceId::new(id) && !task.is_wanted() && !task.status.state.is_ended()) > 0
+        world.count(|task| {
+            task.service == ServiceId::new(id) && !task.is_wanted() && !task.status.state.is_ended()
+        }) > 0
     };
     (1..).zip(NAMES).filter(|(id, _)| is_stopping(*id)).map(|(_, name)| name).collect()
 }

@@ -140,7 +140,9 @@ pub(super) fn endpoint(view: &View, service: &Service) -> EndpointService {
 pub(super) fn backend(view: &View, service: &Service, task: &Task) -> Option<Backend> {
     let serves = match task.status.state {
         TaskState::Running => true,
-        TaskState::Starting if service.spec.follows_compose() => leads_to_starting(view, service),
+        TaskState::Starting if service.spec.conventions().reaches_starting_tasks => {
+            leads_to_starting(view, service)
+        }
         _ => return None,
     };
     if has_lost_address(view, service, task) {
@@ -168,7 +170,7 @@ fn starts_beside_standby(view: &View, task: &Task) -> bool {
 
 /// Whether connections go to tasks that are not healthy yet, because there are no others. They may need their peers to become so.
 pub(super) fn leads_to_starting(view: &View, service: &Service) -> bool {
-    service.spec.follows_compose() && view.task_counts(service.id).running == 0
+    service.spec.conventions().reaches_starting_tasks && view.task_counts(service.id).running == 0
 }
 
 /// Whether its static address has passed to a successor while its node was down.

@@ -1,28 +1,20 @@
-//! What a service has only if it follows Compose's rules instead of Swarm's: container names and static addresses.
+//! The container names and static addresses that a service has by Compose's conventions.
 
 use std::net::Ipv4Addr;
 
 use crate::template::is_template;
 use crate::{Invalid, NetworkMode, RestartCondition, ServiceMode, ServiceSpec, UpdateOrder};
 
-/// With the value `true`, a service follows Compose's rules (docs/compose.md). `skep up` sets it on new services.
-pub const COMPOSE_LABEL: &str = "skep.compose";
 /// The static addresses of a service's only task, separated by commas. Each is on the network whose subnet contains it.
 pub const ADDRESSES_LABEL: &str = "skep.ipv4-addresses";
 /// Leaves room for a slot number within the 63 bytes of a DNS label.
 const HOSTNAME_PREFIX_MAX: usize = 55;
 
 impl ServiceSpec {
-    /// See [`COMPOSE_LABEL`]. Compose has neither jobs nor global services.
-    pub fn follows_compose(&self) -> bool {
-        matches!(self.mode, ServiceMode::Replicated { .. })
-            && self.labels.get(COMPOSE_LABEL).is_some_and(|value| value == "true")
-    }
-
     /// What comes before the slot in the names of its tasks: `PROJECT-SERVICE-`, and then the same as a valid host name, if that
     /// differs.
     pub fn slot_prefixes(&self) -> Vec<String> {
-        if !self.follows_compose() {
+        if !self.conventions().container_names {
             return Vec::new();
         }
         let in_stack = |stack| Some(format!("{stack}-{}", self.name.strip_prefix(stack)?.strip_prefix('_')?));
@@ -50,7 +42,7 @@ impl ServiceSpec {
             names.extend(self.slot_prefixes().into_iter().map(|prefix| prefix + "1"));
         }
         let hostname = &self.task.container.hostname;
-        if self.follows_compose() && !hostname.is_empty() && !is_template(hostname) {
+        if self.conventions().container_names && !hostname.is_empty() && !is_template(hostname) {
             names.push(hostname.clone());
         }
         names
@@ -59,7 +51,7 @@ impl ServiceSpec {
     /// Whether a task is stopped when it turns unhealthy. Compose never does that, so under its rules a task is
     /// only stopped if the restart policy replaces it.
     pub fn stops_unhealthy_tasks(&self) -> bool {
-        !self.follows_compose() || self.task.restart.condition != RestartCondition::None
+        !self.conventions().waits_for_health || self.task.restart.condition != RestartCondition::None
     }
 
     /// Whether it has one replica, or is stopped.
@@ -102,7 +94,7 @@ impl ServiceSpec {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::STACK_LABEL;
+    use crate::{COMPOSE_LABEL, STACK_LABEL};
 
     fn spec(key: &str, replicas: u64) -> ServiceSpec {
         let labels =

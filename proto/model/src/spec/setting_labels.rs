@@ -2,8 +2,8 @@
 //! file, so an update that leaves one out keeps it.
 
 use crate::{
-    ADDRESSES_LABEL, COMPOSE_LABEL, HOME_LABEL, KEEP_DATA_LABEL, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL,
-    RELATIVE_PATHS_LABEL, SUSPENDED_LABEL, ServiceSpec,
+    ADDRESSES_LABEL, COMPOSE_LABEL, Conventions, HOME_LABEL, KEEP_DATA_LABEL, PROJECT_NODE_LABEL,
+    PROJECT_PATHS_LABEL, RELATIVE_PATHS_LABEL, SUSPENDED_LABEL, ServiceSpec,
 };
 
 /// An update removes one of these by giving it an empty value.
@@ -34,7 +34,7 @@ impl ServiceSpec {
 
     /// Lets a service of a project keep its data and its host names under a file that says nothing about those.
     pub fn inherit_project_labels(&mut self, deployed: &Self) {
-        if !self.labels.contains_key(COMPOSE_LABEL) && deployed.follows_compose() {
+        if !self.labels.contains_key(COMPOSE_LABEL) && deployed.conventions() != Conventions::default() {
             self.copy_label(COMPOSE_LABEL, deployed);
         }
         if !self.labels.contains_key(KEEP_DATA_LABEL) {

@@ -6,7 +6,7 @@ use skep_model::{Labels, ServiceSpec};
 
 /// Labels that the file sets itself stay.
 pub(super) fn add_compose_labels(labels: &mut Labels, service: &ServiceSpec, slot: u32) {
-    let Some(project) = service.stack().filter(|_| service.follows_compose()) else { return };
+    let Some(project) = service.stack().filter(|_| service.conventions().container_names) else { return };
     let key = service.name.strip_prefix(&format!("{project}_")).unwrap_or(&service.name);
     for (name, value) in
         [("project", project), ("service", key), ("container-number", &slot.to_string()), ("oneoff", "False")]

@@ -26,7 +26,7 @@ pub(super) fn connections(
 
 /// The names of the service that, inside its only task, stand for the task's own address.
 fn own_names(spec: &ServiceSpec, joined: &ServiceNetwork) -> Vec<String> {
-    match spec.follows_compose() && spec.is_single() {
+    match spec.conventions().container_names && spec.is_single() {
         true => [joined.aliases.clone(), spec.container_names()].concat(),
         false => Vec::new(),
     }

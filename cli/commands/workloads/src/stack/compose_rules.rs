@@ -2,7 +2,9 @@
 
 use skep_client::{Client, Failure};
 use skep_compose::Outline;
-use skep_model::{ADDRESSES_LABEL, COMPOSE_LABEL, RestartCondition, ServiceMode, ServiceSpec, StackSpec};
+use skep_model::{
+    ADDRESSES_LABEL, COMPOSE_LABEL, Conventions, RestartCondition, ServiceMode, ServiceSpec, StackSpec,
+};
 use skep_terminal::output;
 
 use super::deployed;
@@ -46,10 +48,10 @@ fn adapt(
     outline: &Outline,
     restarts: &mut DefaultRestarts,
 ) {
-    if deployed.is_none_or(ServiceSpec::follows_compose) {
+    if deployed.is_none_or(|known| known.conventions() == Conventions::COMPOSE) {
         spec.labels.entry(COMPOSE_LABEL.into()).or_insert_with(|| "true".into());
     }
-    if !spec.follows_compose() {
+    if !spec.conventions().static_addresses {
         if spec.labels.remove(ADDRESSES_LABEL).is_some() {
             output::warning(&format!(
                 "WARNING: ipv4_address has no effect on {}, which follows Swarm's rules: set {COMPOSE_LABEL}: \"true\" in its deploy.labels",
@@ -85,7 +87,7 @@ mod tests {
     fn a_service_keeps_the_rules_with_which_it_was_created() {
         for (uses_restart, condition) in [(true, RestartCondition::None), (false, RestartCondition::Any)] {
             let new = seed(None, uses_restart);
-            assert_eq!((new.follows_compose(), new.task.restart.condition), (true, condition));
+            assert_eq!((new.conventions(), new.task.restart.condition), (Conventions::COMPOSE, condition));
             assert_eq!(seed(Some(&new), !uses_restart), new);
         }
         let earlier = ServiceSpec { name: "seed".into(), ..ServiceSpec::default() };

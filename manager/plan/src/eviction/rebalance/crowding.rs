@@ -85,7 +85,7 @@ pub(super) fn spread(view: &View, now: Timestamp, service: &Arc<Service>, plan: 
 fn spreads_by_itself(service: &Service) -> bool {
     let spec = &service.spec;
     let mut writable = spec.task.container.mounts.iter().filter(|mount| !mount.read_only);
-    spec.follows_compose()
+    spec.conventions().spreads_again
         && writable.all(|mount| match &mount.kind {
             MountKind::Tmpfs { .. } => true,
             MountKind::Volume(volume) => !volume.options.is_empty() && !volume.is_directory(),

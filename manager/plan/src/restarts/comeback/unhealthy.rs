@@ -38,7 +38,7 @@ impl Reconciler for UnhealthyTasks {
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
         let mut plan = Plan::default();
-        for service in view.services().filter(|service| service.spec.follows_compose()) {
+        for service in view.services().filter(|service| service.spec.conventions().waits_for_health) {
             let counts = view.task_counts(service.id);
             // An update judges its tasks by itself.
             let is_updating = service.update.as_ref().is_some_and(|update| update.state.is_running());

@@ -149,7 +149,9 @@ pub fn waits_for_health(view: &View, task: &Task) -> bool {
     if has_data(view, task) {
         return waits_for_health_with_data(view, task);
     }
-    let Some(service) = view.service(task.service).filter(|service| service.spec.follows_compose()) else {
+    let Some(service) =
+        view.service(task.service).filter(|service| service.spec.conventions().waits_for_health)
+    else {
         return false;
     };
     let running_in_slot = view
@@ -162,7 +164,9 @@ pub fn waits_for_health(view: &View, task: &Task) -> bool {
 
 /// The same for a task that has data. That fails only in a release that says how to fail.
 pub(crate) fn waits_for_health_with_data(view: &View, task: &Task) -> bool {
-    let Some(service) = view.service(task.service).filter(|service| service.spec.follows_compose()) else {
+    let Some(service) =
+        view.service(task.service).filter(|service| service.spec.conventions().waits_for_health)
+    else {
         return false;
     };
     let says_how_to_fail = has_release_policy(view, service) || service.spec.update.is_some();

@@ -94,7 +94,7 @@ fn serves_nobody(view: &View, spec: &ServiceSpec) -> bool {
         || !spec.routes.is_empty()
         || spec.volume_policies.iter().any(|policy| !policy.is_for_all_data())
         || spec.task.container.health.is_some();
-    spec.follows_compose() && !is_server && !is_needed()
+    spec.conventions().may_be_script && !is_server && !is_needed()
 }
 
 fn may_end(spec: &ServiceSpec) -> bool {

@@ -45,7 +45,7 @@ impl Transition<'_> {
     /// Notes the slots in which the wanted release has started on the proven one's data, and is spared for that.
     pub(super) fn note_opened_data(&mut self) {
         let Self { view, before: service, .. } = *self;
-        if !service.spec.follows_compose() || !self.releases.wanted.state.is_open() {
+        if !service.spec.conventions().waits_for_health || !self.releases.wanted.state.is_open() {
             return;
         }
         let Some(proven) = view.release(service.id, service.proven) else { return };

@@ -33,8 +33,9 @@ impl Overlap {
         leading_since: Timestamp,
     ) -> Self {
         let proof = proof_time(&service.spec, config);
-        let gets_traffic =
-            |task: &Task| task.status.state == TaskState::Starting && service.spec.follows_compose();
+        let gets_traffic = |task: &Task| {
+            task.status.state == TaskState::Starting && service.spec.conventions().reaches_starting_tasks
+        };
         let has_served = || {
             let staleness = Staleness::new(view, service);
             view.service_tasks(service.id).any(|task| {
@@ -47,7 +48,7 @@ impl Overlap {
         let is_unhealthy = |task: &Task| {
             is_left_unhealthy(task) || (awaits_health(task) && Staleness::new(view, service).is_stale(task))
         };
-        let serves_unhealthy = service.spec.follows_compose()
+        let serves_unhealthy = service.spec.conventions().reaches_starting_tasks
             && view.task_counts(service.id).running == 0
             && !is_unproven(view, service)
             && view.wanted_tasks(service.id).any(|task| is_unhealthy(task));

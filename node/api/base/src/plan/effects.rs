@@ -81,7 +81,7 @@ pub(super) fn describe(
 
 fn unlike_compose(spec: &ServiceSpec) -> Option<String> {
     let is_checked = spec.task.container.health.as_ref().is_some_and(|it| it.test != HealthTest::Disabled);
-    (is_checked && spec.follows_compose() && spec.stops_unhealthy_tasks())
+    (is_checked && spec.conventions().waits_for_health && spec.stops_unhealthy_tasks())
         .then(|| "Unlike in Compose, a healthy task that turns unhealthy is replaced; healthcheck.retries says how soon.".into())
 }
 

@@ -45,7 +45,7 @@ pub fn deployment_warnings(decision: &Decision<StackDeployed>, stack: &str) -> V
     for service in done.created.iter().chain(&done.updated).filter_map(|name| after.service_named(name)) {
         let mut notes = super::volumes::written_anonymous(after, service);
         notes.extend(super::volumes::needed_for_failover(service));
-        if service.spec.follows_compose() && after.node_count() > 1 {
+        if service.spec.conventions().expects_shared_volumes && after.node_count() > 1 {
             notes.extend(super::volumes::separate(after, service));
         }
         warnings.extend(notes.iter().map(|note| format!("service {}: {note}", service.spec.name)));

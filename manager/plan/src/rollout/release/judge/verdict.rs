@@ -237,7 +237,7 @@ impl<'v> Judge<'v> {
 
     fn has_never_been_healthy(self) -> bool {
         let Self { view, service, .. } = self;
-        service.spec.follows_compose()
+        service.spec.conventions().waits_for_health
             && !is_unproven(view, service)
             && view.task_counts(service.id).wanted > 0
             && view

@@ -1,0 +1,50 @@
+//! The points in which Compose and Swarm run a service differently. docs/compose.md lists them for users.
+
+use crate::{ServiceMode, ServiceSpec};
+
+/// With the value `true`, a service has all of Compose's [`Conventions`]. `skep up` sets it on new services.
+pub const COMPOSE_LABEL: &str = "skep.compose";
+
+/// The defaults are Swarm's. Whoever depends on a difference asks for that one, and never for the command that read the file.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Conventions {
+    /// Its containers have Compose's host names, DNS names and labels.
+    pub container_names: bool,
+    /// A single replica can have a static address.
+    pub static_addresses: bool,
+    /// A task that has never been healthy goes on starting. Without a restart policy, one that turns unhealthy goes on too.
+    pub waits_for_health: bool,
+    /// While no task is healthy, connections go to those that are starting.
+    pub reaches_starting_tasks: bool,
+    /// Replicas that an outage has put on one node spread again by themselves.
+    pub spreads_again: bool,
+    /// If it offers nothing and nothing depends on it, it may be a script, which must not run twice.
+    pub may_be_script: bool,
+    /// A deployment starts it again if it is down and would stay so.
+    pub starts_when_deployed: bool,
+    /// Its replicas expect the same files under one volume name.
+    pub expects_shared_volumes: bool,
+}
+
+impl Conventions {
+    pub const COMPOSE: Self = Self {
+        container_names: true,
+        static_addresses: true,
+        waits_for_health: true,
+        reaches_starting_tasks: true,
+        spreads_again: true,
+        may_be_script: true,
+        starts_when_deployed: true,
+        expects_shared_volumes: true,
+    };
+}
+
+impl ServiceSpec {
+    /// What [`COMPOSE_LABEL`] sets. Compose has neither jobs nor global services.
+    pub fn conventions(&self) -> Conventions {
+        match (self.mode, self.labels.get(COMPOSE_LABEL).map(String::as_str)) {
+            (ServiceMode::Replicated { .. }, Some("true")) => Conventions::COMPOSE,
+            _ => Conventions::default(),
+        }
+    }
+}
