@@ -58,7 +58,9 @@ fn is_decided_by_managers(path: &str) -> bool {
     let segments = Vec::from_iter(path.split('?').next().unwrap_or_default().split('/').skip(2));
     matches!(
         segments[..],
-        ["services" | "stacks", _] | ["services" | "stacks", _, "update" | "stop" | "rollback"] | ["nodes", _, "drain"]
+        ["services" | "stacks", _]
+            | ["services" | "stacks", _, "update" | "stop" | "rollback"]
+            | ["nodes", _, "drain"]
     )
 }
 

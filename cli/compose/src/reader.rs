@@ -1,9 +1,10 @@
 //! Reads typed values from the tree, and reports errors with their place.
 
+use crate::caller::Dialect;
 use crate::look_alike::has_odd_space;
 pub(crate) use crate::problem::Diagnostics;
 use crate::problem::Position;
-use crate::words::{parse_switch, split_command};
+use crate::words::{parse_switch, split_command, split_without_comments};
 use crate::yaml::{MappingEntry, Node, NodeKind, Scalar, join};
 
 /// A value with its key and path.
@@ -150,13 +151,14 @@ impl<'n> Field<'n> {
     }
 
     /// A command line as a text or list. An empty one means the image's own.
-    pub(crate) fn command(&self, out: &mut Diagnostics) -> Vec<String> {
+    pub(crate) fn command(&self, dialect: Dialect, out: &mut Diagnostics) -> Vec<String> {
         if self.node.is_null() {
             Vec::new()
         } else if self.is_list() {
             self.items(out).iter().filter_map(|item| item.word(out)).collect()
         } else {
-            self.parsed(out, split_command).unwrap_or_default()
+            let split = if dialect == Dialect::Compose { split_without_comments } else { split_command };
+            self.parsed(out, split).unwrap_or_default()
         }
     }
 

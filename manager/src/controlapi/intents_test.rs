@@ -65,3 +65,20 @@ async fn no_update_or_deployment_drops_the_rules_for_data_by_leaving_them_out() 
     api.update_service("shop_db", None, emptied).await.unwrap();
     assert!(!keeps_data());
 }
+
+#[tokio::test]
+async fn pruning_spares_the_services_that_a_deployment_leaves_out() {
+    let member = |name: &str| {
+        let mut spec = ServiceSpec { name: format!("shop_{name}"), ..ServiceSpec::default() };
+        spec.task.container.image = "web".into();
+        spec.labels.insert(skep_model::STACK_LABEL.into(), "shop".into());
+        spec
+    };
+    let api = swarm_with(member("orphan")).await;
+    api.create_service(member("db")).await.unwrap();
+    let spec =
+        skep_model::StackSpec { name: "shop".into(), services: vec![member("web")], ..Default::default() };
+    let request = crate::StackRequest { left_out: vec!["shop_db".into()], ..spec.into() };
+    let done = api.deploy_stack(request, true).await.unwrap();
+    assert_eq!((done.removed, done.kept), (vec!["shop_orphan".to_owned()], vec!["shop_db".to_owned()]));
+}

@@ -146,9 +146,11 @@ secrets: {token: {environment: TOKEN}}
              worker: {{{usual}, command: [sh, -c, '{worker}'], volumes: ['./data:/data'], depends_on: [db]}}"
             ),
         );
-        for command in ["up", "stop", "start", "stop db worker", "start", "down"] {
+        for command in
+            ["up", "stop", "start", "stop db worker", "start", "down", "up", "stack rm -d=false shop"]
+        {
             skep(command).ok();
         }
-        assert_eq!(fs::read_to_string(host.path("shop/data/log")).unwrap(), "saved\n".repeat(3));
+        assert_eq!(fs::read_to_string(host.path("shop/data/log")).unwrap(), "saved\n".repeat(4));
     }
 }

@@ -12,11 +12,10 @@ use skep_cluster_commands::host_check;
 use skep_compose::Outline;
 use skep_model::units::parse_duration;
 use skep_model::{PullPolicy, ServiceMode, StackSpec};
-use skep_rest::{Info, Service, SwarmInit};
+use skep_rest::{Info, SwarmInit};
 use skep_terminal::Running;
 use skep_terminal::addresses::print_addresses;
 use skep_terminal::output;
-use skep_terminal::stack_services::of_stack;
 
 #[cfg(not(feature = "daemon"))]
 use super::client_only::start_daemon;
@@ -24,7 +23,7 @@ use super::migration::{self, DOCKER_SOCKET};
 use super::project_names::label_container_names;
 use super::stack::{
     CleanExits, Deployment, Project, ProjectFlags, PullRules, ReleaseFlags, ResolveImage, Selection, deploy,
-    follow_compose, refuse_written_volumes, remove_services, warn_of_image_volumes, with_dependencies,
+    follow_compose, refuse_written_volumes, warn_of_image_volumes, with_dependencies,
 };
 
 /// Deploy a compose file and wait until it runs; starts a daemon and a swarm if needed.
@@ -170,13 +169,13 @@ impl Up {
             host_paths: outline.host_paths.clone(),
             project_directory: file.directory(&outline),
             has_home: true,
-            prune: self.prune && chosen.is_empty(),
+            prune: self.removes_orphans(&project),
             detach: false,
             allows_unhealthy: self.detach && !self.wait,
             quiet,
             timeout,
             announce: false,
-            prints_addresses: false,
+            prints_addresses: self.from_docker.is_none() && self.for_run.is_none(),
             resolve_image: ResolveImage::default(),
             pull_rules: Some(self.pull_rules(&chosen, &outline)),
             with_registry_auth: true,
@@ -194,22 +193,15 @@ impl Up {
         if self.from_docker.is_none() {
             Box::pin(migration::refuse_second_writer(preparing, &deployment.spec)).await?;
         }
-        let has_orphans = !deployment.prune && self.removes_orphans(&project);
-        let orphans = if has_orphans { orphans(preparing, &mut deployment).await? } else { Vec::new() };
-        // Otherwise some addresses are still about to go.
-        let prints_addresses = orphans.is_empty() && self.from_docker.is_none();
-        deployment.prints_addresses = prints_addresses && self.for_run.is_none();
         match &self.from_docker {
             Some(socket) => Box::pin(migration::move_in(client, socket, deployment, self.yes)).await?,
             None => deploy(client, deployment).await?,
         }
         if dry_run {
-            warn_of_removal(&orphans);
             return Ok(());
         }
-        remove_services(client, &orphans, timeout).await?;
         warn_of_image_volumes(client, name).await?;
-        if !prints_addresses {
+        if self.from_docker.is_some() {
             print_addresses(client, name).await?;
         }
         clean_exits.warn(client).await;
@@ -264,12 +256,14 @@ impl Up {
         {
             spec.labels.insert(FOR_RUN_LABEL.into(), "true".into());
         }
-        let stack = &deployment.spec;
+        let (stack, prunes_inactive) = (&deployment.spec, self.prune && chosen.is_empty());
         let declared = declared.iter().map(|key| format!("{}_{key}", stack.name));
         let running = stack.services.iter().filter(|it| it.schedule.is_none()).map(|it| it.name.clone());
         deployment.selection = Selection {
             declared: std::mem::take(&mut deployment.selection.declared),
-            left_out: declared.filter(|name| stack.services.iter().all(|it| it.name != *name)).collect(),
+            left_out: declared
+                .filter(|name| !prunes_inactive && stack.services.iter().all(|it| it.name != *name))
+                .collect(),
             recreate: running
                 .filter(|name| self.force_recreate && (chosen.is_empty() || chosen.contains(name)))
                 .collect(),
@@ -301,23 +295,6 @@ fn scale(stack: &mut StackSpec, wanted: &[(String, u64)]) -> Result<(), Failure>
         }
     }
     Ok(())
-}
-
-fn warn_of_removal(orphans: &[Service]) {
-    for orphan in orphans {
-        output::warning(&format!("Service {} would be removed: it is not in the file", orphan.spec.name));
-    }
-}
-
-/// Prunes if that removes only orphans. Otherwise returns them: a service that is merely left out is none.
-async fn orphans(client: &Client, deployment: &mut Deployment) -> Result<Vec<Service>, Failure> {
-    let mut others = of_stack(client, &deployment.spec.name).await?;
-    others.retain(|it| deployment.spec.services.iter().all(|own| own.name != it.spec.name));
-    let left_out = &mut deployment.selection.left_out;
-    deployment.prune = !others.iter().any(|it| left_out.contains(&it.spec.name));
-    others.retain(|it| !deployment.prune && !left_out.contains(&it.spec.name));
-    left_out.extend(others.iter().map(|it| it.spec.name.clone()));
-    Ok(others)
 }
 
 async fn ensure_swarm(client: &Client, quiet: bool, generic: &[String]) -> Result<(), Failure> {

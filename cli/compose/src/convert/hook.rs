@@ -14,7 +14,7 @@ fn hook(item: &Field<'_>, caller: Caller<'_>, out: &mut Diagnostics) -> Hook {
     let mut hook = Hook::default();
     for entry in item.entries(out) {
         match entry.key {
-            "command" => hook.command = entry.command(out),
+            "command" => hook.command = entry.command(caller.dialect, out),
             "user" => hook.user = entry.word(out).unwrap_or_default(),
             "working_dir" => hook.working_directory = entry.text(out).unwrap_or_default(),
             "environment" => hook.environment = environment(&entry, caller, out),

@@ -74,8 +74,8 @@ fn step(item: &Field<'_>, caller: Caller<'_>, out: &mut Diagnostics) -> PreStart
     let mut step = PreStartStep::default();
     for entry in item.entries(out) {
         match entry.key {
-            "command" => step.command = entry.command(out),
-            "entrypoint" => step.entrypoint = entry.command(out),
+            "command" => step.command = entry.command(caller.dialect, out),
+            "entrypoint" => step.entrypoint = entry.command(caller.dialect, out),
             "image" => step.image = entry.text(out).unwrap_or_default(),
             "user" => step.user = entry.word(out).unwrap_or_default(),
             "working_dir" => step.working_directory = entry.text(out).unwrap_or_default(),

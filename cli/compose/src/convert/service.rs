@@ -115,8 +115,8 @@ fn container(
     }
     match entry.key {
         "image" => spec.image = entry.text(out).unwrap_or_default(),
-        "command" => spec.command = entry.command(out),
-        "entrypoint" => spec.entrypoint = entry.command(out),
+        "command" => spec.command = entry.command(caller.dialect, out),
+        "entrypoint" => spec.entrypoint = entry.command(caller.dialect, out),
         "environment" => spec.environment = environment(entry, caller, out),
         "hostname" => spec.hostname = entry.text(out).unwrap_or_default(),
         "user" => spec.user = entry.word(out).unwrap_or_default(),

@@ -4,6 +4,7 @@ use skep_model::units::parse_duration;
 use skep_model::{BackupPolicy, Schedule, ServiceSpec, VolumePolicy, check_volume_policy};
 
 use super::release::short_form;
+use crate::caller::Dialect;
 use crate::keys::EXTENSION;
 use crate::reader::{Diagnostics, Field};
 
@@ -102,9 +103,9 @@ fn backup(field: &Field<'_>, out: &mut Diagnostics) -> BackupPolicy {
                 let keep = entry.word(out).map_or(Ok(backup.keep), |text| text.parse());
                 backup.keep = keep.map_err(|reason: String| entry.refuse(out, reason)).unwrap_or_default();
             }
-            "before" => backup.before = entry.command(out),
+            "before" => backup.before = entry.command(Dialect::Stack, out),
             "command" => {
-                backup.command = entry.command(out);
+                backup.command = entry.command(Dialect::Stack, out);
                 if backup.command.is_empty() {
                     entry.refuse(out, "is empty: give a command, or remove the key to back up the files");
                 }

@@ -1,9 +1,7 @@
 //! Tests where `skep up` and `skep stack deploy` read the same files differently, and services that profiles leave out.
 
-use skep_model::{ServiceSpec, Ulimit};
-
 use super::{World, service, sources, warnings};
-use crate::{config, keep_order, outline};
+use crate::{config, outline};
 
 fn web(keys: &str) -> String {
     format!("services: {{web: {{image: a, {keys}}}}}\n")
@@ -128,26 +126,11 @@ configs: {own: {file: missing}}";
 }
 
 #[test]
-fn another_order_changes_no_service() {
-    let read = |keys: &str| -> ServiceSpec {
-        let text = format!("{}configs: {{a: {{content: a}}, b: {{content: b}}}}", web(keys));
-        service(&World::default().load(&[&text]).unwrap(), "web").clone()
-    };
-    let deployed = read(
-        "configs: [a, b], cap_add: [KILL, CHOWN], ulimits: {nofile: 1, core: 2}, volumes: [/a, /b],
-         extra_hosts: ['a:1.1.1.1', 'a:2.2.2.2', 'b:3.3.3.3'], networks: {default: {aliases: [x, z]}}",
-    );
-    let mut spec = read(
-        "configs: [b, a], cap_add: [CHOWN, KILL], ulimits: {core: 2, nofile: 1}, volumes: [/b, /a],
-         extra_hosts: ['b:3.3.3.3', 'a:1.1.1.1', 'a:2.2.2.2'], networks: {default: {aliases: [z, x]}}",
-    );
-    keep_order(&mut spec, &deployed);
-    assert_eq!(spec, deployed);
-    spec.task.container.hosts.swap(0, 1);
-    spec.task.container.ulimits[0] = Ulimit { name: "nofile".into(), soft: 5, hard: 5 };
-    let changed = spec.clone();
-    keep_order(&mut spec, &deployed);
-    assert_eq!(spec, changed, "a change is kept");
+fn a_hash_in_a_command_is_text_for_compose_and_a_comment_for_swarm() {
+    let file = web("command: 'paint --color #fff wall'");
+    let of = |loaded: Result<_, _>| service(&loaded.unwrap(), "web").task.container.command.join(" ");
+    assert_eq!(of(World::default().up(&[&file])), "paint --color #fff wall");
+    assert_eq!(of(World::default().load(&[&file])), "paint --color");
 }
 
 #[test]

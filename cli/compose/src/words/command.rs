@@ -15,6 +15,16 @@ pub fn split_command(text: &str) -> Result<Vec<String>, String> {
     Ok(words)
 }
 
+/// Splits a command line as Compose does, for which `#` is a character like any other.
+pub(crate) fn split_without_comments(text: &str) -> Result<Vec<String>, String> {
+    // No argument of a program can contain NUL, so that is free to stand in.
+    if text.contains('\0') {
+        return Err("must not contain a NUL character".into());
+    }
+    let restore = |text: String| text.replace('\0', "#");
+    Ok(split_command(&text.replace('#', "\0")).map_err(restore)?.into_iter().map(restore).collect())
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

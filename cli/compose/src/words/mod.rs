@@ -7,6 +7,7 @@ mod remote;
 mod switch;
 
 pub use command::split_command;
+pub(crate) use command::split_without_comments;
 pub(crate) use mode::octal;
 pub use mode::{Mode, parse_mode};
 pub(crate) use port::parse_address;

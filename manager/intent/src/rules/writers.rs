@@ -25,14 +25,21 @@ impl<'v> Writers<'v> {
 }
 
 /// `writers` reads all services, so it is called only if the change gives the service another place or program.
-pub(super) fn findings<'w>(change: ServiceChange<'_>, writers: impl FnOnce() -> &'w Writers<'w>) -> Vec<Finding> {
+pub(super) fn findings<'w>(
+    change: ServiceChange<'_>,
+    writers: impl FnOnce() -> &'w Writers<'w>,
+) -> Vec<Finding> {
     let Some(new) = change.new else { return Vec::new() };
     twin(change, new, writers).into_iter().chain(further_replicas(change, new)).collect()
 }
 
 /// A service that was renamed in its file also runs on under its old name, unless it is pruned. And a second project from the same
 /// directory has the same paths.
-fn twin<'w>(change: ServiceChange<'_>, new: &Service, writers: impl FnOnce() -> &'w Writers<'w>) -> Option<Finding> {
+fn twin<'w>(
+    change: ServiceChange<'_>,
+    new: &Service,
+    writers: impl FnOnce() -> &'w Writers<'w>,
+) -> Option<Finding> {
     let own = places(new);
     let is_as_before = |old: &Service| places(old) == own && runs_same_command(&old.spec, &new.spec);
     if own.is_empty() || change.old.is_some_and(is_as_before) {

@@ -23,7 +23,7 @@ pub struct StackRequest {
     pub accepts_unhealthy: bool,
     /// Whether the stack's services and networks that the spec does not name are removed.
     pub prune: bool,
-    /// The services that are in the file, but not part of this deployment.
+    /// The services that are in the file, but not part of this deployment. They are not pruned.
     pub left_out: Vec<String>,
 }
 

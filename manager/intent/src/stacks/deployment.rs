@@ -16,6 +16,7 @@ use skep_plan::{
 use skep_store::{Scratch, View};
 
 use super::contents::{deploy_contents, prune_contents, without_data};
+use super::spelling::keep_spelling;
 use super::{RevisionRequest, StackDeployed, StackRequest};
 use crate::ControlError;
 use crate::contents::refuse_purged;
@@ -43,6 +44,7 @@ pub(super) struct Deployment<'a> {
     registry_logins: &'a BTreeMap<String, RegistryLogins>,
     revision: &'a RevisionRequest,
     recreate: &'a [String],
+    left_out: &'a [String],
     accepts_unhealthy: bool,
     now: Timestamp,
     scratch: Scratch,
@@ -56,13 +58,14 @@ impl<'a> Deployment<'a> {
         request: &'a StackRequest,
         now: Timestamp,
     ) -> Self {
-        let StackRequest { registry_logins, revision, recreate, accepts_unhealthy, .. } = request;
+        let StackRequest { registry_logins, revision, recreate, left_out, accepts_unhealthy, .. } = request;
         Self {
             view,
             spec,
             registry_logins,
             revision,
             recreate,
+            left_out,
             accepts_unhealthy: *accepts_unhealthy,
             now,
             scratch: Scratch::new(view.clone()),
@@ -108,7 +111,7 @@ impl<'a> Deployment<'a> {
             };
             refuse_invalid_certificates(&service.spec, new_content, now)?;
         }
-        if prune {
+        if prune && self.done.kept.is_empty() {
             self.done.secrets.removed =
                 prune_contents::<SecretId>(&mut self.scratch, &spec.name, &spec.secrets);
             self.done.configs.removed =
@@ -160,12 +163,12 @@ impl<'a> Deployment<'a> {
         self.view.stack_services(&spec.name).into_iter().filter(move |service| !named(service))
     }
 
-    /// With `prune`, marks the stack's services and networks that the spec does not name for removal. A service
-    /// that an earlier deployment has marked stays so in any case.
+    /// With `prune`, marks the stack's services that are not in the file for removal, and its networks too unless a service is left
+    /// out that may need them. A service that an earlier deployment has marked stays so in any case.
     fn mark_pruned(&mut self, prune: bool) {
         for service in self.services_not_in_spec() {
             let name = service.spec.name.clone();
-            if prune || service.pruned.is_some() {
+            if (prune && !self.left_out.contains(&name)) || service.pruned.is_some() {
                 self.done.removed.push(name);
                 let pruned = Some(service.pruned.unwrap_or(self.view.version()));
                 self.scratch.apply([Change::Update(Service { pruned, ..Service::clone(service) }.into())]);
@@ -174,7 +177,7 @@ impl<'a> Deployment<'a> {
             }
         }
         self.done.kept.sort();
-        if !prune {
+        if !prune || !self.done.kept.is_empty() {
             return;
         }
         for network in self.view.stack_networks(&self.spec.name) {
@@ -254,7 +257,8 @@ impl<'a> Deployment<'a> {
                 && dependency.condition == DependencyCondition::CompletedSuccessfully
         };
         let is_awaited = || self.spec.services.iter().flat_map(|other| &other.depends_on).any(awaits);
-        spec.schedule.is_none() && (spec.mode.is_job() || spec.follows_compose() || is_awaited())
+        spec.schedule.is_none()
+            && (spec.mode.is_job() || spec.conventions().starts_when_deployed || is_awaited())
     }
 
     /// Makes a new revision, unless the deployment changes nothing.
@@ -321,29 +325,12 @@ fn has_failed(view: &View, service: &Service) -> bool {
     }
     let last_run = service.runs.as_ref().and_then(|runs| runs.last_run());
     // A server that has ended is down, whatever its exit code.
-    let is_server = service.spec.follows_compose()
+    let is_server = service.spec.conventions().starts_when_deployed
         && service.spec.uses_ingress()
         && service.spec.task.restart.condition != RestartCondition::Any;
     (is_server && view.task_counts(service.id).complete > 0)
         || failed_for_good(view, service).is_some()
         || (last_run.is_some_and(|run| run.result == RunResult::Failed) && service.is_between_runs())
-}
-
-/// Keeps the image's name and the order of ports and networks as they are if they mean the same. Docker's client
-/// writes them in another way.
-fn keep_spelling(spec: &mut ServiceSpec, known: &ServiceSpec) {
-    fn has_same_items<T: PartialEq>(one: &[T], other: &[T]) -> bool {
-        one.len() == other.len() && one.iter().all(|item| other.contains(item))
-    }
-    if spec.has_same_image(known) {
-        spec.task.container.image.clone_from(&known.task.container.image);
-    }
-    if has_same_items(&spec.endpoint.ports, &known.endpoint.ports) {
-        spec.endpoint.ports.clone_from(&known.endpoint.ports);
-    }
-    if has_same_items(&spec.task.networks, &known.task.networks) {
-        spec.task.networks.clone_from(&known.task.networks);
-    }
 }
 
 /// Returns an error if a network that the stack does not create itself does not exist.

@@ -6,6 +6,7 @@ mod deployment;
 mod order;
 mod remove;
 mod rollback;
+mod spelling;
 
 pub use contents::ContentsDeployed;
 pub use deploy::{DeployStack, StackDeployed, StackRequest};

@@ -50,7 +50,6 @@ pub(super) async fn plan(
         ResolveImage::Always,
     )
     .await?;
-    stack::keep_order(&client, &mut spec).await?;
     let mut request = StackDeploy::new(&spec, pasted.prune);
     let plan: StackPlan = client.post(uri.path(), &request).await?;
     request.if_revision = Some(plan.base_revision);

@@ -12,7 +12,7 @@ use skep_snapshot::Stop;
 use skep_terminal::confirm::confirmed;
 use skep_terminal::output;
 use skep_terminal::progress::gone;
-use skep_terminal::stack_services::{of_stack, stack_path};
+use skep_terminal::stack_services::of_stack;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::inventory::{Container, Inventory, resolve};

@@ -17,7 +17,8 @@ pub(crate) async fn stop(client: &Client, services: Vec<Service>) -> Result<(), 
         let stack = service.spec.labels.as_ref().and_then(|labels| labels.get(STACK_LABEL)).cloned();
         by_stack.entry(stack).or_default().push(service);
     }
-    each(&Vec::from_iter(by_stack.into_values()), async |services| stop_together(client, services).await).await
+    each(&Vec::from_iter(by_stack.into_values()), async |services| stop_together(client, services).await)
+        .await
 }
 
 async fn stop_together(client: &Client, services: &[Service]) -> Result<(), Failure> {

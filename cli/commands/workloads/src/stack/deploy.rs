@@ -18,8 +18,7 @@ use skep_terminal::stack_services::stack_path;
 use super::deployment::{Deployment, ResolveImage};
 use super::failover::Recreations;
 use super::{
-    ComposeFile, PulledImages, ReleaseFlags, Selection, deployed, host_paths, images, moved_tags, plan,
-    project_files,
+    ComposeFile, PulledImages, ReleaseFlags, Selection, host_paths, images, moved_tags, plan, project_files,
 };
 
 /// Deploy a new stack or update an existing one.
@@ -153,7 +152,6 @@ async fn attempt(
     let preparing = &client.remembering();
     let reruns = Box::pin(project_files::resolve(preparing, deployment, &mut spec)).await?;
     let moved = choose_images(preparing, deployment, &mut spec).await?;
-    deployed::keep_order(preparing, &mut spec).await?;
     let mut request = request_for(preparing, deployment, &spec, ticket, reruns.due.clone()).await?;
     reruns.report_skipped(&spec, &request.recreate);
     let path = stack_path(&spec.name);
@@ -248,10 +246,9 @@ async fn request_for(
     } else {
         None
     };
-    let declared = deployment.selection.declared.iter().map(|service| service.name.clone());
     Ok(StackDeploy {
         origin,
-        left_out: declared.filter(|name| spec.services.iter().all(|sent| sent.name != *name)).collect(),
+        left_out: deployment.selection.left_out.clone(),
         registry_logins: if with_registry_auth { images::logins(spec)? } else { BTreeMap::new() },
         step_logins: if with_registry_auth { images::step_logins(spec)? } else { BTreeMap::new() },
         message: release.message.clone().unwrap_or_default(),

@@ -54,7 +54,7 @@ pub(super) async fn build<'c>(
 
 /// Whether the builds may keep the images that run. An admin's file may give them more than the token had that has built them.
 async fn may_reuse_images(client: &Client, deployment: &Deployment, spec: &StackSpec) -> bool {
-    let Deployment { builds, prune, .. } = deployment;
+    let Deployment { builds, prune, selection, .. } = deployment;
     if builds.is_empty() {
         return false;
     }
@@ -63,7 +63,8 @@ async fn may_reuse_images(client: &Client, deployment: &Deployment, spec: &Stack
     }
     let path = format!("{}/plan", stack_path(&spec.name));
     // What is wrong with the file, the deployment itself will say.
-    let plan = client.post::<StackPlan>(&path, &StackDeploy::new(spec, *prune)).await;
+    let request = StackDeploy { left_out: selection.left_out.clone(), ..StackDeploy::new(spec, *prune) };
+    let plan = client.post::<StackPlan>(&path, &request).await;
     plan.is_ok_and(|plan| plan.may_reuse_images)
 }
 

@@ -40,7 +40,6 @@ pub(super) use clean_exits::CleanExits;
 pub use command::Command;
 pub(super) use compose_rules::follow_compose;
 pub(super) use deploy::deploy;
-pub use deployed::keep_order;
 pub(super) use deployment::Selection;
 pub use deployment::{Deployment, ResolveImage};
 use file::ComposeFile;
