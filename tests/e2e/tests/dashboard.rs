@@ -10,13 +10,16 @@ mod tests {
     /// Runs a script with the host's socket. The browser gets a test host of its own, like a user's computer:
     /// Chromium drops requests whenever a container starts beside it.
     fn browse(host: &Host, script: &str, arguments: &[PathBuf]) {
+        browse_from(&Host::new(), host, script, arguments);
+    }
+
+    fn browse_from(laptop: &Host, host: &Host, script: &str, arguments: &[PathBuf]) {
         let directory = tempfile::tempdir().unwrap();
         let mut node = Command::new("node");
         node.current_dir(workspace().join("tests/browser")).arg(script).args(arguments).arg(directory.path());
         node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules"));
         node.env("SKEP", skep_binary()).env("SKEP_HOST", format!("unix://{}", host.socket().display()));
         node.env("XDG_CONFIG_HOME", directory.path()).env("XDG_CACHE_HOME", directory.path());
-        let laptop = Host::new();
         laptop.enter(&mut node);
         let output = node.output().expect("Node.js runs");
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
@@ -38,6 +41,14 @@ mod tests {
         host.skep(&["swarm", "init"]).ok();
         host.import_busybox("busybox");
         browse(&host, "night.js", &[host.namespaces().host(), host.path("backups")]);
+    }
+
+    #[test]
+    fn canaries_searches_outages_and_roles_are_shown_as_they_are() {
+        let cluster = Cluster::new(1, 1);
+        cluster.host(0).import_busybox("busybox");
+        let daemons = [0, 1].map(|number| cluster.host(number).daemon_pid().unwrap().to_string().into());
+        browse_from(&Host::on(cluster.switch(), 9), cluster.host(0), "trouble.js", &daemons);
     }
 
     #[test]

@@ -35,6 +35,7 @@ pub(super) enum ServiceAction {
     Run,
     Image(String),
     RollBack,
+    Promote,
 }
 
 pub(super) async fn service(
@@ -61,6 +62,7 @@ pub(super) async fn service(
             path = path.with_flag("restart", true);
         }
         ServiceAction::Run => path = Query::new(format!("{plan}/jobs/{}/run", service.id)),
+        ServiceAction::Promote => path = Query::new(format!("{plan}/services/{}/promote", service.id)),
         ServiceAction::Image(image) => spec = Box::pin(with_image(&client, spec, image)).await?,
         ServiceAction::RollBack => path = path.with("rollback", "previous"),
     }

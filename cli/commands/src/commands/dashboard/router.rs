@@ -29,7 +29,7 @@ pub(super) fn router(client: Client, guard: Arc<Guard>, name: Option<String>) ->
         .route("/services/{id}/history", get(reads::pass))
         .route("/services/{id}/logs", get(reads::logs))
         .route("/tasks/{id}/logs", get(reads::logs))
-        .route("/services/{id}", post(actions::service).delete(actions::remove))
+        .route("/services/{id}", get(reads::pass).post(actions::service).delete(actions::remove))
         .route("/nodes/{id}", post(actions::node).delete(actions::remove))
         .route("/nodes/{id}/drain", post(actions::pass))
         .route("/plan/services/{id}", post(actions::service).delete(actions::remove))

@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 
 use skep_manager::Staleness;
-use skep_model::{HealthTest, ReleaseState, Service, ServiceSpec, Ticks, Timestamp, UpdateOrder};
+use skep_model::units::compact_duration;
+use skep_model::{
+    CanaryState, HealthTest, ReleaseState, Service, ServiceSpec, TaskState, Ticks, Timestamp, UpdateOrder,
+};
 use skep_rest::PlanStep;
 use skep_store::View;
 
@@ -54,7 +57,10 @@ pub(super) fn describe(
         let beside = if shared { ", while the old tasks still use the same volumes" } else { "" };
         step.notes.push(format!("Its pre_start steps run{first}{beside}."));
     }
-    if !new.spec.mode.is_job() {
+    if new.update.as_ref().is_some_and(|update| update.is_trial() && update.canary == CanaryState::Failed) {
+        step.notes.push("Its canary is rejected, and the update is rolled back.".into());
+    } else if !new.spec.mode.is_job() {
+        step.notes.extend(trial(view, new));
         restarts(view, new, step);
     } else if let Some(ticks) = new.spec.schedule.as_deref().and_then(|schedule| Ticks::of(schedule).ok()) {
         let next = std::iter::successors(ticks.after(now), |tick| ticks.after(*tick)).take(TICKS_SHOWN);
@@ -83,6 +89,26 @@ fn unlike_compose(spec: &ServiceSpec) -> Option<String> {
     let is_checked = spec.task.container.health.as_ref().is_some_and(|it| it.test != HealthTest::Disabled);
     (is_checked && spec.conventions().waits_for_health && spec.stops_unhealthy_tasks())
         .then(|| "Unlike in Compose, a healthy task that turns unhealthy is replaced; healthcheck.retries says how soon.".into())
+}
+
+/// Only a container that is neither the running nor the proven one is tried. Other secrets may be a mere rotation.
+fn trial(view: &View, service: &Service) -> Option<String> {
+    let canary = service.spec.canary.filter(|_| service.update.is_none())?;
+    let differs = |other: &ServiceSpec| {
+        let mut container = other.task.container.clone();
+        container.secrets.clone_from(&service.spec.task.container.secrets);
+        container != service.spec.task.container
+    };
+    let running = view.wanted_tasks(service.id).filter(|task| task.status.state == TaskState::Running);
+    let is_new = running.filter_map(|task| view.task_spec(task)).any(|old| old.is_proxied() && differs(old))
+        && view.release(service.id, service.proven).is_none_or(|proven| differs(&proven.spec));
+    is_new.then(|| {
+        format!(
+            "A canary first gets {}% of the clients for {}. The old tasks stay until it is promoted.",
+            f64::from(canary.share_ppm) / 10_000.0,
+            compact_duration(canary.period)
+        )
+    })
 }
 
 fn restarts(view: &View, service: &Service, step: &mut PlanStep) {

@@ -6,7 +6,7 @@ import { h, redraw } from './dom.js';
 import { count, imageName, sentence } from './format.js';
 import { dangers, stepList } from './plan.js';
 import { changeList } from './settings.js';
-import { nodes, stackServices } from './swarm.js';
+import { nodes, services, stackServices } from './swarm.js';
 
 // A plan is asked for when the user has stopped typing for so long.
 const TYPING_MS = 400;
@@ -58,24 +58,18 @@ const plannedCall = (method, path, body = () => undefined, stamp = undefined) =>
 );
 
 function rollingBack({ id, Name }) {
-  const read = () => call('GET', `/overview/services/${id}`);
-  let shown = ['Comparing…'];
-  const seen = read().then((details) => {
-    const found = details.RollbackChanges;
-    shown = [found[0]?.Danger && warning(found[0].Danger), 'This undoes the last change:', changeList(found), 'Tasks that do not have the earlier settings are replaced.'];
-    return details;
-  });
-  seen.catch(({ message }) => (shown = [message])).then(redraw);
-  const run = async () => {
+  const path = `/services/${id}`;
+  const release = async () => (await call('GET', `/overview${path}`)).Releases.at(-1)?.Version;
+  const plan = async () => ({ from: await release(), ...(await call('POST', `/plan${path}`, 'RollBack')) });
+  const run = async (_, shown) => {
     // After somebody else's rollback, this one would bring the bad release back.
-    const [before, now] = (await Promise.all([seen, read()])).map(({ Releases }) => Releases.at(-1)?.Version);
-    if (before !== now) throw new Error('The service has changed in the meantime. Cancel, and look again.');
-    return call('POST', `/services/${id}`, 'RollBack');
+    if (shown.from !== (await release())) throw new Error('The service has changed in the meantime. Check the new plan.');
+    return carryOut(shown, 'POST', path, 'RollBack');
   };
-  return { title: `Roll back ${Name}?`, consequences: () => shown, run, done: `Rolling back ${Name}.` };
+  return { title: `Roll back ${Name}?`, ...planned(plan, run), done: `Rolling back ${Name}.` };
 }
 
-export function serviceActions(service) {
+export function serviceActions(service, hasCanary) {
   const { id, Name, Mode, Desired, Image, Rollback, Job } = service;
   const path = `/services/${id}`;
   return [
@@ -92,6 +86,11 @@ export function serviceActions(service) {
       title: `Update ${Name}`, field: { label: 'Image', value: imageName(Image) },
       ...plannedCall('POST', path, (value) => ({ Image: value })), done: `Updating ${Name}.`,
     })),
+    hasCanary && button('Promote', {
+      title: `Promote the canary of ${Name}?`,
+      consequences: () => ['This ends the trial, and updates all tasks to the new version.', sentence(services.get(id)?.Cause ?? '')],
+      run: () => call('POST', path, 'Promote'), done: `Promoting the canary of ${Name}.`,
+    }),
     Rollback && button('Roll back', () => rollingBack(service)),
     button('Remove', () => ({ title: `Remove ${Name}?`, ...plannedCall('DELETE', path), done: `Removed ${Name}.`, next: '#/services' })),
   ];

@@ -55,15 +55,24 @@ export function bar(share, kind) {
   return h(`span.bar.${kind ?? (share >= 0.9 ? 'bad' : 'idle')}`, h('span', { style: { width } }));
 }
 
-export function progress({ UpToDate, Desired, NextBatchAt }) {
-  const next = NextBatchAt ? `, next in ${timeUntil(NextBatchAt)}` : '';
-  return h('span.progress', bar(UpToDate / Desired, 'busy'), `${UpToDate} of ${Desired} tasks replaced${next}`);
+// New tasks that run beside the old one of their slot, as a canary's do.
+function besideOld({ id }) {
+  const slots = Map.groupBy(tasksOf(id).filter(({ State }) => State === 'running'), ({ Slot, Node }) => Slot || Node);
+  return [...slots.values()].filter((all) => all.some((task) => task.Outdated) && all.some((task) => !task.Outdated)).length;
+}
+
+export function progress(service) {
+  const [{ UpToDate, Desired, NextBatchAt }, extra] = [service, besideOld(service)];
+  const replaced = UpToDate - extra;
+  const more = extra ? `, ${count(extra, 'new task')} beside the old` : NextBatchAt ? `, next in ${timeUntil(NextBatchAt)}` : '';
+  return h('span.progress', bar(replaced / Desired, 'busy'), `${replaced} of ${Desired} tasks replaced${more}`);
 }
 
 // Why a service is not as it should be. Of an update: how far it is, and what holds it up.
 export function reason(service) {
   if (service.State !== 'updating') return [service.Restarts > 0 && h('b', `${count(service.Restarts, 'restart')}. `), sentence(service.Reason)];
-  return [progress(service), sentence(tasksOf(service.id).find((task) => task.Error)?.Error ?? '')];
+  const error = tasksOf(service.id).find((task) => task.Error)?.Error;
+  return [progress(service), sentence(error ?? (besideOld(service) ? service.Cause : ''))];
 }
 
 export function meters(node) {

@@ -22,13 +22,14 @@ const TABS = [['Overview', ''], ['Settings', '/settings'], ['Releases', '/releas
 
 // `start` is like a view, whose description gets the service and its details, once they are read.
 const framed = (start) => (id, life) => {
-  const [body, details] = [start(id, life), resource(life)];
+  const [body, details, inspect] = [start(id, life), resource(life), resource(life)];
   return () => {
     const own = services.get(id);
     if (!own) return gone('service');
     const { value, error } = details(`/overview/services/${id}`, `${own.Release} ${own.Desired} ${Math.floor(Date.now() / REFRESH_MS)}`);
+    const update = ['updating', 'paused'].includes(own.State) && inspect(`/services/${id}`, `${own.Release} ${own.Reason}`).value?.UpdateStatus;
     return [
-      heading(own.Name, [badge(own.State), own.Job && h('span.tag', 'job')], serviceActions(own)),
+      heading(own.Name, [badge(own.State), own.Job && h('span.tag', 'job')], serviceActions(own, update?.Canary)),
       tabs('Service', TABS.map(([title, path]) => [title, `#/services/${id}${path}`])),
       problem(error),
       body(own, value),

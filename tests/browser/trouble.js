@@ -1,0 +1,106 @@
+// Uses the dashboard where it could mislead. The arguments are the process ids of the daemons of host0, which manages, and of
+// host1, and a directory for files.
+
+const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const { dashboard, look, run, skep, until } = require('./setting');
+
+const [manager, worker, directory] = process.argv.slice(2);
+const QUICK = 'update_config: {monitor: 1ms}, rollback_config: {monitor: 1ms}';
+const STACK = String.raw`services:
+  web:
+    image: skep/whoami
+    deploy: {replicas: 2, ${QUICK}, placement: {constraints: [node.hostname==host0]}}
+    x-skep: {http: "http://shop.localhost", canary: {share: 10%, for: 1h}}
+  writer:
+    image: busybox
+    command: [sh, -c, 'printf "\033[31mERROR\033[0m disk full\nERROR of another disk\nerror disk again\nerror disk again\n%05000d needle\n" 0 | tee /data/file; exec sleep 1000']
+    stop_signal: SIGKILL
+    volumes: ["data:/data"]
+    deploy: {${QUICK}, placement: {constraints: [node.hostname==host1]}}
+  report:
+    image: busybox
+    command: [echo, done]
+    deploy: {mode: replicated-job}
+    x-skep: {schedule: "0 0 29 2 *"}
+volumes: {data: {}}
+`;
+
+let page, dialog;
+const see = (text, on = page) => on.getByText(text).locator('visible=true').first().waitFor();
+const button = (name, on = page) => on.getByRole('button', { name, exact: true });
+const inspect = (name) => JSON.parse(skep(`service inspect ${name}`))[0];
+
+async function visit(name, tab, on = page) {
+  await on.locator('header').getByRole('link', { name: 'Services' }).click();
+  await on.getByRole('heading', { name: 'Services', level: 1 }).waitFor();
+  await on.getByRole('link', { name, exact: true }).first().click();
+  await on.getByRole('heading', { name, level: 1 }).waitFor();
+  if (tab) await on.locator('.tabs').getByRole('link', { name: tab }).click();
+}
+
+async function ask(verb, consequence, value) {
+  await button(verb).click();
+  if (value) await dialog.locator('input').fill(value);
+  await see(consequence, dialog);
+}
+
+async function agree(verb) {
+  await button(verb, dialog).click();
+  await dialog.waitFor({ state: 'hidden' });
+}
+
+async function aScheduledJobWaitsForItsTime() {
+  skep('tag busybox busybox:2');
+  await visit('shop_report');
+  await ask('Update image', /^busybox:2/, 'busybox:2');
+  assert.match(await dialog.innerText(), /It runs next at/);
+  assert.doesNotMatch(await dialog.innerText(), /runs again/);
+  await button('Cancel').click();
+}
+
+async function aCanaryIsAnnouncedAndPromoted() {
+  skep('tag skep/whoami whoami:2');
+  await visit('shop_web');
+  await ask('Restart', 'would be replaced');
+  assert.doesNotMatch(await dialog.innerText(), /canary/);
+  await button('Cancel').click();
+  await ask('Update image', 'A canary first gets 10% of the clients for 1h.', 'whoami:2');
+  await agree('Update image');
+  await see('0 of 2 tasks replaced, 1 new task beside the old');
+  await ask('Promote', 'ends the trial');
+  await look(page, 'confirm-promote');
+  await agree('Promote');
+  await until(() => inspect('shop_web').UpdateStatus.State === 'completed');
+  await button('Promote').waitFor({ state: 'detached' });
+}
+
+async function aRollbackShowsItsDryRun() {
+  const image = () => inspect('shop_web').Spec.TaskTemplate.ContainerSpec.Image;
+  await ask('Roll back', '2 tasks would be replaced');
+  assert.doesNotMatch(await dialog.innerText(), /canary/);
+  skep('service rollback shop_web');
+  await button('Roll back', dialog).click();
+  await see('has changed in the meantime', dialog);
+  assert.match(image(), /^skep\/whoami/);
+  await see('The last change of shop_web was a rollback', dialog);
+  await agree('Roll back');
+  assert.match(image(), /^whoami:2/);
+  await until(() => inspect('shop_web').UpdateStatus.State === 'rollback_completed');
+}
+
+run(async (open) => {
+  fs.writeFileSync(`${directory}/stack.yml`, STACK);
+  skep('stack deploy -c', `${directory}/stack.yml`, 'shop');
+  page = await open((await dashboard('dashboard')).address());
+  dialog = page.getByRole('dialog');
+  const steps = [
+    aScheduledJobWaitsForItsTime,
+    aCanaryIsAnnouncedAndPromoted,
+    aRollbackShowsItsDryRun,
+  ];
+  for (const step of steps) {
+    await step(open);
+    console.log(`${step.name}: done after ${Math.round(process.uptime())} s`);
+  }
+});
