@@ -89,6 +89,22 @@ async function aRollbackShowsItsDryRun() {
   await until(() => inspect('shop_web').UpdateStatus.State === 'rollback_completed');
 }
 
+async function whileFrozen(pid, work) {
+  process.kill(Number(pid), 'SIGSTOP');
+  await work().finally(() => process.kill(Number(pid), 'SIGCONT'));
+}
+
+async function aSearchGetsTheLinesOfANodeThatReturns() {
+  await visit('shop_writer', 'Logs');
+  await see('of another disk');
+  await whileFrozen(worker, async () => {
+    await page.getByLabel('Search the log').fill('another');
+    await see('they follow when it answers');
+  });
+  await see('of another disk');
+  assert.equal(await page.getByText('they follow when it answers').count(), 0);
+}
+
 run(async (open) => {
   fs.writeFileSync(`${directory}/stack.yml`, STACK);
   skep('stack deploy -c', `${directory}/stack.yml`, 'shop');
@@ -98,6 +114,7 @@ run(async (open) => {
     aScheduledJobWaitsForItsTime,
     aCanaryIsAnnouncedAndPromoted,
     aRollbackShowsItsDryRun,
+    aSearchGetsTheLinesOfANodeThatReturns,
   ];
   for (const step of steps) {
     await step(open);

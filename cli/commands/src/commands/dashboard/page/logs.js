@@ -9,22 +9,34 @@ import { taskName, tasks } from './swarm.js';
 const LINES_MAX = 1000;
 const CHARACTERS_MAX = 4000;
 const TYPING_MS = 300;
+const NODE_IS_BACK = /^skep: node \S+ answers again$/;
 
 // `mayEnd` says whether it is right that the log has ended.
 export default function logs(path, life, mayEnd) {
   let [lines, paused, search, number, state, reading, timer] = [[], null, '', 0];
   const nameOf = taskNames(life);
+  // By their times, so that a task which has written the same words causes no loop.
+  const returns = new Set();
   const each = (line) => {
+    // A node that was away sends only what was written since the log was opened.
+    if (line.Stderr && NODE_IS_BACK.test(line.Text) && !returns.has(line.At)) {
+      returns.add(line.At);
+      return read();
+    }
     // Nodes send their earlier lines one after the other.
     const before = line.At ? lines.findLastIndex(({ At }) => At <= line.At) : lines.length;
     lines.splice(before + 1, 0, { ...line, key: number++ });
     if (lines.length > LINES_MAX) lines.shift();
   };
-  const start = (text) => {
+  const read = () => {
     reading?.abort();
-    [reading, search, lines, paused] = [new AbortController(), text, [], null];
+    reading = new AbortController();
     const both = AbortSignal.any([life, reading.signal]);
-    state = follow(`${path}/logs?search=${encodeURIComponent(text)}`, both, { begin: () => (lines = []), each, mayEnd });
+    state = follow(`${path}/logs?search=${encodeURIComponent(search)}`, both, { begin: () => (lines = []), each, mayEnd });
+  };
+  const start = (text) => {
+    [search, lines, paused] = [text, [], null];
+    read();
   };
   const oninput = ({ target }) => {
     clearTimeout(timer);
