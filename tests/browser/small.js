@@ -4,7 +4,7 @@
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
 const http = require('node:http');
-const { dashboard, look, run } = require('./setting');
+const { dashboard, look, run, until } = require('./setting');
 
 const socket = `${process.argv[2]}/small.sock`;
 const PICTURE = `${__dirname}/../../docs/dashboard.png`;
@@ -54,7 +54,7 @@ function history(seconds) {
 const RELEASES = [[6, 40000, '2.2.1'], [7, 2400, '2.3.0'], [8, 300, '2.4.0']].map(([Version, age, tag]) => ({ Service: 'shop_web', Version, At: NOW - age, Image: `shop/web:${tag}` }));
 const SPEC = { Mode: { Replicated: { Replicas: 6 } }, TaskTemplate: { ContainerSpec: {}, Resources: { Limits: { NanoCPUs: 5e8, MemoryBytes: GIB / 2 } } } };
 const VOLUME = { Name: 'shop_pgdata', Node: 'n1', Hostname: HOSTS[1], Users: { shop_db: 'current' }, Slots: ['shop_db.1'], Warnings: [] };
-const ANSWERS = { shop_web: { Spec: SPEC, Releases: RELEASES }, releases: RELEASES, resources: { Volumes: [VOLUME] } };
+const ANSWERS = { shop_web: { Spec: SPEC, Releases: RELEASES }, releases: RELEASES, resources: { Volumes: [VOLUME] }, df: { Volumes: [], Images: [] } };
 let [watcher, isDown, consented] = [undefined, false, undefined];
 
 function drainPlan() {
@@ -63,7 +63,7 @@ function drainPlan() {
   return { Steps: [{ ...step, Dangers: ['shop_db.1 would start WITHOUT this data.'] }], Findings: [{ Consent: 'lost-data:shop_db' }], Warnings: [] };
 }
 
-http.createServer((request, answer) => {
+const daemon = http.createServer((request, answer) => {
   const { pathname, searchParams } = new URL(request.url, 'http://daemon');
   const last = pathname.split('/').at(-1);
   if (last === 'overview') return (watcher = answer).write(`${JSON.stringify(overview())}\n`);
@@ -124,10 +124,23 @@ async function aDrainIsPlannedAgainWhenItsNodeGoesDown(page) {
   assert.equal(consented, 'lost-data:shop_db');
 }
 
+async function errorsEndWithTheirOutage(page) {
+  await page.getByRole('link', { name: 'Resources' }).click();
+  daemon.close();
+  daemon.closeAllConnections();
+  await page.getByText('not live').waitFor();
+  await page.getByRole('link', { name: 'Disks' }).click();
+  await until(async () => (await page.getByRole('alert').filter({ hasText: 'Cannot connect' }).count()) === 2);
+  daemon.listen(socket);
+  await page.getByText('This node has no images').waitFor();
+  await until(async () => (await page.getByRole('alert').count()) === 0);
+}
+
 run(async (open) => {
   const page = await open((await dashboard(`-H unix://${socket} dashboard --name production`)).address());
   await takesThePicture(page);
   await findingsComeAndGo(page);
   await plotsHaveTimesCapacityAndReleases(page);
   await aDrainIsPlannedAgainWhenItsNodeGoesDown(page);
+  await errorsEndWithTheirOutage(page);
 });

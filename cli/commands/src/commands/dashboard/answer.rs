@@ -20,10 +20,12 @@ impl Refusal {
 }
 
 impl From<Failure> for Refusal {
-    /// The daemon's status is not passed on: a registry's 401 would look like a wrong token.
+    /// The daemon's status is not passed on: a registry's 401 would look like a wrong token. The page takes 502 for a
+    /// failure that may pass, and reads again.
     fn from(failure: Failure) -> Self {
         match failure {
             Failure::Daemon { status: 404, message, .. } => Self(StatusCode::NOT_FOUND, message),
+            Failure::Daemon { status: 500.., message, .. } => Self(StatusCode::BAD_GATEWAY, message),
             Failure::Daemon { message, .. }
             | Failure::NeedsConsent { message, .. }
             | Failure::Invalid(message) => Self(StatusCode::BAD_REQUEST, message),

@@ -1,6 +1,6 @@
 // The buttons that change the swarm. Each first says what will happen, which it learns from the managers' dry run.
 
-import { call, carryOut, session } from './api.js';
+import { RETRY_MS, call, carryOut, session } from './api.js';
 import { confirm, warning } from './dialog.js';
 import { h, redraw } from './dom.js';
 import { count, imageName, sentence } from './format.js';
@@ -31,9 +31,14 @@ function describe({ Steps, Warnings }) {
 // It is planned again when that value or the result of `stamp` changes, and after a failure.
 function planned(plan, run, stamp = () => '') {
   let state = {};
-  const load = (own, value) => state === own && plan(value)
-    .then((answer) => (own.plan = answer), ({ message }) => (own.error = sentence(message)))
-    .then(redraw);
+  const load = async (own, value) => {
+    if (state !== own) return;
+    await plan(value).then((answer) => (own.plan = answer), ({ message, mayPass }) => {
+      own.error = sentence(message);
+      if (mayPass) setTimeout(() => document.querySelector('dialog').open && load(own, value), RETRY_MS);
+    });
+    redraw();
+  };
   return {
     consequences(value) {
       const key = `${stamp()} ${value}`;

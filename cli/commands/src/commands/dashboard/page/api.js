@@ -2,7 +2,8 @@
 
 import { redraw } from './dom.js';
 
-const RETRY_MS = 2000;
+export const RETRY_MS = 2000;
+const RETRY_MAX_MS = 8000;
 const NO_ANSWER = 'The command “skep dashboard” does not answer. Is it still running?';
 
 // `Token` and `ReadOnly`; and `refused`, the reason why this browser is not let in.
@@ -20,18 +21,26 @@ export async function enter(code) {
   }
 }
 
+// A failure that `mayPass` is an outage, and no refusal.
+const failure = (message, mayPass) => Object.assign(new Error(message), { mayPass });
+
 async function send(method, path, body, signal, more) {
   const headers = { 'content-type': 'application/json', 'x-skep-token': session.Token ?? '', ...more };
   const answer = await fetch(path, { method, headers, body: JSON.stringify(body), signal }).catch(() => {
-    throw new Error(NO_ANSWER);
+    throw failure(NO_ANSWER, true);
   });
   if (answer.ok) return answer;
   const { message } = await answer.json().catch(() => ({ message: answer.statusText }));
   if (answer.status === 401) session.refused ||= message;
-  throw new Error(message);
+  throw failure(message, answer.status === 502);
 }
 
-export const call = async (method, path, body, life) => (await send(method, `/api${path}`, body, life)).json();
+export async function call(method, path, body, life) {
+  const answer = await send(method, `/api${path}`, body, life);
+  return answer.json().catch(() => {
+    throw failure('The answer was interrupted.', true);
+  });
+}
 
 // Makes a change with the consents that the findings of its plan need. The user has seen those.
 export async function carryOut({ Findings }, method, path, body) {
@@ -64,7 +73,7 @@ export function follow(path, life, { begin, each, mayEnd }) {
     begin();
   };
   repeat(life, RETRY_MS, async (seen) => {
-    const error = await stream('GET', path, seen, { begin: begun, each }).catch((failure) => failure.message);
+    const error = await stream('GET', path, seen, { begin: begun, each }).catch(({ message }) => message);
     if (!error && mayEnd?.()) await pause(2 ** 30, seen);
     if (!seen.aborted) state.error = error ?? 'The daemon has closed the connection.';
   });
@@ -72,16 +81,21 @@ export function follow(path, life, { begin, each, mayEnd }) {
 }
 
 // Returns a function that gives `{value, error}` for a path. It asks again when the path or the stamp has changed, at most
-// once a second for a stamp.
+// once a second for a stamp, and for as long as an outage lasts.
 export function resource(life) {
   let state = {};
+  const retry = (own, outages) => {
+    if (own.outages === outages) own.stamp = null;
+    redraw();
+  };
   const ask = async (own, stamp) => {
     Object.assign(own, { stamp, busy: true });
-    const answer = call('GET', own.path, undefined, life);
-    Object.assign(own, await answer.then((value) => ({ value, error: '' }), (error) => ({ error: error.message })));
+    const failed = await call('GET', own.path, undefined, life).then((value) => void (own.value = value), (error) => error);
+    own.error = failed?.message ?? '';
+    own.outages = failed?.mayPass ? (own.outages ?? 0) + 1 : 0;
     redraw();
     await pause(1000, life);
-    if (own.error === NO_ANSWER) own.stamp = null;
+    if (own.outages) setTimeout(retry, Math.min(RETRY_MS * (own.outages - 1), RETRY_MAX_MS), own, own.outages);
     own.busy = false;
     redraw();
   };
