@@ -35,6 +35,7 @@ http.createServer((request, answer) => {
   }
   if (request.url.endsWith('/releases')) return answer.end('[]');
   if (request.url.endsWith('/resources')) return answer.end('{"Volumes": []}');
+  if (request.url.endsWith('/_ping')) return answer.end('OK');
   watcher = answer;
   send({ Name: LONG, Nodes: many('n', range(50), node), Services: many('s', range(20), service), Tasks: many('t', range(1000), task), Usage: many('n', range(50), (at) => usage(at, 0)) });
 }).listen(socket);

@@ -55,7 +55,7 @@ const RELEASES = [[6, 40000, '2.2.1'], [7, 2400, '2.3.0'], [8, 300, '2.4.0']].ma
 const SPEC = { Mode: { Replicated: { Replicas: 6 } }, TaskTemplate: { ContainerSpec: {}, Resources: { Limits: { NanoCPUs: 5e8, MemoryBytes: GIB / 2 } } } };
 const VOLUME = { Name: 'shop_pgdata', Node: 'n1', Hostname: HOSTS[1], Users: { shop_db: 'current' }, Slots: ['shop_db.1'], Warnings: [] };
 const ANSWERS = { shop_web: { Spec: SPEC, Releases: RELEASES }, releases: RELEASES, resources: { Volumes: [VOLUME] }, df: { Volumes: [], Images: [] } };
-let [watcher, isDown, consented] = [undefined, false, undefined];
+let [watcher, isDown, consented, pings] = [undefined, false, undefined, 0];
 
 function drainPlan() {
   const step = { Action: 'update', Kind: 'node', Name: HOSTS[1], Dangers: [], Notes: ['This stops 5 tasks here.'], Changes: [] };
@@ -68,6 +68,7 @@ const daemon = http.createServer((request, answer) => {
   const last = pathname.split('/').at(-1);
   if (last === 'overview') return (watcher = answer).write(`${JSON.stringify(overview())}\n`);
   if (pathname.includes('/plan/')) return answer.end(JSON.stringify(drainPlan()));
+  if (last === '_ping') pings++;
   if (last === 'drain') consented = request.headers['skep-consent'];
   answer.end(JSON.stringify(last === 'history' ? history(searchParams.get('seconds')) : (ANSWERS[last] ?? {})));
 }).listen(socket);
@@ -136,6 +137,14 @@ async function errorsEndWithTheirOutage(page) {
   await until(async () => (await page.getByRole('alert').count()) === 0);
 }
 
+async function aQuietSwarmStaysLive(page) {
+  const enough = pings + 5;
+  await until(async () => {
+    assert.equal(await page.getByText('not live').count(), 0);
+    return pings >= enough;
+  });
+}
+
 run(async (open) => {
   const page = await open((await dashboard(`-H unix://${socket} dashboard --name production`)).address());
   await takesThePicture(page);
@@ -143,4 +152,5 @@ run(async (open) => {
   await plotsHaveTimesCapacityAndReleases(page);
   await aDrainIsPlannedAgainWhenItsNodeGoesDown(page);
   await errorsEndWithTheirOutage(page);
+  await aQuietSwarmStaysLive(page);
 });

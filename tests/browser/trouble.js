@@ -105,6 +105,11 @@ async function aSearchGetsTheLinesOfANodeThatReturns() {
   assert.equal(await page.getByText('they follow when it answers').count(), 0);
 }
 
+async function aHungDaemonIsNotLive() {
+  await whileFrozen(manager, () => see('The daemon does not answer.'));
+  await see(/^live$/, page.locator('header'));
+}
+
 run(async (open) => {
   fs.writeFileSync(`${directory}/stack.yml`, STACK);
   skep('stack deploy -c', `${directory}/stack.yml`, 'shop');
@@ -115,6 +120,7 @@ run(async (open) => {
     aCanaryIsAnnouncedAndPromoted,
     aRollbackShowsItsDryRun,
     aSearchGetsTheLinesOfANodeThatReturns,
+    aHungDaemonIsNotLive,
   ];
   for (const step of steps) {
     await step(open);

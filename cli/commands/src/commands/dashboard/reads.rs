@@ -1,9 +1,11 @@
 //! Reads what the page shows.
 
+use std::time::Duration;
+
 use axum::body::Body;
 use axum::extract::{Path, Query, State};
 use axum::response::Response;
-use futures::{StreamExt, stream};
+use futures::{StreamExt, TryStreamExt, stream};
 use http::Uri;
 use serde::Deserialize;
 use skep_client::Client;
@@ -15,6 +17,8 @@ use super::stack_file::stack_services;
 const TAIL: usize = 200;
 /// Earlier lines of each task that a search finds. The page shows no more than these.
 const FOUND: usize = 1000;
+/// After an overview has been quiet for so long, the daemon is pinged.
+const QUIET: Duration = Duration::from_secs(3);
 
 #[derive(Deserialize)]
 pub(super) struct Search {
@@ -26,6 +30,29 @@ pub(super) struct Search {
 pub(super) async fn pass(State(client): State<Client>, uri: Uri) -> Result<Response, Refusal> {
     let path = uri.path_and_query().map_or("", |path| path.as_str());
     Ok(json(Body::new(client.stream(path).await?)))
+}
+
+/// Follows the overview. While nothing changes, each `null` says that the daemon still answers.
+pub(super) async fn overview(State(client): State<Client>, uri: Uri) -> Result<Response, Refusal> {
+    let changes = client.lines(uri.path_and_query().map_or("", |path| path.as_str())).await?.boxed();
+    let all = stream::unfold((client, changes), |(client, mut changes)| async move {
+        let line = tokio::select! {
+            biased;
+            line = changes.next() => line?,
+            () = answers_ping(&client) => Ok("null".to_owned()),
+        };
+        Some((line, (client, changes)))
+    });
+    Ok(json(Body::from_stream(all.map_ok(|line| line + "\n"))))
+}
+
+async fn answers_ping(client: &Client) {
+    loop {
+        tokio::time::sleep(QUIET).await;
+        if client.ping().await.is_ok() {
+            return;
+        }
+    }
 }
 
 /// Follows a log. With `search`, only lines that have this text, ignoring case.

@@ -15,7 +15,7 @@ use super::{actions, assets, pasted, reads, stack_file};
 /// Paths below `/api` need the token. `GET` must change nothing, because `--read-only` allows it.
 pub(super) fn router(client: Client, guard: Arc<Guard>, name: Option<String>) -> Router {
     let api = Router::new()
-        .route("/overview", get(reads::pass))
+        .route("/overview", get(reads::overview))
         .route("/overview/events", get(reads::pass))
         .route("/overview/releases", get(reads::pass))
         .route("/overview/resources", get(reads::pass))

@@ -1,6 +1,6 @@
 // Talks to `skep dashboard`. A `life` is an AbortSignal that ends what was started with it.
 
-import { redraw } from './dom.js';
+import { changing, redraw } from './dom.js';
 
 export const RETRY_MS = 2000;
 const RETRY_MAX_MS = 8000;
@@ -66,14 +66,27 @@ export async function stream(method, path, life, { begin, each }) {
 
 // Follows a stream, and begins again when it breaks. Returns an object whose `error` says why it is not live.
 // A hidden tab lets go of it: nobody looks, and a browser has only six connections for all tabs.
-export function follow(path, life, { begin, each, mayEnd }) {
+// With `silenceMs`, a stream is not live either while it has sent nothing for so long.
+export function follow(path, life, { begin, each, mayEnd, silenceMs }) {
   const state = { error: '', begun: false };
+  let timer;
+  const expectLine = () => {
+    clearTimeout(timer);
+    if (silenceMs) timer = setTimeout(changing(() => (state.error = 'The daemon does not answer.')), silenceMs);
+  };
   const begun = () => {
     Object.assign(state, { error: '', begun: true });
     begin();
   };
+  const heard = (value) => {
+    state.error = '';
+    expectLine();
+    each(value);
+  };
   repeat(life, RETRY_MS, async (seen) => {
-    const error = await stream('GET', path, seen, { begin: begun, each }).catch(({ message }) => message);
+    expectLine();
+    const error = await stream('GET', path, seen, { begin: begun, each: heard }).catch(({ message }) => message);
+    clearTimeout(timer);
     if (!error && mayEnd?.()) await pause(2 ** 30, seen);
     if (!seen.aborted) state.error = error ?? 'The daemon has closed the connection.';
   });

@@ -3,6 +3,9 @@
 import { follow } from './api.js';
 import { natural, shortId } from './format.js';
 
+// While the daemon answers, a line comes every few seconds.
+const SILENCE_MS = 10000;
+
 // Maps from ids to the objects of `GET /overview`. Each object also gets its `id`, and a job the state of its run.
 export const nodes = new Map();
 export const services = new Map();
@@ -24,11 +27,12 @@ const groups = new Map();
 export function watch(life) {
   let first;
   const each = (changes) => {
+    if (!changes) return;
     if (first) [...Object.values(PARTS), groups].forEach((known) => known.clear());
     first = false;
     apply(changes);
   };
-  return follow('/overview?usage=1', life, { begin: () => (first = true), each });
+  return follow('/overview?usage=1', life, { begin: () => (first = true), each, silenceMs: SILENCE_MS });
 }
 
 function apply(changes) {
