@@ -89,6 +89,21 @@ async function aRollbackShowsItsDryRun() {
   await until(() => inspect('shop_web').UpdateStatus.State === 'rollback_completed');
 }
 
+async function visibleTextIsFound() {
+  const finds = async (text, lines) => {
+    await page.getByLabel('Search the log').fill(text);
+    await until(async () => (await page.locator('.log .text').allInnerTexts()).join() === lines.join());
+  };
+  await visit('shop_writer', 'Logs');
+  await finds('error disk', ['ERROR disk full', 'error disk again', 'error disk again']);
+  await finds('full ', ['ERROR disk full']);
+  await page.getByLabel('Search the log').fill('needle');
+  await see('needle', page.locator('mark'));
+  await look(page, 'logs-long-line');
+  await button('Show the whole line').click();
+  await see(/^0{5000} needle/);
+}
+
 async function whileFrozen(pid, work) {
   process.kill(Number(pid), 'SIGSTOP');
   await work().finally(() => process.kill(Number(pid), 'SIGCONT'));
@@ -119,6 +134,7 @@ run(async (open) => {
     aScheduledJobWaitsForItsTime,
     aCanaryIsAnnouncedAndPromoted,
     aRollbackShowsItsDryRun,
+    visibleTextIsFound,
     aSearchGetsTheLinesOfANodeThatReturns,
     aHungDaemonIsNotLive,
   ];

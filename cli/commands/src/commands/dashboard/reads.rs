@@ -5,10 +5,11 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::extract::{Path, Query, State};
 use axum::response::Response;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::stream::BoxStream;
+use futures::{StreamExt, TryStreamExt, future, stream};
 use http::Uri;
-use serde::Deserialize;
-use skep_client::Client;
+use serde::{Deserialize, Serialize};
+use skep_client::{Client, Failure, TaskLine};
 
 use super::answer::{Refusal, json, lines};
 use super::stack_file::stack_services;
@@ -17,6 +18,8 @@ use super::stack_file::stack_services;
 const TAIL: usize = 200;
 /// Earlier lines of each task that a search finds. The page shows no more than these.
 const FOUND: usize = 1000;
+/// Earlier lines of each task with a word of the search, in which the whole text is looked for without colours.
+const CANDIDATES: usize = 10_000;
 /// After an overview has been quiet for so long, the daemon is pinged.
 const QUIET: Duration = Duration::from_secs(3);
 
@@ -24,6 +27,15 @@ const QUIET: Duration = Duration::from_secs(3);
 pub(super) struct Search {
     #[serde(default)]
     search: String,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "PascalCase")]
+struct Found {
+    #[serde(flatten)]
+    line: TaskLine,
+    /// A line without colours in the match comes twice: once with this, and once without.
+    by_word: bool,
 }
 
 /// Makes the same call to the daemon.
@@ -62,7 +74,7 @@ pub(super) async fn logs(
     uri: Uri,
 ) -> Result<Response, Refusal> {
     let path = uri.path().strip_suffix("/logs").unwrap_or_default();
-    Ok(lines(client.task_lines_with(path, asked.tail(), &asked.search).await?))
+    Ok(lines(asked.follow(&client, path).await?))
 }
 
 /// Follows the logs of a stack's services in one answer, because a browser opens only six connections.
@@ -74,13 +86,38 @@ pub(super) async fn stack_logs(
     let mut logs = Vec::new();
     for service in stack_services(&client, &name).await? {
         let path = format!("/services/{}", service["ID"].as_str().unwrap_or_default());
-        logs.push(client.task_lines_with(&path, asked.tail(), &asked.search).await?.boxed());
+        logs.push(asked.follow(&client, &path).await?);
     }
     Ok(lines(stream::select_all(logs)))
 }
 
 impl Search {
-    fn tail(&self) -> usize {
-        if self.search.is_empty() { TAIL } else { FOUND }
+    /// Nodes search a line as it was written, where a colour code may stand between two words. So they are also asked for one word.
+    async fn follow(&self, client: &Client, path: &str) -> Result<BoxStream<'static, Found>, Failure> {
+        let tail = if self.search.is_empty() { TAIL } else { FOUND };
+        let exact = client.task_lines_with(path, tail, &self.search).await?;
+        let exact = exact.map(|line| Found { line, by_word: false });
+        let Some(word) = longest_word(&self.search) else { return Ok(exact.boxed()) };
+        let text = self.search.to_lowercase();
+        let candidates = client.task_lines_with(path, CANDIDATES, word).await?;
+        let found = candidates.filter(move |line| future::ready(line.text.to_lowercase().contains(&text)));
+        Ok(stream::select(exact, found.map(|line| Found { line, by_word: true })).boxed())
+    }
+}
+
+/// None if the text is a single word, or has none.
+fn longest_word(text: &str) -> Option<&str> {
+    let words = text.split(|sign: char| !sign.is_alphanumeric());
+    words.max_by_key(|word| word.len()).filter(|word| !word.is_empty() && *word != text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_text_of_several_parts_is_also_searched_by_a_word() {
+        let words = ["ERROR disk", "level=größer", "error", "->", ""].map(longest_word);
+        assert_eq!(words, [Some("ERROR"), Some("größer"), None, None, None]);
     }
 }

@@ -8,6 +8,8 @@ import { taskName, tasks } from './swarm.js';
 
 const LINES_MAX = 1000;
 const CHARACTERS_MAX = 4000;
+// A long line that is cut before its match shows so much of what leads up to it.
+const LEAD = 200;
 const TYPING_MS = 300;
 const NODE_IS_BACK = /^skep: node \S+ answers again$/;
 
@@ -23,9 +25,16 @@ export default function logs(path, life, mayEnd) {
       returns.add(line.At);
       return read();
     }
+    const twin = search && lines.find((one) => !one.hasTwin && one.ByWord !== line.ByWord && ['At', 'Task', 'Text'].every((key) => one[key] === line[key]));
+    if (twin) {
+      twin.hasTwin = true;
+      // Only the search by a word knows the order of all lines that have the same time.
+      if (!line.ByWord) return;
+      lines.splice(lines.indexOf(twin), 1);
+    }
     // Nodes send their earlier lines one after the other.
     const before = line.At ? lines.findLastIndex(({ At }) => At <= line.At) : lines.length;
-    lines.splice(before + 1, 0, { ...line, key: number++ });
+    lines.splice(before + 1, 0, twin || { ...line, key: number++ });
     if (lines.length > LINES_MAX) lines.shift();
   };
   const read = () => {
@@ -40,7 +49,7 @@ export default function logs(path, life, mayEnd) {
   };
   const oninput = ({ target }) => {
     clearTimeout(timer);
-    timer = setTimeout(() => start(target.value), TYPING_MS);
+    timer = setTimeout(() => start(target.value.trim()), TYPING_MS);
   };
   const toggle = changing(() => {
     paused = paused ? null : [...lines];
@@ -77,10 +86,18 @@ function taskNames(life) {
 function row(line, name, search) {
   if (line.name === name) return line.row;
   const { key, At, Stderr, Text } = line;
-  const text = Text.length > CHARACTERS_MAX ? `${Text.slice(0, CHARACTERS_MAX)}…` : Text;
-  const parts = search ? text.split(new RegExp(`(${search.replace(/\W/g, '\\$&')})`, 'i')) : [text];
-  const marked = parts.map((part, at) => (at % 2 ? h('mark', part) : part));
+  const pattern = search && new RegExp(`(${search.replace(/\W/g, '\\$&')})`, 'i');
+  const isCut = Text.length > CHARACTERS_MAX && !line.isWhole;
+  const text = isCut ? excerpt(Text, pattern ? Text.search(pattern) : 0, search.length) : Text;
+  const marked = (pattern ? text.split(pattern) : [text]).map((part, at) => (at % 2 ? h('mark', part) : part));
+  const onclick = changing(() => Object.assign(line, { isWhole: isCut, name: null }));
+  const more = Text.length > CHARACTERS_MAX && [' ', h('button', { onclick }, isCut ? 'Show the whole line' : 'Show less')];
   line.name = name;
-  line.row = h(Stderr ? 'p.stderr' : 'p', { key }, h('time', moment(At)), h('span.muted.cut', name), h('span.text', marked));
+  line.row = h(Stderr ? 'p.stderr' : 'p', { key }, h('time', moment(At)), h('span.muted.cut', name), h('span.text', marked, more));
   return line.row;
+}
+
+function excerpt(text, match, length) {
+  const from = match + length > CHARACTERS_MAX ? match - LEAD : 0;
+  return `${from ? '…' : ''}${text.slice(from, from + CHARACTERS_MAX)}${from + CHARACTERS_MAX < text.length ? '…' : ''}`;
 }
