@@ -50,6 +50,24 @@ async function agree(verb) {
   await dialog.waitFor({ state: 'hidden' });
 }
 
+async function nothingImpossibleIsPromised() {
+  await Promise.all([page.waitForResponse('**/stacks/shop/history'), visit('shop')]);
+  await ask('Back up', 'The swarm has no backup target');
+  assert.ok(await button('Back up', dialog).isDisabled());
+  await button('Cancel').click();
+  assert.equal(await button('Roll back').count(), 0);
+}
+
+async function aDrainNamesTheDataThatItLeaves() {
+  skep('node update --availability pause host0');
+  skep('service create --name mover --update-monitor 1ms --stop-signal KILL --mount src=moved,dst=/data busybox sh -c', 'date > /data/file; exec sleep 1000');
+  skep('node update --availability active host0');
+  await visit('mover');
+  await page.getByRole('link', { name: 'host1', exact: true }).first().click();
+  await ask('Drain', 'volume moved moves with it. The data from before stays on host1');
+  await button('Cancel').click();
+}
+
 async function aScheduledJobWaitsForItsTime() {
   skep('tag busybox busybox:2');
   await visit('shop_report');
@@ -131,6 +149,8 @@ run(async (open) => {
   page = await open((await dashboard('dashboard')).address());
   dialog = page.getByRole('dialog');
   const steps = [
+    nothingImpossibleIsPromised,
+    aDrainNamesTheDataThatItLeaves,
     aScheduledJobWaitsForItsTime,
     aCanaryIsAnnouncedAndPromoted,
     aRollbackShowsItsDryRun,

@@ -21,6 +21,7 @@ pub(super) fn router(client: Client, guard: Arc<Guard>, name: Option<String>) ->
         .route("/overview/resources", get(reads::pass))
         .route("/overview/services/{id}", get(reads::pass))
         .route("/backups", get(reads::pass))
+        .route("/backups/targets", get(reads::pass))
         .route("/jobs", get(reads::pass))
         .route("/name", get(Json(name)))
         .route("/why/{name}", get(reads::pass))

@@ -29,7 +29,7 @@ function describe({ Steps, Warnings }) {
 
 // The part of a question that shows a dry run. `plan` and `run` get the value of the field, and `run` also the plan that was shown.
 // It is planned again when that value or the result of `stamp` changes, and after a failure.
-function planned(plan, run, stamp = () => '') {
+function planned(plan, run, { stamp = () => '', show = describe } = {}) {
   let state = {};
   const load = async (own, value) => {
     if (state !== own) return;
@@ -43,8 +43,9 @@ function planned(plan, run, stamp = () => '') {
     consequences(value) {
       const key = `${stamp()} ${value}`;
       if (state.key !== key) setTimeout(load, state.key ? TYPING_MS : 0, (state = { key }), value);
-      return state.plan ? describe(state.plan) : [state.error ?? 'Planning…'];
+      return state.plan ? show(state.plan) : [state.error ?? 'Planning…'];
     },
+    isRefused: () => Boolean(!state.plan && state.error),
     async run(value) {
       if (!state.plan) throw new Error(state.error ?? 'Wait for the plan.');
       await run(value, state.plan).catch((failure) => {
@@ -59,7 +60,7 @@ function planned(plan, run, stamp = () => '') {
 const plannedCall = (method, path, body = () => undefined, stamp = undefined) => planned(
   (value) => call(method, `/plan${path}`, body(value)),
   (value, plan) => carryOut(plan, method, path, body(value)),
-  stamp,
+  { stamp },
 );
 
 function rollingBack({ id, Name }) {
@@ -103,22 +104,10 @@ export function serviceActions(service, hasCanary) {
 
 function rollingBackStack(name) {
   const path = `/stacks/${encodeURIComponent(name)}/rollback`;
-  let shown = ['Comparing…'];
-  const dryRun = call('POST', path, { DryRun: true }).then((plan) => {
-    const steps = plan.Steps.filter(({ Action }) => Action !== 'keep');
-    shown = [
-      dangers(steps) > 0 && warning(`This has ${count(dangers(steps), 'dangerous change')}.`),
-      steps.length ? `This returns from revision ${plan.BaseRevision} to revision ${plan.Restores}:` : `The stack already matches revision ${plan.Restores}.`,
-      steps.length > 0 && stepList(steps),
-      ...plan.Warnings.map(sentence),
-      'It undoes no migration, and changes no data in volumes.',
-    ];
-    return plan;
-  });
-  dryRun.catch(({ message }) => (shown = [sentence(message)])).then(redraw);
+  const show = (plan) => [`This returns from revision ${plan.BaseRevision} to revision ${plan.Restores}.`, ...describe(plan), 'It undoes no migration, and changes no data in volumes.'];
   // The daemon refuses it if the stack has changed since the plan.
-  const run = () => dryRun.then((plan) => carryOut(plan, 'POST', path, { Revision: plan.Restores, IfRevision: plan.BaseRevision }));
-  return { title: `Roll back the stack ${name}?`, consequences: () => shown, run, done: `Rolling back ${name}.` };
+  const run = (_, plan) => carryOut(plan, 'POST', path, { Revision: plan.Restores, IfRevision: plan.BaseRevision });
+  return { title: `Roll back the stack ${name}?`, ...planned(() => call('POST', path, { DryRun: true }), run, { show }), done: `Rolling back ${name}.` };
 }
 
 function restartingStack(name) {
@@ -135,11 +124,11 @@ function restartingStack(name) {
   return { title: `Restart the stack ${name}?`, ...planned(plan, run), done: `Restarting ${name}.` };
 }
 
-export function stackActions(name) {
+export function stackActions(name, hasEarlierRevision) {
   const path = `/stacks/${encodeURIComponent(name)}`;
   return [
     button('Restart', () => restartingStack(name)),
-    button('Roll back', () => rollingBackStack(name)),
+    hasEarlierRevision && button('Roll back', () => rollingBackStack(name)),
     button('Remove stack', () => ({ title: `Remove the stack ${name}?`, ...plannedCall('DELETE', path), done: `Removed ${name}.`, next: '#/services' })),
   ];
 }
@@ -157,13 +146,19 @@ export function routeAction({ URL, State, Service }) {
 }
 
 export function backupAction({ Name, Node, Hostname }) {
-  const consequences = () => [
+  const findTarget = async () => {
+    const targets = await call('GET', '/backups/targets');
+    if (!targets.length) throw new Error('The swarm has no backup target. Add one with “skep backup target add”.');
+    if (targets.every(({ Paused }) => Paused)) throw new Error('All backup targets are paused. Resume one with “skep backup target resume”.');
+    return targets;
+  };
+  const show = () => [
     `This saves a snapshot of the volume on ${Hostname} to its backup target, together with the scheduled volumes that are mounted with it.`,
     'Tasks keep running. If the volume has a command to run before a backup, it runs first.',
     'The backup stays until you remove it with “skep backup rm”.',
   ];
   const run = () => call('POST', `/swarm/volumes/${encodeURIComponent(Name)}/backup`, { From: Node });
-  return button('Back up', { title: `Back up ${Name}?`, consequences, run, done: `Backing up ${Name}.` });
+  return button('Back up', () => ({ title: `Back up ${Name}?`, ...planned(findTarget, run, { show }), done: `Backing up ${Name}.` }));
 }
 
 // What becomes of the slots whose data is on a node that is removed.

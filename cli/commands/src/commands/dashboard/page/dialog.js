@@ -18,7 +18,8 @@ export function toast(text) {
 export const warning = (...text) => ({ ...h('p.notice.bad', h('b', text)), isWarning: true });
 
 // `consequences` and `run` get the value of the field. Afterwards the page says `done`, and goes to `next`.
-export function confirm(verb, { title, field, consequences, dangerous, run, done, next }) {
+// While `isRefused`, the consequences say why the change cannot be made.
+export function confirm(verb, { title, field, consequences, isRefused, dangerous, run, done, next }) {
   let [value, error, busy] = [field?.value, '', false];
   const onsubmit = async (event) => {
     event.preventDefault();
@@ -48,7 +49,7 @@ export function confirm(verb, { title, field, consequences, dangerous, run, done
       problem(error),
       h('div.tools.end',
         h('button', { type: 'button', onclick: () => dialog.close() }, busy ? 'Close' : 'Cancel'),
-        h(dangerous || all[0]?.isWarning ? 'button.main.danger' : 'button.main', { 'aria-disabled': `${busy}` }, verb))));
+        h(dangerous || all[0]?.isWarning ? 'button.main.danger' : 'button.main', { 'aria-disabled': `${busy}`, disabled: isRefused?.() }, verb))));
   };
   // While the change is under way, the consequences would describe its own effects.
   redrawDialog = () => busy || draw();

@@ -16,17 +16,20 @@ import { serviceLoad, serviceNamed, services, stackServices, version } from '../
 import timeline from '../timeline.js';
 import { routeCard, routesOf } from './routes.js';
 
+// The overview says nothing when a revision is recorded, so the history is also read again after this time.
+const REFRESH_MS = 5000;
 const TABS = [['Overview', ''], ['Timeline', '/timeline'], ['Revisions', '/revisions'], ['File', '/file'], ['Logs', '/logs'], ['Events', '/events']];
 const nameOf = (id) => [...services.values()].find(({ Stack }) => encodeURIComponent(Stack) === id)?.Stack;
 
 // `start` is like a view, whose description gets the stack's services.
 const framed = (start) => (id, life) => {
-  const body = start(id, life);
+  const [body, history] = [start(id, life), resource(life)];
   return () => {
     const name = nameOf(id);
     if (!name) return gone('stack');
     const own = stackServices(name);
-    return [heading(name, stackBadge(own), stackActions(name)), tabs('Stack', TABS.map(([title, path]) => [title, `#/stacks/${id}${path}`])), body(own)];
+    const revisions = history(`/stacks/${id}/history`, `${version} ${Math.floor(Date.now() / REFRESH_MS)}`).value ?? [];
+    return [heading(name, stackBadge(own), stackActions(name, revisions.length > 1)), tabs('Stack', TABS.map(([title, path]) => [title, `#/stacks/${id}${path}`])), body(own)];
   };
 };
 
