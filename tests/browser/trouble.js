@@ -107,6 +107,29 @@ async function aRollbackShowsItsDryRun() {
   await until(() => inspect('shop_web').UpdateStatus.State === 'rollback_completed');
 }
 
+async function eachRoleIsOfferedWhatItMay(open) {
+  const offers = (on) => on.locator('.heading button').allInnerTexts();
+  const enter = async (role) => {
+    const server = await dashboard('dashboard', { SKEP_HOST: '', SKEP_TOKEN: skep(`token create ${role}-token --role ${role} --stack shop`) });
+    const own = await open(server.address());
+    await visit('shop_web', '', own);
+    return own;
+  };
+  const [viewer, operator, owner] = [await enter('view'), await enter('operate'), await enter('admin')];
+  assert.deepEqual(await Promise.all([viewer, operator, owner].map(offers)), [[], ['Scale', 'Restart'], ['Scale', 'Restart', 'Update image', 'Roll back', 'Remove']]);
+  assert.equal(await operator.getByRole('link', { name: /Deploy|Shell/ }).count(), 0);
+  await owner.getByRole('link', { name: 'host0', exact: true }).first().click();
+  await owner.getByRole('heading', { name: 'host0', level: 1 }).waitFor();
+  assert.deepEqual(await offers(owner), []);
+  // An operator may reject a canary.
+  skep('service update -d --env-add V=3 shop_web');
+  await button('Roll back', operator).click();
+  await see('Its canary is rejected', operator);
+  await button('Roll back', operator.getByRole('dialog')).click();
+  await until(() => inspect('shop_web').UpdateStatus.State === 'rollback_completed');
+  await Promise.all([viewer, operator, owner].map((own) => own.close()));
+}
+
 async function visibleTextIsFound() {
   const finds = async (text, lines) => {
     await page.getByLabel('Search the log').fill(text);
@@ -154,6 +177,7 @@ run(async (open) => {
     aScheduledJobWaitsForItsTime,
     aCanaryIsAnnouncedAndPromoted,
     aRollbackShowsItsDryRun,
+    eachRoleIsOfferedWhatItMay,
     visibleTextIsFound,
     aSearchGetsTheLinesOfANodeThatReturns,
     aHungDaemonIsNotLive,

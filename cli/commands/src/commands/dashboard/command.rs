@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use clap::Args;
 use skep_client::{Client, Failure};
+use skep_model::Role;
 use skep_terminal::output;
 use tempfile::NamedTempFile;
 use tokio::net::TcpListener;
@@ -38,14 +39,18 @@ pub(crate) struct Dashboard {
 }
 
 impl Dashboard {
-    pub(crate) async fn run(mut self, client: &Client) -> Result<(), Failure> {
-        self.read_only |= client.role().await? == skep_model::Role::View;
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let mut role = client.role().await?;
+        // On the page, an admin of some stacks can do no more than deploy them.
+        if client.is_confined().await {
+            role = role.min(Role::Deploy);
+        }
         let failed = |error| Failure::operation("cannot serve the dashboard", error);
         drop(overview(client, false).await?);
         let mut ended = signal(SignalKind::terminate()).map_err(failed)?;
         let listener = self.listen().await?;
         let port = listener.local_addr().map_err(failed)?.port();
-        let guard = Arc::new(Guard::new(port, self.read_only)?);
+        let guard = Arc::new(Guard::new(port, self.read_only, role)?);
         output::line(format!("Open this address in a browser. It works once:\n\n    {}\n", guard.address()))?;
         if std::env::var_os("SSH_CONNECTION").is_some() {
             output::line(format!(

@@ -15,6 +15,7 @@ use http::{HeaderValue, StatusCode};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use skep_client::Failure;
+use skep_model::Role;
 use skep_terminal::output;
 use subtle::ConstantTimeEq;
 
@@ -38,13 +39,14 @@ const HEADERS: [(&str, &str); 6] = [
 pub(super) struct Guard {
     port: u16,
     read_only: bool,
+    role: Role,
     code: Mutex<String>,
     token: String,
 }
 
 impl Guard {
-    pub(super) fn new(port: u16, read_only: bool) -> Result<Self, Failure> {
-        Ok(Self { port, read_only, code: Mutex::new(secret()?), token: secret()? })
+    pub(super) fn new(port: u16, read_only: bool, role: Role) -> Result<Self, Failure> {
+        Ok(Self { port, read_only, role, code: Mutex::new(secret()?), token: secret()? })
     }
 
     /// The address that lets the next browser in. A browser sends nothing after the `#` by itself.
@@ -81,6 +83,9 @@ impl Guard {
         if self.read_only && !request.method().is_safe() {
             return forbidden("This dashboard was started with --read-only.");
         }
+        if self.role == Role::View && !request.method().is_safe() {
+            return forbidden("Your role is view, which allows no changes and no shells.");
+        }
         Ok(())
     }
 }
@@ -105,7 +110,7 @@ pub(super) async fn enter(
     let token = guard.exchange(&code)?;
     // The browser is let in even if nobody reads this any more.
     drop(output::line(format!("A browser was let in. For another one: {}", guard.address())));
-    Ok(Json(json!({ "Token": token, "ReadOnly": guard.read_only })))
+    Ok(Json(json!({ "Token": token, "ReadOnly": guard.read_only, "Role": guard.role.word() })))
 }
 
 /// Any port is right: `ssh -L` may have changed it.
@@ -140,7 +145,7 @@ mod tests {
 
     #[test]
     fn host_origin_and_token_must_all_be_right() {
-        let guard = Guard::new(80, false).unwrap();
+        let guard = Guard::new(80, false, Role::Admin).unwrap();
         let token = guard.token.as_str();
         for (headers, expected) in [
             (["127.0.0.1:80", "", token], 200),
@@ -159,14 +164,23 @@ mod tests {
 
     #[test]
     fn read_only_refuses_every_change() {
-        let guard = Guard::new(80, true).unwrap();
+        let guard = Guard::new(80, true, Role::Admin).unwrap();
         let asked = |method| status(&guard, method, ["localhost", "", &guard.token]);
         assert_eq!(["GET", "POST", "PUT", "DELETE"].map(asked), [200, 403, 403, 403]);
     }
 
     #[test]
+    fn a_viewer_is_told_of_the_role_and_not_of_a_flag() {
+        let guard = Guard::new(80, false, Role::View).unwrap();
+        let request =
+            Request::post("/api/x").header("host", "localhost").header("x-skep-token", &guard.token);
+        let refusal = guard.check(&request.body(axum::body::Body::empty()).unwrap()).unwrap_err();
+        assert!(format!("{refusal:?}").contains("Your role is view"));
+    }
+
+    #[test]
     fn a_code_works_once() {
-        let guard = Guard::new(80, false).unwrap();
+        let guard = Guard::new(80, false, Role::Admin).unwrap();
         let address = guard.address();
         let code = address.split_once("#code=").unwrap().1;
         assert_eq!(["", code, code].map(|code| guard.exchange(code).is_ok()), [false, true, false]);

@@ -1,6 +1,6 @@
 // The buttons that change the swarm. Each first says what will happen, which it learns from the managers' dry run.
 
-import { RETRY_MS, call, carryOut, session } from './api.js';
+import { RETRY_MS, call, carryOut, may, roleToChange } from './api.js';
 import { confirm, warning } from './dialog.js';
 import { h, redraw } from './dom.js';
 import { count, imageName, sentence } from './format.js';
@@ -12,10 +12,10 @@ import { nodes, services, stackServices } from './swarm.js';
 const TYPING_MS = 400;
 
 // `question` may be a function, which is called when the button is clicked.
-function button(verb, question) {
+function button(role, verb, question) {
   const dangerous = verb.startsWith('Remove');
   const onclick = () => confirm(verb, { dangerous, ...(typeof question === 'function' ? question() : question) });
-  return !session.ReadOnly && h(dangerous ? 'button.danger' : 'button', { onclick }, verb);
+  return may(role) && h(dangerous ? 'button.danger' : 'button', { onclick }, verb);
 }
 
 function describe({ Steps, Warnings }) {
@@ -79,26 +79,26 @@ export function serviceActions(service, hasCanary) {
   const { id, Name, Mode, Desired, Image, Rollback, Job } = service;
   const path = `/services/${id}`;
   return [
-    Mode.startsWith('replicated') && button('Scale', () => ({
+    Mode.startsWith('replicated') && button('operate', 'Scale', () => ({
       title: `Scale ${Name}`, field: { label: 'Tasks', type: 'number', min: 0, value: Desired },
       ...plannedCall('POST', path, (value) => ({ Scale: Number(value) })), done: `Scaling ${Name}.`,
     })),
-    Job && button('Run again', {
+    Job && button('operate', 'Run again', {
       title: `Run ${Name} again?`, consequences: () => ['This starts a run of the job.'],
       run: () => call('POST', path, Job.Schedule ? 'Run' : 'Restart'), done: `Running ${Name}.`,
     }),
-    !Job && button('Restart', () => ({ title: `Restart ${Name}?`, ...plannedCall('POST', path, () => 'Restart'), done: `Restarting ${Name}.` })),
-    button('Update image', () => ({
+    !Job && button('operate', 'Restart', () => ({ title: `Restart ${Name}?`, ...plannedCall('POST', path, () => 'Restart'), done: `Restarting ${Name}.` })),
+    button(roleToChange(service), 'Update image', () => ({
       title: `Update ${Name}`, field: { label: 'Image', value: imageName(Image) },
       ...plannedCall('POST', path, (value) => ({ Image: value })), done: `Updating ${Name}.`,
     })),
-    hasCanary && button('Promote', {
+    hasCanary && button('operate', 'Promote', {
       title: `Promote the canary of ${Name}?`,
       consequences: () => ['This ends the trial, and updates all tasks to the new version.', sentence(services.get(id)?.Cause ?? '')],
       run: () => call('POST', path, 'Promote'), done: `Promoting the canary of ${Name}.`,
     }),
-    Rollback && button('Roll back', () => rollingBack(service)),
-    button('Remove', () => ({ title: `Remove ${Name}?`, ...plannedCall('DELETE', path), done: `Removed ${Name}.`, next: '#/services' })),
+    Rollback && button(hasCanary ? 'operate' : roleToChange(service), 'Roll back', () => rollingBack(service)),
+    button(roleToChange(service), 'Remove', () => ({ title: `Remove ${Name}?`, ...plannedCall('DELETE', path), done: `Removed ${Name}.`, next: '#/services' })),
   ];
 }
 
@@ -127,22 +127,22 @@ function restartingStack(name) {
 export function stackActions(name, hasEarlierRevision) {
   const path = `/stacks/${encodeURIComponent(name)}`;
   return [
-    button('Restart', () => restartingStack(name)),
-    hasEarlierRevision && button('Roll back', () => rollingBackStack(name)),
-    button('Remove stack', () => ({ title: `Remove the stack ${name}?`, ...plannedCall('DELETE', path), done: `Removed ${name}.`, next: '#/services' })),
+    button('operate', 'Restart', () => restartingStack(name)),
+    hasEarlierRevision && button('deploy', 'Roll back', () => rollingBackStack(name)),
+    button('deploy', 'Remove stack', () => ({ title: `Remove the stack ${name}?`, ...plannedCall('DELETE', path), done: `Removed ${name}.`, next: '#/services' })),
   ];
 }
 
 export function routeAction({ URL, State, Service }) {
   const change = (verb) => () => call('POST', `/routes/${verb}?route=${encodeURIComponent(URL)}`, {});
   if (State === 'paused') {
-    return button('Resume', { title: `Resume ${URL}?`, consequences: () => ['Its requests are served again.'], run: change('resume'), done: `Resumed ${URL}.` });
+    return button('operate', 'Resume', { title: `Resume ${URL}?`, consequences: () => ['Its requests are served again.'], run: change('resume'), done: `Resumed ${URL}.` });
   }
   const consequences = () => [
     warning('Its clients get the maintenance page, with status 503, until you resume it.'),
     `That outlasts deployments. The tasks of ${Service} keep running, and routes with longer paths go on.`,
   ];
-  return button('Pause', { title: `Pause ${URL}?`, consequences, run: change('pause'), done: `Paused ${URL}.` });
+  return button('operate', 'Pause', { title: `Pause ${URL}?`, consequences, run: change('pause'), done: `Paused ${URL}.` });
 }
 
 export function backupAction({ Name, Node, Hostname }) {
@@ -158,7 +158,7 @@ export function backupAction({ Name, Node, Hostname }) {
     'The backup stays until you remove it with “skep backup rm”.',
   ];
   const run = () => call('POST', `/swarm/volumes/${encodeURIComponent(Name)}/backup`, { From: Node });
-  return button('Back up', () => ({ title: `Back up ${Name}?`, ...planned(findTarget, run, { show }), done: `Backing up ${Name}.` }));
+  return button('admin', 'Back up', () => ({ title: `Back up ${Name}?`, ...planned(findTarget, run, { show }), done: `Backing up ${Name}.` }));
 }
 
 // What becomes of the slots whose data is on a node that is removed.
@@ -175,15 +175,15 @@ function withData(volumes) {
 export function nodeActions(node, volumes) {
   const { id, Name, Availability, State } = node;
   return [
-    Availability !== 'active' && button('Activate', {
+    Availability !== 'active' && button('admin', 'Activate', {
       title: `Activate ${Name}?`,
       consequences: () => ['The node gets tasks again: those of global services, those that wait, and new ones.', 'Running tasks move here only when their service is rebalanced.'],
       run: () => call('POST', `/nodes/${id}`, 'active'), done: `Activated ${Name}.`,
     }),
-    Availability !== 'drain' && button('Drain', () => ({
+    Availability !== 'drain' && button('admin', 'Drain', () => ({
       title: `Drain ${Name}?`, ...plannedCall('POST', `/nodes/${id}/drain`, () => ({}), () => nodes.get(id)?.State), done: `Draining ${Name}.`,
     })),
-    State === 'down' && button('Remove', {
+    State === 'down' && button('admin', 'Remove', {
       title: `Remove ${Name}?`,
       consequences: () => [...withData(volumes()), 'The swarm forgets this node. To come back, its host must leave the swarm and join again.'],
       run: () => call('DELETE', `/nodes/${id}`), done: `Removed ${Name}.`, next: '#/',

@@ -6,8 +6,14 @@ export const RETRY_MS = 2000;
 const RETRY_MAX_MS = 8000;
 const NO_ANSWER = 'The command “skep dashboard” does not answer. Is it still running?';
 
-// `Token` and `ReadOnly`; and `refused`, the reason why this browser is not let in.
+// `Token`, `Role` and `ReadOnly`; and `refused`, the reason why this browser is not let in.
 export const session = JSON.parse(localStorage.getItem('skep') ?? '{}');
+
+const ROLES = ['view', 'operate', 'deploy', 'admin'];
+
+// Whether the page offers what needs this role. The daemon has the last word.
+export const may = (role) => !session.ReadOnly && ROLES.indexOf(session.Role) >= ROLES.indexOf(role);
+export const roleToChange = (service) => (service?.Stack ? 'deploy' : 'admin');
 
 // Exchanges the code in the address for the token.
 export async function enter(code) {

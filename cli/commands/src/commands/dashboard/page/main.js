@@ -2,7 +2,7 @@
 //
 // A view is a function of an id and a life (see api.js). It is called once, and returns the function that describes it.
 
-import { enter, resource, session } from './api.js';
+import { enter, may, resource, session } from './api.js';
 import { h, patch, redraw } from './dom.js';
 import { empty, gone, heading, problem } from './parts.js';
 import { nodes, routes, swarmName, version, watch } from './swarm.js';
@@ -92,12 +92,12 @@ function name() {
 }
 
 function header() {
-  const entries = ROUTES.filter(([path, entry], at) => entry !== ROUTES[at - 1]?.[1] && !(session.ReadOnly && path === 'deploy') && (path !== 'routes' || routes.size > 0));
+  const entries = ROUTES.filter(([path, entry], at) => entry !== ROUTES[at - 1]?.[1] && (path !== 'deploy' || may('deploy')) && (path !== 'routes' || routes.size > 0));
   const entry = ([path, title]) => h('a', { href: `#/${path}`, 'aria-current': title === section && 'page' }, title);
   const state = connection.error ? h('span.badge.bad', 'not live') : version > 0 && h('span.badge.good', 'live');
   return [
     h('a.brand', { href: '#/' }, h('img', { src: 'icon.svg', alt: '' }), 'Skep', name() && h('span.swarm.cut', { title: name() }, name())),
-    !session.refused && [h('nav', { 'aria-label': 'Main' }, entries.map(entry)), h('div.tools', session.ReadOnly && h('span.tag', 'read-only'), state)],
+    !session.refused && [h('nav', { 'aria-label': 'Main' }, entries.map(entry)), h('div.tools', !may('operate') && h('span.tag', 'read-only'), state)],
   ];
 }
 

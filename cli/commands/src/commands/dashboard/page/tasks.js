@@ -1,14 +1,14 @@
 // The table of a node's or a service's tasks.
 
-import { session } from './api.js';
+import { may, roleToChange } from './api.js';
 import { h } from './dom.js';
 import { age, bytes, cpus } from './format.js';
 import { badge, card, empty, link, paging, restarts, table, worstFirst } from './parts.js';
-import { nodes, taskLoad, taskName, tasksOf } from './swarm.js';
+import { nodes, services, taskLoad, taskName, tasksOf } from './swarm.js';
 
 export function shellLink(task, classes = '') {
   const attributes = { href: `#/tasks/${task.id}/shell`, 'aria-label': `Shell in ${taskName(task.id)}` };
-  return !session.ReadOnly && task.State === 'running' && h(`a${classes}`, attributes, 'Shell');
+  return may(roleToChange(services.get(task.Service))) && task.State === 'running' && h(`a${classes}`, attributes, 'Shell');
 }
 
 function name({ id, Error, Outdated }) {
@@ -25,7 +25,7 @@ export function taskTable(owner) {
     ['Restarts', '.wide.number', (task) => restarts(task.Restarts)],
     ['CPUs', '.wide.number', (task) => cpus(taskLoad(task)?.Cpu)],
     ['Memory', '.wide.number', (task) => bytes(taskLoad(task)?.Memory)],
-    !session.ReadOnly && [h('span.unseen', 'Actions'), '.number', shellLink],
+    may('deploy') && [h('span.unseen', 'Actions'), '.number', shellLink],
   ].filter(Boolean);
   return () => {
     const all = tasksOf(owner).toSorted(worstFirst);

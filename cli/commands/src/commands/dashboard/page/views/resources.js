@@ -1,6 +1,6 @@
 // The volumes, secrets, configs and networks of the whole swarm.
 
-import { call } from '../api.js';
+import { call, session } from '../api.js';
 import { BACKUP } from '../backups.js';
 import { h, redraw } from '../dom.js';
 import { empty, filter, heading, paging, problem, table, tabs } from '../parts.js';
@@ -9,7 +9,10 @@ import { nodes } from '../swarm.js';
 
 const NOTES = { Secrets: 'The values of secrets are never shown.', Volumes: 'A volume is on one node. Volumes of the same name on other nodes have their own data.' };
 
-export const resourceTabs = () => tabs('Resources', ['Volumes', 'Secrets', 'Configs', 'Networks', 'Disks'].map((name) => [name, `#/${name.toLowerCase()}`]));
+// Only an admin may measure a node's disk.
+const isAdmin = () => session.Role === 'admin';
+
+export const resourceTabs = () => tabs('Resources', ['Volumes', 'Secrets', 'Configs', 'Networks', ...(isAdmin() ? ['Disks'] : [])].map((name) => [name, `#/${name.toLowerCase()}`]));
 
 export const resources = (kind) => (_, life) => {
   const [read, search, page, sizes] = [swarmResources(life), filter('Find a name or user'), paging(50), volumeSizes(life)];
@@ -19,7 +22,7 @@ export const resources = (kind) => (_, life) => {
     const shown = all.filter((one) => search.fits(one.Name, one.Hostname ?? '', ...Object.keys(one.Users)));
     const none = !value ? 'Loading…' : all.length ? 'Nothing matches.' : `The swarm has no ${kind.toLowerCase()}.`;
     return [
-      heading('Resources', null, search.field, kind === 'Volumes' && all.length > 0 && sizes.button(shown)),
+      heading('Resources', null, search.field, kind === 'Volumes' && isAdmin() && all.length > 0 && sizes.button(shown)),
       resourceTabs(),
       problem(error || sizes.errors.join('; ')),
       h('div.card', shown.length ? page(shown, (rows) => table([...COLUMNS[kind], ...(kind === 'Volumes' ? [BACKUP] : []), ...sizes.columns], rows)) : empty(none)),

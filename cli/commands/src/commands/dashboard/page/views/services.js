@@ -1,6 +1,6 @@
 // All services, by stack.
 
-import { session } from '../api.js';
+import { may } from '../api.js';
 import { h } from '../dom.js';
 import { imageName, natural } from '../format.js';
 import { card, empty, filter, heading, paging, stackBadge, stackLink } from '../parts.js';
@@ -12,7 +12,7 @@ export default function list() {
   return () => {
     const shown = sorted(services).filter((one) => search.fits(one.Name, one.Stack, imageName(one.Image), one.State));
     shown.sort((one, other) => !one.Stack - !other.Stack || natural(one.Stack, other.Stack));
-    const none = services.size ? 'No service matches.' : ['There are no services yet. ', !session.ReadOnly && h('a', { href: '#/deploy' }, 'Deploy a stack')];
+    const none = services.size ? 'No service matches.' : ['There are no services yet. ', may('deploy') && h('a', { href: '#/deploy' }, 'Deploy a stack')];
     return [heading('Services', null, services.size > 0 && search.field), shown.length ? page(shown, stacks) : h('div.card', empty(none))];
   };
 }
