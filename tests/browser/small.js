@@ -93,6 +93,14 @@ async function findingsComeAndGo(page) {
   await row.waitFor({ state: 'detached' });
 }
 
+async function faultsLeaveRoomForServices(page) {
+  const send = (finding) => watcher.write(`${JSON.stringify({ Findings: Object.fromEntries(Array.from({ length: 12 }, (_, at) => [`f${at}`, finding(at)])) })}\n`);
+  send((at) => ({ Severity: 'FAULT', Place: HOSTS[at % 3], Failed: `rule ${at} is missing`, Fix: 'repair it' }));
+  await page.getByText('Rule 0 is missing').waitFor();
+  assert.deepEqual(await page.locator('.attention a').allInnerTexts(), ['shop_mailer', 'shop_web']);
+  send(() => null);
+}
+
 async function plotsHaveTimesCapacityAndReleases(page) {
   const cpus = page.locator('figure').first();
   const texts = (selector, figure = cpus) => figure.locator(selector).allInnerTexts();
@@ -149,6 +157,7 @@ run(async (open) => {
   const page = await open((await dashboard(`-H unix://${socket} dashboard --name production`)).address());
   await takesThePicture(page);
   await findingsComeAndGo(page);
+  await faultsLeaveRoomForServices(page);
   await plotsHaveTimesCapacityAndReleases(page);
   await aDrainIsPlannedAgainWhenItsNodeGoesDown(page);
   await errorsEndWithTheirOutage(page);

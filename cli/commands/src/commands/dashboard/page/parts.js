@@ -94,12 +94,12 @@ export function table(columns, rows) {
     h('tbody', rows.map((row) => h('tr', { key: row.id }, columns.map(([, classes, cell]) => h(`td${classes}`, cell(row)))))));
 }
 
-// Returns a function that shows the beginning of a list, and a button for more.
+// Returns a function that shows the beginning of a list, and a button for more. `extra` rows do not count.
 export function paging(step) {
   let limit = step;
-  return (all, show) => [
-    show(all.slice(0, limit)),
-    all.length > limit && h('p.more', h('button', { onclick: changing(() => (limit += step)) }, `Show more (${all.length - limit} left)`)),
+  return (all, show, extra = 0) => [
+    show(all.slice(0, limit + extra)),
+    all.length > limit + extra && h('p.more', h('button', { onclick: changing(() => (limit += step)) }, `Show more (${all.length - limit - extra} left)`)),
   ];
 }
 

@@ -6,6 +6,8 @@ import { badge, card, empty, filter, heading, link, meters, needsAttention, node
 import { findings, nodes, nodeState, services, sorted, taskName, tasks, tasksOf } from '../swarm.js';
 
 const CHIPS_MAX = 40;
+// So many lost nodes and faults come before the services that need attention, and take none of their rows.
+const FAULTS_FIRST = 3;
 const SIGNS = { good: 'running', 'good.outdated': 'old release', busy: 'starting', warn: 'waiting or unknown', bad: 'failing', idle: 'stopping or done' };
 const LEGEND = h('ul.chips.muted', { 'aria-hidden': 'true' }, Object.entries(SIGNS).map(([classes, words]) => h(`li.signed.${classes}`, words)));
 // A task or list of tasks that has not changed keeps its description, so that drawing skips it.
@@ -43,13 +45,10 @@ function attention(page) {
   const listed = new Set([...badNodes.map(({ Name }) => Name), ...badServices.flatMap(({ Name, Stack }) => [Name, Stack])]);
   const found = (severity, state) => [...findings.values()].filter(({ Place, Severity }) => Severity === severity && !listed.has(Place))
     .map(({ id, Place, Failed, Fix }) => h('li', { key: id }, badge(state), h('b', Place), h('span.reason', `${sentence(Failed)}. ${sentence(Fix)}`)));
-  const rows = [
-    ...badNodes.map((node) => row('nodes', node, nodeBadge(node.State), sentence(node.Problem))),
-    ...found('FAULT', 'fault'),
-    ...badServices.map((one) => row('services', one, badge(one.State), reason(one))),
-    ...found('WARN', 'warning'),
-  ];
-  return rows.length > 0 && card('Needs attention', null, page(rows, (part) => h('ul.attention', part)));
+  const ofHosts = [...badNodes.map((node) => row('nodes', node, nodeBadge(node.State), sentence(node.Problem))), ...found('FAULT', 'fault')];
+  const first = ofHosts.splice(0, FAULTS_FIRST);
+  const rows = [...first, ...badServices.map((one) => row('services', one, badge(one.State), reason(one))), ...ofHosts, ...found('WARN', 'warning')];
+  return rows.length > 0 && card('Needs attention', null, page(rows, (part) => h('ul.attention', part), first.length));
 }
 
 function stacks(page) {
