@@ -83,11 +83,15 @@ async function deploysAfterAPlan() {
   assert.deepEqual(await page.locator('.gutter mark').allInnerTexts(), ['1']);
   fs.writeFileSync(`${directory}/content`, SECRET);
   for (const object of ['secret create api_key', 'secret create spare_key', 'config create site']) skep(object, `${directory}/content`);
+  const prune = page.getByLabel('Remove what the file no longer names');
+  await prune.check();
   await plan(STACK);
   await see('Service shop_web');
   assert.equal(skep('service ls -q'), '');
   await press('Deploy');
   await see('6/6');
+  await go('Deploy');
+  assert.ok(!(await prune.isChecked()));
   const next = STACK.replace('RELEASE: one', 'RELEASE: two');
   await plan(next.replace('data:/data', 'data2:/data').replace('{data: {}}', '{data2: {}}').replace('delay: 1h', 'delay: 90m'));
   await see('no longer see the data in volume shop_data.', page.locator('.plan > li').first());

@@ -32,6 +32,8 @@ export default function deploy() {
     own.planned = await plan();
     if (seen.Request !== own.planned.Request || JSON.stringify(seen.Plan.Specs) !== JSON.stringify(own.planned.Plan.Specs)) throw new Error('The swarm or an image has changed. Check the new plan.');
     await carryOut(seen.Plan, 'PUT', target, seen.Request);
+    // It was meant for this deployment, and the next file may be of another stack.
+    draft.prune = false;
     toast(`Deploying ${draft.name}.`);
     location.hash = '#/services';
   });
