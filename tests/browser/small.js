@@ -145,6 +145,20 @@ async function errorsEndWithTheirOutage(page) {
   await until(async () => (await page.getByRole('alert').count()) === 0);
 }
 
+async function aDialogIsPlannedAgainAfterAnOutage(page) {
+  const dialog = page.getByRole('dialog');
+  await page.getByRole('link', { name: 'Overview' }).click();
+  await page.getByRole('link', { name: HOSTS[1] }).click();
+  daemon.close();
+  daemon.closeAllConnections();
+  await page.getByText('not live').waitFor();
+  await page.getByRole('button', { name: 'Drain' }).click();
+  await dialog.getByText('Cannot connect').waitFor();
+  daemon.listen(socket);
+  await dialog.getByText('would start WITHOUT this data').waitFor();
+  await dialog.getByRole('button', { name: 'Cancel' }).click();
+}
+
 async function aQuietSwarmStaysLive(page) {
   const enough = pings + 5;
   await until(async () => {
@@ -161,5 +175,6 @@ run(async (open) => {
   await plotsHaveTimesCapacityAndReleases(page);
   await aDrainIsPlannedAgainWhenItsNodeGoesDown(page);
   await errorsEndWithTheirOutage(page);
+  await aDialogIsPlannedAgainAfterAnOutage(page);
   await aQuietSwarmStaysLive(page);
 });

@@ -1,12 +1,12 @@
 // The buttons that change the swarm. Each first says what will happen, which it learns from the managers' dry run.
 
-import { RETRY_MS, call, carryOut, may, roleToChange } from './api.js';
+import { call, carryOut, may, roleToChange } from './api.js';
 import { confirm, warning } from './dialog.js';
 import { h, redraw } from './dom.js';
 import { count, imageName, sentence } from './format.js';
 import { dangers, stepList } from './plan.js';
 import { changeList } from './settings.js';
-import { nodes, services, stackServices } from './swarm.js';
+import { connections, nodes, services, stackServices } from './swarm.js';
 
 // A plan is asked for when the user has stopped typing for so long.
 const TYPING_MS = 400;
@@ -31,18 +31,14 @@ function describe({ Steps, Warnings }) {
 // It is planned again when that value or the result of `stamp` changes, and after a failure.
 function planned(plan, run, { stamp = () => '', show = describe } = {}) {
   let state = {};
-  const load = async (own, value) => {
-    if (state !== own) return;
-    await plan(value).then((answer) => (own.plan = answer), ({ message, mayPass }) => {
-      own.error = sentence(message);
-      if (mayPass) setTimeout(() => document.querySelector('dialog').open && load(own, value), RETRY_MS);
-    });
-    redraw();
-  };
+  const load = (own, value) => state === own && plan(value)
+    .then((answer) => (own.plan = answer), ({ message }) => Object.assign(own, { error: sentence(message), connections }))
+    .then(redraw);
   return {
     consequences(value) {
       const key = `${stamp()} ${value}`;
-      if (state.key !== key) setTimeout(load, state.key ? TYPING_MS : 0, (state = { key }), value);
+      const isOutageOver = state.error && state.connections !== connections;
+      if (state.key !== key || isOutageOver) setTimeout(load, state.key ? TYPING_MS : 0, (state = { key }), value);
       return state.plan ? show(state.plan) : [state.error ?? 'Planning…'];
     },
     isRefused: () => Boolean(!state.plan && state.error),

@@ -2,7 +2,7 @@
 
 import { changing, redraw } from './dom.js';
 
-export const RETRY_MS = 2000;
+const RETRY_MS = 2000;
 const RETRY_MAX_MS = 8000;
 const NO_ANSWER = 'The command “skep dashboard” does not answer. Is it still running?';
 

@@ -17,6 +17,8 @@ const PARTS = { Nodes: nodes, Services: services, Tasks: tasks, Usage: usage, Ro
 
 // Grows with each change of a node, service or task; 0 before the first line.
 export let version = 0;
+// Grows each time that the daemon is reached again.
+export let connections = 0;
 // The hostname of the oldest manager.
 export let swarmName = '';
 // Services by name, until one of them changes.
@@ -32,7 +34,11 @@ export function watch(life) {
     first = false;
     apply(changes);
   };
-  return follow('/overview?usage=1', life, { begin: () => (first = true), each, silenceMs: SILENCE_MS });
+  const begin = () => {
+    first = true;
+    connections++;
+  };
+  return follow('/overview?usage=1', life, { begin, each, silenceMs: SILENCE_MS });
 }
 
 function apply(changes) {
