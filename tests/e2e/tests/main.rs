@@ -42,6 +42,7 @@ mod filling_disk;
 mod firewalls;
 mod from_compose;
 mod full_disk;
+mod guarded_changes;
 mod guestbook;
 mod health;
 mod hello;
