@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use skep_manager::intent::nodes::UpdateNode;
 use skep_model::{Availability, NodeSpec};
 
+use crate::operator::Console;
 use crate::world::World;
 
 /// Maximum number of drained nodes, so that some nodes can still run tasks.
@@ -26,9 +28,9 @@ pub(crate) async fn drain(world: &Arc<World>, agent: usize) {
     };
     world.events.note(format_args!("a{agent} is to be {availability:?}"));
     let spec = NodeSpec { availability, ..node.spec.clone() };
-    let (version, control) = (node.meta.version, leader.core.control());
-    let asked =
-        leader.life.spawn(async move { control.update_node(&id.to_string(), version, spec).await.is_ok() });
+    let intent = UpdateNode { reference: id.to_string(), version: node.meta.version, spec };
+    let console = Console::new(world, leader.core.control());
+    let asked = leader.life.spawn(async move { console.submit(intent).await.is_ok() });
     // The outcome does not matter: the swarm's state shows it.
     let done = matches!(tokio::time::timeout(PATIENCE, asked).await, Ok(Ok(true)));
     world.events.note(format_args!("a{agent} is told to be so: {done}"));

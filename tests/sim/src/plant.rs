@@ -33,4 +33,10 @@ pub(crate) enum Plant {
     NoAlerts,
     /// A copy is replaced by whatever its volume holds.
     OverwrittenCopy,
+    /// A dry run overlooks further replicas on a volume.
+    BlindDryRun,
+    /// A change is written although it is refused.
+    RefusedButWritten,
+    /// A consent covers every harm to every service.
+    AnyConsent,
 }

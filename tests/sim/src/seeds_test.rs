@@ -118,6 +118,9 @@ fn planted_bugs_are_found() {
         (Plant::NoDependency, Nights, Messages, 3, "does not serve"),
         (Plant::OverwrittenCopy, Disasters, Messages, 10, "writes are destroyed"),
         (Plant::NoAlerts, Nights, Messages, 3, "is not reported"),
+        (Plant::BlindDryRun, Commands, Messages, 10, "misleading dry run"),
+        (Plant::RefusedButWritten, Commands, Messages, 10, "refused but written"),
+        (Plant::AnyConsent, Commands, Messages, 10, "written without consent"),
     ];
     for (plant, scenario, tier, seeds, words) in planted {
         let finds = |seed| {
@@ -165,9 +168,20 @@ fn fixed_seeds_hold_with_tokens_that_are_removed() {
 }
 
 #[test]
-fn the_random_operator_loses_no_data() {
+fn the_random_operator_loses_no_data_and_meets_each_refusal() {
+    let mut lines = Vec::new();
     for (seed, scenario) in (1..=16).zip([Commands, Operator].into_iter().cycle()) {
-        holds(&Options { steps: 4_000, ..options(scenario, Messages, seed) });
+        let outcome = holds(&Options { steps: 4_000, ..options(scenario, Messages, seed) });
+        lines.extend(outcome.lines.into_iter().filter(|line| line.contains(" intent: ")));
+    }
+    let mut wanted = vec![("done with []", "", 200), ("impossible", "", 10), ("in spite of", "", 10)];
+    for code in ["second-writer", "shared-volume", "opened-route", "stranded", "lost-data"] {
+        wanted.extend(["refused for", "nothing is written", "done with"].map(|result| (result, code, 1)));
+    }
+    for (result, detail, least) in wanted {
+        let count = lines.iter().filter(|line| line.contains(result) && line.contains(detail)).count();
+        println!("{count:5} {result} {detail}");
+        assert!(count >= least, "seen only {count} times: {result} {detail}");
     }
 }
 

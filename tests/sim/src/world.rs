@@ -45,6 +45,7 @@ pub(crate) enum Stream {
     Disasters,
     Clients = 100,
     Rivals = 200,
+    Intents = 1_000,
 }
 
 /// A whole simulated cluster, with the records that the invariants need.

@@ -4,11 +4,14 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_manager::intent::stacks::RollBackStack;
+use skep_manager::intent::services::{CreateService, RemoveService, RollBackService};
+use skep_manager::intent::stacks::{RemoveStack, RollBackStack};
+use skep_manager::intent::{Decision, Intent};
 use skep_manager::{ContentKind, ControlApi, ControlError, RevisionRequest, Rotation, Updates};
 use skep_model::{BackupTarget, ConfigId, Content, ContentSpec, Grant, GrantKind, NetworkSpec, SecretId};
 
 use super::choices::Choices;
+use super::console::Console;
 use super::file::{JOB, STACK};
 use super::writes::Verb;
 use crate::mover::view;
@@ -74,9 +77,28 @@ impl Command {
             .ok()
     }
 
+    pub(super) fn console(&self, control: ControlApi) -> Console {
+        Console::new(&self.world, control)
+    }
+
+    pub(super) async fn submit<I: Intent<Outcome: Sync> + 'static>(
+        &self,
+        intent: I,
+    ) -> Option<Decision<I::Outcome>> {
+        self.ask(|control| {
+            let console = self.console(control);
+            async move { console.submit(intent).await }
+        })
+        .await
+    }
+
     pub(super) async fn deploy(&self) -> bool {
         let spec = self.world.desk().file.spec();
-        self.ask(|control| async move { control.deploy_stack(spec, true).await }).await.is_some()
+        let call = |control| {
+            let console = self.console(control);
+            async move { console.deploy(spec).await }
+        };
+        self.ask(call).await.is_some()
     }
 
     pub(super) async fn add_target(&self) {
@@ -85,18 +107,7 @@ impl Command {
 
     async fn roll_back(&self) {
         self.say(format_args!("stack rollback"));
-        let call = |control: ControlApi| async move {
-            control
-                .insist(RollBackStack {
-                    name: STACK.into(),
-                    revision: None,
-                    request: RevisionRequest::default(),
-                })
-                .await
-        };
-        let Some((before, after)) = self.ask(call).await.map(|done| (done.before, done.after)) else {
-            return;
-        };
+        let Some(Decision { before, after, .. }) = self.submit(stack_rollback(STACK)).await else { return };
         for old in before.stack_services(STACK).iter().flat_map(|service| &service.spec.volume_policies) {
             let services = after.stack_services(STACK);
             let is_mounted =
@@ -133,28 +144,40 @@ impl Command {
         let name = file.database();
         let updates =
             if words.starts_with("stack") { Updates::OfStack(STACK) } else { Updates::OfService(name) };
-        let call = |control: ControlApi| async move {
+        let call = |console: Console| async move {
+            let control = &console.control;
             match words {
-                "stack rm" => control.remove_stack(STACK).await.map(drop),
-                "service scale" => control.scale_service(name, count).await,
-                "service create" => control.create_service(file.service("app_extra", &[0])).await.map(drop),
-                "service rm" => control.remove_service(name).await.map(drop),
-                "service rollback" => {
-                    control.rollback_service(name, None, Default::default()).await.map(drop)
+                "stack rm" => console.submit(RemoveStack { name: STACK.into() }).await.map(drop),
+                "service scale" => console.scale(name, count).await,
+                "service create" => {
+                    let intent = CreateService::new(file.service("app_extra", &[0]).into(), &console.ids())?;
+                    console.submit(intent).await.map(drop)
                 }
+                "service rm" => {
+                    console.submit(RemoveService { reference: name.into(), with: Vec::new() }).await.map(drop)
+                }
+                "service rollback" => console.submit(service_rollback(name)).await.map(drop),
                 "service rebalance" => control.rebalance_service(name, false).await.map(drop),
                 "stack pause" | "service pause" => control.pause_updates(updates).await.map(drop),
                 "stack resume" | "service resume" => control.resume_updates(updates).await.map(drop),
                 "service promote" => control.promote_canary(name).await.map(drop),
                 "job run" => control.run_job(JOB).await.map(drop),
                 "job stop" => control.stop_job(JOB).await.map(drop),
-                "secret" => content::<SecretId>(&control, count).await,
-                "config" => content::<ConfigId>(&control, count).await,
-                _ => setting(&control, words, count).await,
+                "secret" => content::<SecretId>(control, count).await,
+                "config" => content::<ConfigId>(control, count).await,
+                _ => setting(control, words, count).await,
             }
         };
-        self.ask(call).await;
+        self.ask(|control| call(self.console(control))).await;
     }
+}
+
+pub(super) fn stack_rollback(name: &str) -> RollBackStack {
+    RollBackStack { name: name.into(), revision: None, request: RevisionRequest::default() }
+}
+
+pub(super) fn service_rollback(name: &str) -> RollBackService {
+    RollBackService { reference: name.into(), version: None, options: Default::default() }
 }
 
 fn target() -> BackupTarget {

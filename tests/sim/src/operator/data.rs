@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_manager::groups::Request;
-use skep_manager::intent::nodes::DrainNode;
+use skep_manager::intent::nodes::{DrainNode, RemoveNode, UpdateNode};
 use skep_manager::user_of;
 use skep_model::{
     Availability, BackupPlace, BackupTarget, Change, NodeId, NodeRole, NodeSpec, NodeState, Transaction,
@@ -12,7 +12,7 @@ use skep_model::{
 };
 
 use super::commands::{Command, TARGET};
-use super::file::VOLUMES;
+use super::file::{STACK, VOLUMES, is_tied};
 use super::writes::Verb;
 use crate::mover::{cut_off, until, view};
 use crate::{agents, birth, membership};
@@ -33,6 +33,14 @@ impl Command {
             .unwrap_or(any)
     }
 
+    /// The host of a service that can run nowhere else.
+    fn tied_host(&self) -> Option<usize> {
+        let view = view(&self.world)?;
+        let tied = view.stack_services(STACK).into_iter().filter(|service| is_tied(&service.spec));
+        let node = tied.flat_map(|service| view.wanted_tasks(service.id)).find_map(|task| task.node)?;
+        self.world.agents.of_node(node)
+    }
+
     fn removed_host(&self) -> Option<usize> {
         let view = view(&self.world)?;
         self.world.agents.machines().iter().position(|(id, _)| view.node(*id).is_none())
@@ -45,6 +53,11 @@ impl Command {
                 let all =
                     [Availability::Drain, Availability::Active, Availability::Active, Availability::Pause];
                 let availability = self.choices.one_of(&all);
+                if self.choices.sometimes("tied-host", 3)
+                    && let Some(host) = self.tied_host()
+                {
+                    return self.drain(host).await;
+                }
                 self.say(format_args!("node update --availability {availability:?} host{host}"));
                 self.set_availability(host, availability).await;
             }
@@ -72,6 +85,11 @@ impl Command {
                 }
                 cut_off(world, host, true);
                 tokio::time::sleep(time).await;
+                if self.choices.sometimes("drain", 3) {
+                    self.drain(host).await;
+                    // The ledger must see that the node is given up, which ends with its return.
+                    tokio::time::sleep(Duration::from_secs(1)).await;
+                }
                 cut_off(world, host, false);
                 world.agents.hold(host, false);
                 agents::start(world, host);
@@ -89,8 +107,13 @@ impl Command {
         machine.set_leaving(false);
     }
 
+    async fn drain(&self, host: usize) {
+        self.say(format_args!("node drain host{host}"));
+        self.submit(DrainNode { reference: self.world.agents.node(host).to_string() }).await;
+    }
+
     async fn remove_node(&self, id: NodeId) {
-        self.ask(|control| async move { control.remove_node(&id.to_string(), true).await }).await;
+        self.submit(RemoveNode { reference: id.to_string(), force: true }).await;
     }
 
     async fn set_availability(&self, host: usize, availability: Availability) {
@@ -98,15 +121,11 @@ impl Command {
         let Some(node) = node.filter(|node| node.spec.availability != availability) else { return };
         // Half of the hosts are drained as by `skep node drain`, the others as by Docker's client.
         if availability == Availability::Drain && host.is_multiple_of(2) {
-            let intent = DrainNode { reference: node.id.to_string() };
-            self.ask(|control| async move { control.insist(intent).await.map(drop) }).await;
+            self.submit(DrainNode { reference: node.id.to_string() }).await;
             return;
         }
         let spec = NodeSpec { availability, ..node.spec.clone() };
-        self.ask(|control| async move {
-            control.update_node(&node.id.to_string(), node.meta.version, spec).await
-        })
-        .await;
+        self.submit(UpdateNode { reference: node.id.to_string(), version: node.meta.version, spec }).await;
     }
 
     async fn rejoin(&self, host: usize) {

@@ -37,6 +37,12 @@ pub(crate) fn first_name(service: &str) -> &str {
     if service == RENAMED { DATABASE } else { service }
 }
 
+/// Whether a constraint or a directory of the project keeps a service on one host.
+pub(super) fn is_tied(spec: &ServiceSpec) -> bool {
+    spec.labels.contains_key(PROJECT_PATHS_LABEL)
+        || spec.task.placement.constraints.iter().any(|it| it.starts_with("node.hostname=="))
+}
+
 /// What the file says at the moment.
 #[derive(Clone, Debug, Default)]
 pub(super) struct File {

@@ -6,6 +6,7 @@
 //! list.rs       the commands of a run as text, to repeat them; choices.rs: the details of one
 //! file.rs       the stack file that the operator edits
 //! commands.rs   what each command does; data.rs: those about volumes and hosts
+//! console.rs    sends intents, and checks their dry runs, refusals and consents
 //! ledger.rs     the promises of the manual; places.rs: those about directories and anonymous volumes
 //! shop/         a second stack, whose releases may fail, with its own commands and ledger
 //! listing.rs    logs where the volumes are
@@ -15,6 +16,7 @@
 
 mod choices;
 mod commands;
+mod console;
 mod data;
 mod file;
 mod ledger;
@@ -27,6 +29,7 @@ mod shop;
 mod shrink;
 mod writes;
 
+pub(crate) use console::Console;
 pub(crate) use file::first_name;
 pub(crate) use list::CommandList;
 pub(crate) use overlaps::Overlaps;

@@ -3,12 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use skep_manager::intent::stacks::RemoveStack;
 use skep_model::{NodeState, TaskState};
 use skep_runtime::sim::spawn_outside;
 use skep_store::View;
 
 use super::choices::Choices;
 use super::commands::Command;
+use super::console::Runs;
 use super::file::{File, JOB, STACK};
 use super::ledger::DataLedger;
 use super::list::{CommandList, ListedCommand};
@@ -32,6 +34,7 @@ pub(crate) struct Desk {
     pub(super) ledger: DataLedger,
     pub(super) shop: ShopFile,
     pub(super) releases: ReleaseLedger,
+    pub(super) runs: Runs,
     pub(crate) overlaps: Overlaps,
     /// The choices for the first files.
     first_files: CommandList,
@@ -156,7 +159,7 @@ impl Command {
             }
         }
         while view(world).is_none_or(|view| view.has_stack(STACK)) {
-            self.ask(|control| async move { control.remove_stack(STACK).await }).await;
+            self.submit(RemoveStack { name: STACK.into() }).await;
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
     }

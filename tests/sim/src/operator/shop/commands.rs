@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use skep_manager::{ControlApi, ControlError, RevisionRequest, Updates};
+use skep_manager::intent::services::{RestartService, UpdateService};
+use skep_manager::intent::stacks::RemoveStack;
+use skep_manager::{ControlError, Updates};
 use skep_model::{
     Content, ContentSpec, OneOff, RevisionOutcome, SUSPENDED_LABEL, SecretId, Service, ServiceSpec,
 };
@@ -12,7 +14,8 @@ use super::file::{IMPORT, REPORT, SECRET, SHOP, ShopFile, WORKER, image, is_good
 use super::ledger::serves;
 use super::settings::{Effect, Request};
 use crate::mover::{until, view};
-use crate::operator::commands::Command;
+use crate::operator::commands::{Command, service_rollback, stack_rollback};
+use crate::operator::console::Console;
 use crate::operator::script::RECOVERY;
 use crate::operator::writes::Verb;
 
@@ -44,7 +47,7 @@ impl Command {
         let needs_manual_start = world.desk().shop.needs_manual_start;
         if needs_manual_start {
             self.say(format_args!("start {WORKER}"));
-            while self.request(None, |control| call(control, "start", WORKER.to_owned(), 0)).await.is_none() {
+            while self.request(None, |console| call(console, "start", WORKER.to_owned(), 0)).await.is_none() {
                 tokio::time::sleep(SECOND).await;
             }
         }
@@ -70,7 +73,7 @@ impl Command {
             return world.violate(&format!("not released: {}", self.shop_state()));
         }
         while view(world).is_none_or(|view| view.has_stack(SHOP)) {
-            self.ask(|control| async move { control.remove_stack(SHOP).await }).await;
+            self.submit(RemoveStack { name: SHOP.into() }).await;
             tokio::time::sleep(SECOND).await;
         }
     }
@@ -105,10 +108,10 @@ impl Command {
             _ => words.ends_with(" stop").then_some(Effect::StoppedRun),
         };
         if words == "stop and start" {
-            self.request(effect, |control| call(control, words, name.clone(), 0)).await;
+            self.request(effect, |console| call(console, words, name.clone(), 0)).await;
             tokio::time::sleep(self.choices.millis(100, 4_000)).await;
         }
-        let views = self.request(effect, |control| call(control, words, name.clone(), count)).await;
+        let views = self.request(effect, |console| call(console, words, name.clone(), count)).await;
         if let Some((before, after)) = views.filter(|_| verb == Verb::Undo) {
             self.check_rollback(&before, &after, &name);
         }
@@ -116,18 +119,22 @@ impl Command {
 
     async fn release(&self) -> bool {
         let mut spec = self.world.desk().shop.spec();
-        self.request(Some(Effect::Deployment), |control| async move {
+        self.request(Some(Effect::Deployment), |console| async move {
             if spec.services.iter().any(skep_model::ServiceSpec::keeps_data) {
-                skep_manager::give_homes(&control.view(), &mut spec, skep_manager::ProjectOrigin::default());
+                skep_manager::give_homes(
+                    &console.control.view(),
+                    &mut spec,
+                    skep_manager::ProjectOrigin::default(),
+                );
             }
-            control.deploy_stack(spec, true).await
+            console.deploy(spec).await
         })
         .await
         .is_some()
     }
 
     /// Tells the ledger for how long the command may take effect: without an answer, a minute more.
-    async fn request<T, F>(&self, effect: Option<Effect>, call: impl FnOnce(ControlApi) -> F) -> Option<T>
+    async fn request<T, F>(&self, effect: Option<Effect>, call: impl FnOnce(Console) -> F) -> Option<T>
     where
         T: Send + 'static,
         F: Future<Output = Result<T, ControlError>> + Send + 'static,
@@ -138,7 +145,7 @@ impl Command {
         };
         allow(Duration::MAX, 0);
         let answer = self.ask(|control| {
-            let call = call(control.clone());
+            let call = call(self.console(control.clone()));
             async move {
                 match call.await {
                     Err(ControlError::Precondition(_)) => Ok((None, 0)),
@@ -230,12 +237,8 @@ fn has_succeeded(view: &View) -> bool {
 }
 
 /// Returns the leader's state before and afterwards.
-async fn call(
-    control: ControlApi,
-    words: &str,
-    name: String,
-    count: u64,
-) -> Result<(View, View), ControlError> {
+async fn call(console: Console, words: &str, name: String, count: u64) -> Result<(View, View), ControlError> {
+    let control = &console.control;
     let before = control.view();
     let words = match words {
         "follow advice" => match skep_manager::rollback_advice(&before, before.find_service(&name)?) {
@@ -246,11 +249,12 @@ async fn call(
         words => words,
     };
     match words {
-        "service rollback" => control.rollback_service(&name, None, Default::default()).await.map(drop),
-        "stack rollback" => control.rollback_stack(SHOP, None, &RevisionRequest::default()).await.map(drop),
-        "scale" | "stop and start" => control.scale_service(&name, count).await,
-        "restart" => control.restart_service(&name).await,
-        "start" => control.restart_dead_replicas(&name).await,
+        "service rollback" => console.submit(service_rollback(&name)).await.map(drop),
+        "stack rollback" => console.submit(stack_rollback(SHOP)).await.map(drop),
+        "scale" | "stop and start" => console.scale(&name, count).await,
+        "restart" | "start" => {
+            console.submit(RestartService { reference: name, only_dead: words == "start" }).await.map(drop)
+        }
         "secret update" => control
             .rotate_content::<SecretId>(SECRET, None, Content(count.to_string().into()), Default::default())
             .await
@@ -278,7 +282,7 @@ async fn call(
             let mut spec = ServiceSpec::clone(&job.spec);
             spec.labels.remove(SUSPENDED_LABEL);
             spec.labels.extend((words == "job suspend").then(|| (SUSPENDED_LABEL.into(), "true".into())));
-            control.update_service(REPORT, Some(job.meta.version), spec).await
+            console.submit(UpdateService::new(REPORT, Some(job.meta.version), spec.into())?).await.map(drop)
         }
     }?;
     Ok((before, control.view()))

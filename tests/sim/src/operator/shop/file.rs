@@ -28,6 +28,8 @@ pub(in crate::operator) struct ShopFile {
     renames: u64,
     pub(super) update: UpdateConfig,
     has_canary: bool,
+    /// Whether a path below its route has a restricted route of its own.
+    has_admin: bool,
     is_all_or_nothing: bool,
     /// Whether `skep up` deploys it, and not `stack deploy`.
     is_compose: bool,
@@ -67,6 +69,7 @@ impl ShopFile {
             renames: 0,
             update,
             has_canary,
+            has_admin: false,
             is_all_or_nothing: choices.sometimes("on-failure", 3),
             is_compose: choices.one_of(&["stack deploy", "up"]) == "up",
             needs_manual_start: choices.sometimes("manual-start", 4),
@@ -78,7 +81,8 @@ impl ShopFile {
         self.release += 1;
         self.kind = choices.one_of(&[GOOD, GOOD, CRASH, NEVER_READY, BAD_MIGRATION]);
         self.renames += u64::from(choices.sometimes("rename", 15));
-        format!("{} as {}", self.image(), self.web())
+        self.has_admin ^= choices.sometimes("admin", 4);
+        format!("{} as {}{}", self.image(), self.web(), if self.has_admin { " with /admin" } else { "" })
     }
 
     pub(super) fn finish(&mut self) {
@@ -109,6 +113,8 @@ impl ShopFile {
             r#"image: "{image}", command: [{SLOW}], deploy: {{mode: replicated-job, restart_policy: {{condition: none}}, {placement}}}"#
         );
         let canary = if self.has_canary { ", canary: {share: 10%, for: 5s}" } else { "" };
+        let admin = r#", {url: "http://shop.internal/admin", port: 80, allow: [10.0.0.0/8]}"#;
+        let admin = if self.has_admin { admin } else { "" };
         let policy = if self.is_all_or_nothing { "x-skep: {on_failure: rollback}" } else { "" };
         let text = format!(
             r#"{policy}
@@ -122,7 +128,7 @@ services:
     pre_start: [{{command: [{migration}]}}]
     secrets: [{SECRET}]
     deploy: {{replicas: 3, restart_policy: {{delay: 1s}}, {server}}}
-    x-skep: {{http: {{url: "http://shop.internal", port: 80}}{canary}}}
+    x-skep: {{http: [{{url: "http://shop.internal", port: 80}}{admin}]{canary}}}
   worker:
     image: "{image}"
     command: [{GOOD}]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_model::{RevisionCause, RevisionOutcome, SUSPENDED_LABEL, Service, ServiceSpec};
+use skep_model::{RevisionCause, RevisionOutcome, Route, SUSPENDED_LABEL, Service, ServiceSpec};
 use skep_store::View;
 
 use super::file::{SHOP, image, is_good};
@@ -84,14 +84,17 @@ impl Requests {
     }
 }
 
-/// A maintenance page belongs to a URL, so a service that gets the URL gets the page too.
+/// A maintenance page belongs to a URL, so a service that gets the URL gets the page too, and so does a path that is added below it.
 fn keeps_maintenance(before: &View, old: &Service, new: &Service) -> bool {
     new.routes().all(|route| {
         let name = route.name();
         let was_paused = if old.routes().any(|own| own.has_same_name(route)) {
             old.paused_routes.contains(&name)
         } else {
-            before.stack_services(SHOP).iter().any(|other| other.paused_routes.contains(&name))
+            let others = before.stack_services(SHOP);
+            let names = others.iter().flat_map(|other| other.routes()).map(Route::name);
+            let nearest = names.filter(|above| name.starts_with(above)).max_by_key(String::len);
+            nearest.is_some_and(|above| others.iter().any(|other| other.paused_routes.contains(&above)))
         };
         new.paused_routes.contains(&name) == was_paused
     })
