@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_manager::intent::services::{CreateService, RemoveService, RollBackService};
+use skep_manager::intent::services::{CreateService, RemoveService, RollBackService, StopService};
 use skep_manager::intent::stacks::{RemoveStack, RollBackStack};
 use skep_manager::intent::{Decision, Intent};
 use skep_manager::{ContentKind, ControlApi, ControlError, RevisionRequest, Rotation, Updates};
@@ -148,6 +148,9 @@ impl Command {
             let control = &console.control;
             match words {
                 "stack rm" => console.submit(RemoveStack { name: STACK.into() }).await.map(drop),
+                "service scale" if count == 0 => {
+                    console.submit(StopService { reference: name.into(), with: Vec::new() }).await.map(drop)
+                }
                 "service scale" => console.scale(name, count).await,
                 "service create" => {
                     let intent = CreateService::new(file.service("app_extra", &[0]).into(), &console.ids())?;

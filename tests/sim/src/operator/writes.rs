@@ -16,7 +16,7 @@ verbs! {
     Deploy 22 "PUT /stacks/{name}";
     StackRm 2 "DELETE /stacks/{name}";
     Rollback 4 "POST /stacks/{name}/rollback";
-    Scale 5 "POST /services/{id}/update";
+    Scale 5 "POST /services/{id}/update" "POST /services/{id}/stop";
     Service 4 "POST /services/create" "DELETE /services/{id}" "POST /services/{id}/rebalance";
     Pause 2 "POST /stacks/{name}/pause" "POST /stacks/{name}/resume" "POST /services/{id}/pause"
         "POST /services/{id}/resume" "POST /services/{id}/promote";
