@@ -21,3 +21,11 @@ pub async fn each<T>(
     }
     last
 }
+
+/// The outcome of two parts of a command. If both have failed, the earlier failure is printed.
+pub fn last_failure(earlier: Result<(), Failure>, later: Result<(), Failure>) -> Result<(), Failure> {
+    if let (Err(failure), Err(_)) = (&earlier, &later) {
+        crate::output::failure(failure);
+    }
+    later.and(earlier)
+}

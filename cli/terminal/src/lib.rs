@@ -26,7 +26,7 @@ pub mod stack_services;
 pub mod swarm_warnings;
 pub mod tasks;
 
-pub use each::each;
+pub use each::{each, last_failure};
 pub use needs_daemon::needs_daemon;
 
 /// A command that is running. An `async fn` is compiled in the crate that awaits it; one that is boxed stays in its own.

@@ -4,7 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use skep_model::{Mount, MountKind, STOPPED_LABEL, Service, ServiceSpec, is_scratch_path};
+use skep_model::{
+    Mount, MountKind, MountRole, STOPPED_LABEL, Service, ServiceSpec, directory_volume, is_scratch_path,
+};
 use skep_plan::fit_together;
 use skep_store::View;
 
@@ -48,19 +50,20 @@ fn twin<'w>(
     let Writers(by_place) = writers();
     let others = own.iter().filter_map(|place| by_place.get(place)).flatten().filter(|other| {
         other.id != new.id
-            && runs_same_command(&other.spec, &new.spec)
+            && (runs_same_command(&other.spec, &new.spec) || takes_place_of(change, new, other))
             && !is_spelled_out(change, new, other)
             && !has_shared_data(change.before, new, other)
             && fit_together(change.after, &[&new.spec, &other.spec])
     });
-    others.filter_map(|other| of_pair(new, other)).max_by_key(|finding| finding.code.needs_consent())
+    others.filter_map(|other| of_pair(change, new, other)).max_by_key(|finding| finding.code.needs_consent())
 }
 
-fn of_pair(new: &Service, other: &Service) -> Option<Finding> {
+fn of_pair(change: ServiceChange<'_>, new: &Service, other: &Service) -> Option<Finding> {
     let (own, theirs) = (places(new), places(other));
     let is_same_program = new.spec.has_same_repository(&other.spec);
-    let is_twin =
-        is_same_program && (own.is_subset(&theirs) || theirs.is_subset(&own)) && replicas(&other.spec) == 1;
+    let has_same_data =
+        own.is_subset(&theirs) || theirs.is_subset(&own) || takes_place_of(change, new, other);
+    let is_twin = is_same_program && has_same_data && replicas(&other.spec) == 1;
     let name = &other.spec.name;
     // The caller may have no right to know of another stack.
     let (code, text) = match (is_twin, other.spec.stack() == new.spec.stack()) {
@@ -86,6 +89,18 @@ fn of_pair(new: &Service, other: &Service) -> Option<Finding> {
     Some(Finding::new(code, &new.spec.name, text))
 }
 
+/// Whether an edit of the stack's last file has dropped the other service and added this one, with the same program. That is a
+/// rename, whatever else it changes.
+fn takes_place_of(change: ServiceChange<'_>, new: &Service, other: &Service) -> bool {
+    let last = new.spec.stack().and_then(|stack| change.before.stack_named(stack));
+    let Some((last, declared)) = last.zip(change.declared) else { return false };
+    let listed = || last.spec.services.iter().map(|service| service.name.as_str());
+    change.old.is_none()
+        && new.spec.has_same_repository(&other.spec)
+        && listed().any(|name| name == other.spec.name)
+        && listed().any(|name| declared.contains(&name))
+}
+
 /// Whether the user has written down both. Docker's client sends the services of a file one by one, so a request without a file
 /// is taken to mean another service if its variables differ.
 fn is_spelled_out(change: ServiceChange<'_>, new: &Service, other: &Service) -> bool {
@@ -109,7 +124,7 @@ fn has_shared_data(before: &View, one: &Service, other: &Service) -> bool {
 
 fn runs_same_command(one: &ServiceSpec, other: &ServiceSpec) -> bool {
     let (one, other) = (&one.task.container, &other.task.container);
-    one.entrypoint == other.entrypoint && one.command == other.command
+    one.entrypoint.iter().chain(&one.command).eq(other.entrypoint.iter().chain(&other.command))
 }
 
 /// Where a service writes for as long as it runs: paths of the host, and `VOLUME/SUBPATH` for volumes.
@@ -135,18 +150,23 @@ fn replicas(spec: &ServiceSpec) -> u64 {
     }
 }
 
-/// A volume that only the first slot has ever had, and that a second one is about to mount.
+/// A volume or a written path that only the first slot has ever had, and that a second one is about to mount.
 fn further_replicas(change: ServiceChange<'_>, new: &Service) -> Option<Finding> {
     let spec = &new.spec;
     if spec.mode.is_job() || replicas(spec) < 2 || replicas(&change.old?.spec) > 1 {
         return None;
     }
-    let of_second = spec.written_volumes(new.id, 2);
     let has_had = |slot: u32, volume: &str| change.before.slot_volume(&spec.name, slot, volume).is_some();
-    let volume = of_second.iter().find(|volume| has_had(1, volume) && !has_had(2, volume))?;
+    let volumes = spec.written_volumes(new.id, 2).into_iter().map(|name| (format!("volume {name}"), name));
+    let paths = [MountRole::ProjectPath, MountRole::HostPath]
+        .into_iter()
+        .flat_map(|role| spec.writable_paths(new.id, 2, spec, role))
+        .filter(|path| !is_scratch_path(path))
+        .map(|path| (path.clone(), directory_volume(&path)));
+    let (place, _) = volumes.chain(paths).find(|(_, name)| has_had(1, name) && !has_had(2, name))?;
     let text = format!(
-        "Replicas on one node would write to volume {volume} at the same time, which ruins a database. Those on other nodes \
-         each get their own."
+        "Replicas on one node would write to {place} at the same time, which ruins a database. Those on other nodes each get \
+         their own."
     );
     Some(Finding::new(FindingCode::SharedVolume, &spec.name, text))
 }

@@ -74,6 +74,20 @@ services:
     file: {pg: *in-subpath}
     command: service create --name shop_pg --mount src=shop_rows,dst=/data,volume-subpath=one busybox sleep 600
     refused: second-writer:shop_pg
+  - name: it is renamed in a file with other services, and gets an argument
+    before: {db: *db, web: {}}
+    file: {pg: {<<: *db, command: sleep 900}, web: {}}
+    only_skep: true
+    refused: second-writer:shop_pg
+  - name: it is renamed there, and one of its two mounts changes
+    before: {db: {volumes: ["rows:/data", "/srv/uploads:/dumps"]}, web: {}}
+    file: {pg: {volumes: ["rows:/data", "dumps:/dumps"]}, web: {}}
+    only_skep: true
+    refused: second-writer:shop_pg
+  - name: its twin has the same words as its entrypoint
+    before: {db: *db}
+    python: create("shop_pg", command="sleep 600", args=[], mounts=["shop_rows:/data"])
+    refused: second-writer:shop_pg
   - name: the project is renamed, with its data in its directory
     before: {db: *in-project}
     file: {db: *in-project}
@@ -157,6 +171,9 @@ services:
     before: {mail: {<<: *uploads, environment: [QUEUE=mail]}}
     file: {mail: {<<: *uploads, environment: [QUEUE=mail]}, pdf: {<<: *uploads, environment: [QUEUE=pdf]}}
     command: service create --name shop_pdf -e QUEUE=pdf --mount type=bind,src=/srv/uploads,dst=/uploads busybox sleep 600
+  - name: another file of the stack has a worker that shares the uploads
+    before: {web: *uploads}
+    file: {worker: {<<: *uploads, command: [sleep, "900"]}}
   - name: a site whose replicas already share a volume is renamed
     before: {web: &pair {<<: *db, deploy: {replicas: 2}}}
     file: {site: *pair}
@@ -191,6 +208,20 @@ services:
   - name: it is scaled on a volume that is bound to a directory
     top: *bound
     before: {db: *db}
+    has_data: shop_db.1
+    command: service scale shop_db=2
+    python: service("shop_db").scale(2)
+    refused: shared-volume:shop_db
+  - name: it is scaled after it has written to the project's directory
+    before: {db: *in-project}
+    then: &write [exec -T db busybox cp /bin/busybox /data/row]
+    has_data: shop_db.1
+    command: service scale shop_db=2
+    python: service("shop_db").scale(2)
+    refused: shared-volume:shop_db
+  - name: it is scaled after it has written to a path of the host
+    before: {db: *on-host}
+    then: *write
     has_data: shop_db.1
     command: service scale shop_db=2
     python: service("shop_db").scale(2)
@@ -325,6 +356,11 @@ services:
     before: {admin: *admin}
     command: service rm shop_admin
     python: service("shop_admin").remove()
+  - name: the services for /admin and for the site are removed by one command
+    each: *server
+    before: {web: *web, admin: *admin}
+    command: service rm shop_admin shop_web
+    only_skep: true
   - name: the open site is removed, and /admin stays
     each: *server
     before: {web: *web, admin: *admin}
@@ -347,7 +383,7 @@ drains:
     refused: stranded:shop_db
   - name: a database has written to the project's directory
     before: {db: *in-project}
-    then: &write [exec -T db busybox cp /bin/busybox /data/row]
+    then: *write
     has_data: shop_db.1
     <<: *drain
     refused: stranded:shop_db

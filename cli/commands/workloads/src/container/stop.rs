@@ -2,8 +2,8 @@
 
 use clap::Args;
 use skep_client::{Client, Failure, Query};
-use skep_terminal::each;
 use skep_terminal::output;
+use skep_terminal::{each, last_failure};
 
 use crate::project_names::full_names;
 use crate::service::state::{Change, services_unless_container};
@@ -38,13 +38,7 @@ impl Stop {
         })
         .await;
         let (names, services): (Vec<_>, Vec<_>) = stopping.into_iter().unzip();
-        if let Err(failure) = Box::pin(stop(client, services.concat())).await {
-            if let Err(earlier) = &outcome {
-                output::failure(earlier);
-            }
-            return Err(failure);
-        }
-        names.iter().try_for_each(output::line)?;
-        outcome
+        let stopped = Box::pin(stop(client, services.concat())).await;
+        last_failure(outcome, stopped.and_then(|()| names.iter().try_for_each(output::line)))
     }
 }

@@ -21,6 +21,7 @@ mod run;
 mod scale;
 pub(super) mod state;
 pub(super) mod stop;
+pub(super) mod together;
 mod update;
 
 pub use command::Command;

@@ -2,9 +2,11 @@
 
 use clap::Args;
 use skep_client::{Client, Failure, Query};
-use skep_rest::ServiceUpdated;
+use skep_rest::{Service, ServiceUpdated};
 use skep_terminal::output;
-use skep_terminal::{confirm, each};
+use skep_terminal::{confirm, each, last_failure};
+
+use super::together::{by_stack, path_of};
 
 /// Remove one or more services.
 #[derive(Debug, Args)]
@@ -16,11 +18,24 @@ pub struct Rm {
 
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        each(&self.services, async |name| {
-            remove(client, &format!("/services/{}", Query::segment(name))).await?;
-            output::line(name)
+        let path = |name: &str| format!("/services/{}", Query::segment(name));
+        if let [name] = &self.services[..] {
+            remove(client, &path(name)).await?;
+            return output::line(name);
+        }
+        let mut found = Vec::new();
+        let finding = each(&self.services, async |name| {
+            found.push((name.clone(), client.get::<Service>(&path(name)).await?));
+            Ok(())
         })
-        .await
+        .await;
+        let removing = each(&by_stack(found, |(_, service)| service), async |group| {
+            let Some(path) = path_of(group.iter().map(|(_, service)| service), "") else { return Ok(()) };
+            remove(client, path.as_str()).await?;
+            group.iter().try_for_each(|(name, _)| output::line(name))
+        })
+        .await;
+        last_failure(finding, removing)
     }
 }
 

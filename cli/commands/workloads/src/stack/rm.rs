@@ -52,10 +52,7 @@ pub(crate) async fn remove_services(
     services: &[Service],
     timeout: Duration,
 ) -> Result<(), Failure> {
-    let Some((first, others)) = services.split_first() else { return Ok(()) };
-    let removal = others
-        .iter()
-        .fold(Query::new(format!("/services/{}", first.id)), |query, other| query.with("with", &other.id));
+    let Some(removal) = crate::service::together::path_of(services, "") else { return Ok(()) };
     crate::service::remove(client, removal.as_str()).await?;
     let mut tasks = Filters::default();
     for service in services {
