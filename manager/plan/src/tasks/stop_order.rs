@@ -3,6 +3,7 @@
 //! Nothing is stored. The tasks of a service that has to wait just stay wanted, so a new leader goes on where the last one was.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{ServiceId, ServiceSpec, Task, TaskState, Timestamp, limits};
@@ -45,6 +46,11 @@ pub(crate) fn still_needed<'v>(
         needed.extend(all.iter().filter(|id| !is_mutual(id)));
     }
     needed
+}
+
+/// The spec that a removed service had. It may be newer than that of its tasks, and is kept as long as they are.
+pub fn last_spec(view: &View, removed: ServiceId) -> Option<&Arc<ServiceSpec>> {
+    view.service_releases(removed).last().map(|release| &release.spec)
 }
 
 pub(crate) fn is_at_work(view: &View, task: &Task) -> bool {

@@ -7,7 +7,7 @@ use skep_store::View;
 
 use crate::rounds::reconciler::{Plan, Reconciler};
 use crate::tasks::new_task::dismiss;
-use crate::tasks::stop_order::still_needed;
+use crate::tasks::stop_order::{last_spec, still_needed};
 
 /// Dismisses all tasks of removed services, dependants first, so that the reaper can delete them.
 #[derive(Clone, Copy, Debug, Default)]
@@ -51,10 +51,10 @@ impl Reconciler for RemovedServices {
 
 /// The removed services that keep their tasks for now. One whose name is in use again has to make way.
 fn needed(view: &View, now: Timestamp, plan: &mut Plan) -> BTreeSet<ServiceId> {
-    let last_spec = |id| {
-        let spec = view.task_spec(view.service_tasks(id).max_by_key(|task| task.spec_version)?)?;
+    let named = |id| {
+        let spec = last_spec(view, id)?;
         (spec.stack().is_some() && view.service_named(&spec.name).is_none()).then_some((id, &**spec))
     };
     let removed = view.services_with_tasks().filter(|id| view.owner(*id).is_none());
-    still_needed(view, now, removed.filter_map(last_spec), plan)
+    still_needed(view, now, removed.filter_map(named), plan)
 }

@@ -100,3 +100,10 @@ fn a_removed_service_makes_way_for_a_new_one_with_its_name() {
     world.deploy_as(9, member("a", &[]));
     assert_eq!(stopping(&world), "ab");
 }
+
+#[test]
+fn the_specs_of_removed_services_go_with_their_tasks() {
+    let mut world = ending(&[&[], &["a"]], true);
+    world.finish();
+    assert_eq!((world.view().tasks().count(), world.view().releases().count()), (0, 0));
+}

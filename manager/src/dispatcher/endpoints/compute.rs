@@ -1,12 +1,13 @@
 //! Computes the entries of endpoint tables from the store.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use skep_model::{
     AttachedNetwork, Attachment, AttachmentId, Backend, Balance, EndpointNetwork, EndpointService, NetworkId,
-    NodeId, PortConfig, PortMode, PublishedPort, Service, ServiceId, Task, TaskId, TaskState, Vip,
+    NodeId, PortConfig, PortMode, PublishedPort, Service, ServiceId, Task, TaskId, TaskState, Timestamp, Vip,
 };
-use skep_plan::reached_spec;
+use skep_plan::{last_spec, reached_spec};
 use skep_store::View;
 
 use super::audience::Audience;
@@ -53,6 +54,17 @@ pub(super) fn attached_id(id: AttachmentId) -> ServiceId {
 /// The nodes that are told about the standalone container.
 pub(super) fn attached_audience(attachment: &Attachment) -> Audience {
     Audience { networks: attachment.places.iter().map(|place| place.network).collect(), everybody: false }
+}
+
+/// The service with this id. One that was removed keeps its names while its tasks serve dependants that are finishing, but has no
+/// virtual addresses and ports any more.
+pub(super) fn service(view: &View, id: ServiceId) -> Option<Arc<Service>> {
+    if view.owner(id).is_some() {
+        return view.service(id).cloned();
+    }
+    let spec = last_spec(view, id).filter(|spec| !spec.mode.is_job() && spec.stack().is_some())?;
+    let serves = view.wanted_tasks(id).any(|task| has_started(task));
+    serves.then(|| Arc::new(Service::new(id, Arc::clone(spec), Timestamp::NEVER).0))
 }
 
 /// The nodes that are told about the service.

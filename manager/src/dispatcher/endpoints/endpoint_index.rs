@@ -105,6 +105,7 @@ impl Pages {
             services: view
                 .services()
                 .map(|service| service.id)
+                .chain(view.services_with_tasks())
                 .chain(view.attachments().map(|attachment| attached_id(attachment.id)))
                 .chain(self.audiences.keys())
                 .map(|id| (id, BTreeSet::new()))
@@ -177,17 +178,11 @@ impl Pages {
     /// Computes a service or standalone container again, without its backends. Returns whether it has changed.
     fn look_at_service(&mut self, id: ServiceId) -> bool {
         let (view, revision) = (&self.view, self.revision + 1);
-        let (endpoint, audience) = match view.service(id) {
+        let (endpoint, audience) = match &compute::service(view, id) {
             Some(service) => {
                 let audience = compute::audience(view, service);
                 // Nobody asks for the tasks of a service without networks and ports.
                 ((!audience.is_empty()).then(|| compute::endpoint(view, service)), Some(audience))
-            }
-            // Its dependants are still finishing, and the store has forgotten its virtual address. Its ports are free for others.
-            None if view.wanted_tasks(id).any(|task| compute::has_started(task)) => {
-                let last = self.services.get(id).cloned();
-                let endpoint = last.map(|last| EndpointService { published: Vec::new(), ..last });
-                (endpoint, self.audiences.get(id).cloned())
             }
             None => {
                 let attached = view.attachment(AttachmentId::new(id.value()));
@@ -200,7 +195,8 @@ impl Pages {
 
     /// Whether what has happened since the last call may also change the backends of tasks that have stayed as they were.
     fn affects_all_tasks(&mut self, id: ServiceId) -> bool {
-        let service = self.view.service(id);
+        let service = compute::service(&self.view, id);
+        let service = service.as_ref();
         let has_switched = match service.is_some_and(|it| compute::leads_to_starting(&self.view, it)) {
             true => self.starting.insert(id),
             false => self.starting.remove(&id),
@@ -215,7 +211,7 @@ impl Pages {
             self.backends.remove(revision, id);
             return delta;
         }
-        let backends: Vec<_> = match view.service(id) {
+        let backends: Vec<_> = match &compute::service(view, id) {
             Some(service) => {
                 let all =
                     || view.service_tasks(id).map(|task| task.id).chain(self.backends.tasks(id)).collect();

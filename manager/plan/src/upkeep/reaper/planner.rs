@@ -62,9 +62,14 @@ fn reap_releases(view: &View, settled: u64, plan: &mut Plan) {
     for revision in revisions {
         let service = revision.service;
         let version = revision.spec_version;
-        let current = view
-            .service(service)
-            .is_some_and(|service| service.spec_version == version || service.may_stand_in(version));
+        let current = match view.service(service) {
+            Some(service) => service.spec_version == version || service.may_stand_in(version),
+            // The order in which removed services stop follows from their last specs.
+            None => {
+                view.service_tasks(service).next().is_some()
+                    && view.service_releases(service).all(|other| other.spec_version <= version)
+            }
+        };
         if !current && !view.names_version(service, version) && !view.is_recorded(service, version) {
             let key = ObjectKey::ServiceRelease((service, version));
             plan.group([Change::Remove { key, version: revision.meta.version }]);
