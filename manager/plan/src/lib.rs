@@ -76,7 +76,7 @@ pub use rollout::release::{
     inherited_pauses, is_migration_among, is_same_release, is_unproven, monitor_time, reached_spec,
     rollback_advice, rollback_target, runs_once, serving_release, waits_for_health, way_back,
 };
-pub use rollout::update::{Staleness, Updater, judge_canary};
+pub use rollout::update::{Staleness, Updater, begins_with_canary, judge_canary};
 pub use rounds::delays::Delays;
 pub use rounds::driver::Driver;
 pub use rounds::phases::planners;
@@ -84,6 +84,7 @@ pub use rounds::reconciler::{Plan, Reconciler};
 pub use rounds::round::plan_once;
 pub use status::{alerts, health};
 pub use tasks::handover::{Handovers, data_prevents_overlap};
+pub use tasks::stop_order::last_spec;
 pub use upkeep::orphans::Orphans;
 pub use upkeep::reaper::Reaper;
 pub use upkeep::removed_services::RemovedServices;

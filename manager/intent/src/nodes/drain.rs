@@ -46,7 +46,8 @@ impl Intent for DrainNode {
 
 /// What becomes of a slot with this data on the drained node. None if the data moves with it.
 fn of_data(after: &View, node: &Node, record: &Volume) -> Option<Finding> {
-    let (host, task, directory) = (&node.description.hostname, record.user_name(), &record.directory);
+    let (host, task, directory) =
+        (&node.description.hostname, record.user_name(), &directory_of(after, record));
     let (code, text) = if is_host_path(after, record) && !is_scratch_path(directory) {
         let text = format!(
             "What {task} has written to {directory} stays on {host}. On another node, it has that node's {directory}."
@@ -66,6 +67,15 @@ fn of_data(after: &View, node: &Node, record: &Volume) -> Option<Finding> {
         (FindingCode::Stranded, text)
     };
     Some(Finding::new(code, &record.service, text))
+}
+
+/// The directory of the host that has the data; empty for a plain volume. The spec knows it before the node has reported it.
+fn directory_of(view: &View, record: &Volume) -> String {
+    let service = user_of(view, record).filter(|_| record.directory.is_empty());
+    let mut mounts = service.into_iter().flat_map(|service| service.spec.named_volumes());
+    let bound =
+        mounts.find(|(_, volume)| volume.name == record.name).and_then(|(mount, _)| mount.host_path());
+    bound.unwrap_or_else(|| record.directory.clone())
 }
 
 fn of_data_out_of_reach(after: &View, node: &Node, record: &Volume) -> (FindingCode, String) {

@@ -281,3 +281,18 @@ fn a_drain_needs_consent_for_the_data_of_a_dead_node_and_for_no_other() {
     swarm.apply([Change::Update(drained.into())]);
     assert_eq!(swarm.needs(&drain("a")), ["stranded:shop_db"]);
 }
+
+#[test]
+fn a_volume_in_a_directory_strands_its_service_before_the_node_has_reported_it() {
+    let mut bound = db();
+    let options = [("type", "none"), ("o", "bind"), ("device", "/srv/pg")]
+        .map(|(key, value)| (key.into(), value.into()));
+    bound.task.container.mounts[0].kind = MountKind::Volume(VolumeMount {
+        name: "rows".into(),
+        options: options.into(),
+        ..VolumeMount::default()
+    });
+    let mut swarm = Swarm::with(&[bound]);
+    swarm.apply([record(1)]);
+    assert_eq!(swarm.needs(&DrainNode { reference: "a".into() }), ["stranded:shop_db"]);
+}

@@ -93,7 +93,10 @@ fn why_tied_to_node(view: &View, task: &Task, node: &Node, now: Timestamp) -> Op
     if view.node_count() == 1 {
         return Some("the swarm has no other node".into());
     }
-    if !fits_elsewhere(view, view.task_spec(task)?, node) {
+    // A task outlasts a change of the constraints if its node still meets them.
+    let service = view.service(task.service)?;
+    let is_stale = Staleness::new(view, service).is_stale(task);
+    if !fits_elsewhere(view, if is_stale { view.task_spec(task)? } else { &service.spec }, node) {
         return Some("no other node meets its constraints".into());
     }
     Slot::of_task(view, task)?.bindings().iter().find_map(|record| why_no_node_takes(view, now, record))

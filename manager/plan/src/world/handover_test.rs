@@ -368,3 +368,18 @@ fn at_a_shutdown_a_service_outlasts_its_dependants_but_keeps_time_to_stop() {
         assert_eq!((stopping(&world), state(&world)), ([1, 1], NodeState::Ready), "{have_data:?}");
     }
 }
+
+#[test]
+fn a_constraint_that_is_gone_strands_nothing() {
+    let (mut world, mut tied) = (World::new(2), spec(1));
+    tied.task.placement.constraints.push(format!("node.id=={}", NodeId::new(1)));
+    for (web, count) in [(tied, 1), (spec(1), 0)] {
+        world.deploy(web);
+        world.finish();
+        let view = world.view();
+        assert_eq!(
+            crate::stranded_by_drain(&view, view.node(NodeId::new(1)).unwrap(), world.now).len(),
+            count
+        );
+    }
+}

@@ -9,7 +9,8 @@ use std::time::Duration;
 use skep_model::{CanaryState, Service, ServiceSpec, Task, TaskState, Traffic, limits};
 use skep_store::View;
 
-use super::slot::Slot;
+use super::slot::{Slot, slots};
+use super::staleness::Staleness;
 use crate::rollout::release::with_rotated_secrets;
 
 /// By how many standard deviations the canary must be worse at the end of its time.
@@ -44,6 +45,12 @@ pub(super) fn is_called_for(view: &View, service: &Service, slots: &[Slot<'_>]) 
     service.spec.canary.is_some()
         && !is_known
         && specs.any(|old| old.is_proxied() && has_other_container(view, old, service))
+}
+
+/// Whether the update that the service is about to get begins with a canary.
+pub fn begins_with_canary(view: &View, service: &Service) -> bool {
+    service.update.is_none()
+        && is_called_for(view, service, &slots(view, service, &Staleness::new(view, service)))
 }
 
 /// A rotated secret is an operator's setting, and no release to be tried.

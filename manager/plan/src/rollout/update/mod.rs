@@ -20,8 +20,8 @@ mod slot;
 mod staleness;
 mod step;
 
-pub use canary::judge_canary;
 pub(crate) use canary::version_during_canary;
+pub use canary::{begins_with_canary, judge_canary};
 pub(crate) use failure_action::halt;
 pub(crate) use overlap::is_left_unhealthy;
 pub use planner::Updater;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use skep_manager::Staleness;
+use skep_manager::{Staleness, begins_with_canary};
 use skep_model::units::compact_duration;
 use skep_model::{
-    CanaryState, HealthTest, ReleaseState, Service, ServiceSpec, TaskState, Ticks, Timestamp, UpdateOrder,
+    CanaryState, HealthTest, ReleaseState, Service, ServiceSpec, Ticks, Timestamp, UpdateOrder,
 };
 use skep_rest::PlanStep;
 use skep_store::View;
@@ -91,18 +91,8 @@ fn unlike_compose(spec: &ServiceSpec) -> Option<String> {
         .then(|| "Unlike in Compose, a healthy task that turns unhealthy is replaced; healthcheck.retries says how soon.".into())
 }
 
-/// Only a container that is neither the running nor the proven one is tried. Other secrets may be a mere rotation.
 fn trial(view: &View, service: &Service) -> Option<String> {
-    let canary = service.spec.canary.filter(|_| service.update.is_none())?;
-    let differs = |other: &ServiceSpec| {
-        let mut container = other.task.container.clone();
-        container.secrets.clone_from(&service.spec.task.container.secrets);
-        container != service.spec.task.container
-    };
-    let running = view.wanted_tasks(service.id).filter(|task| task.status.state == TaskState::Running);
-    let is_new = running.filter_map(|task| view.task_spec(task)).any(|old| old.is_proxied() && differs(old))
-        && view.release(service.id, service.proven).is_none_or(|proven| differs(&proven.spec));
-    is_new.then(|| {
+    service.spec.canary.filter(|_| begins_with_canary(view, service)).map(|canary| {
         format!(
             "A canary first gets {}% of the clients for {}. The old tasks stay until it is promoted.",
             f64::from(canary.share_ppm) / 10_000.0,
