@@ -71,11 +71,12 @@ fn of_data(after: &View, node: &Node, record: &Volume) -> Option<Finding> {
 
 /// The directory of the host that has the data; empty for a plain volume. The spec knows it before the node has reported it.
 fn directory_of(view: &View, record: &Volume) -> String {
-    let service = user_of(view, record).filter(|_| record.directory.is_empty());
-    let mut mounts = service.into_iter().flat_map(|service| service.spec.named_volumes());
-    let bound =
-        mounts.find(|(_, volume)| volume.name == record.name).and_then(|(mount, _)| mount.host_path());
-    bound.unwrap_or_else(|| record.directory.clone())
+    if !record.directory.is_empty() {
+        return record.directory.clone();
+    }
+    let mut mounts = user_of(view, record).into_iter().flat_map(|service| service.spec.named_volumes());
+    let mount = mounts.find(|(_, volume)| volume.name == record.name);
+    mount.and_then(|(mount, _)| mount.host_path()).unwrap_or_default()
 }
 
 fn of_data_out_of_reach(after: &View, node: &Node, record: &Volume) -> (FindingCode, String) {

@@ -20,7 +20,9 @@ impl<'v> Writers<'v> {
     pub(super) fn of(view: &'v View) -> Self {
         let mut by_place = BTreeMap::<_, Vec<&Service>>::new();
         for service in view.services().filter(|service| is_lasting(service)) {
-            places(service).into_iter().for_each(|place| by_place.entry(place).or_default().push(service));
+            for place in places(service) {
+                by_place.entry(place).or_default().push(service);
+            }
         }
         Self(by_place)
     }

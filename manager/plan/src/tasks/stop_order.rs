@@ -25,7 +25,9 @@ pub(crate) fn still_needed<'v>(
 ) -> BTreeSet<ServiceId> {
     // The steps and one-off commands of a service have its name.
     let mut by_name = BTreeMap::<&String, Vec<_>>::new();
-    stopping.for_each(|(id, spec)| by_name.entry(&spec.name).or_default().push((id, spec)));
+    for (id, spec) in stopping {
+        by_name.entry(&spec.name).or_default().push((id, spec));
+    }
     let dependencies = |spec: &'v ServiceSpec| {
         let (mut found, mut open) = (BTreeSet::new(), vec![spec]);
         while let Some(next) = open.pop() {
