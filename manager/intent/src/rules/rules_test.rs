@@ -2,14 +2,14 @@
 
 use skep_model::{
     Availability, Change, DataId, Meta, Mount, MountKind, Node, NodeDescription, NodeId, NodeRole, NodeSpec,
-    NodeState, NodeStatus, Route, STACK_LABEL, STOPPED_LABEL, ServiceMode, ServiceSpec, StackSpec, TaskId,
-    Timestamp, Volume, VolumeMount,
+    NodeState, NodeStatus, ReleaseState, Route, STACK_LABEL, STOPPED_LABEL, Service, ServiceMode,
+    ServiceSpec, StackSpec, TaskId, Timestamp, Volume, VolumeMount,
 };
 use skep_store::{Scratch, Store, View};
 
 use crate::nodes::{DrainNode, UpdateNode};
 use crate::services::{CreateService, RemoveService, UpdateService};
-use crate::stacks::{DeployStack, RemoveStack, StackRequest};
+use crate::stacks::{DeployStack, RemoveStack, RollBackStack, StackRequest};
 use crate::{CONSENT_LABEL, Context, Decision, Intent, decide};
 
 const NOW: Timestamp = Timestamp::from_nanos(1_800_000_000_000_000_000);
@@ -245,6 +245,25 @@ fn a_restricted_route_does_not_go_while_what_it_guards_is_served() {
         assert_eq!(swarm.needs(&swarm.file(&[web], |request| request.prune = true)), needed);
         assert_eq!(swarm.needs(&RemoveStack { name: "shop".into() }), NONE);
     }
+}
+
+#[test]
+fn the_rollback_of_a_release_that_has_never_worked_ends_its_restriction_unasked() {
+    let mut swarm = Swarm::with(&[]);
+    let deploy = |swarm: &mut Swarm, image, urls| {
+        swarm.view = swarm.decide(&swarm.file(&[routed("shop_web", image, urls)], |_| {})).after;
+    };
+    deploy(&mut swarm, "app:1", &["shop.test"][..]);
+    let mut web = Service::clone(swarm.view.service_named("shop_web").unwrap());
+    (web.proven, web.releases.wanted.state) = (1, ReleaseState::Proven);
+    swarm.apply([Change::Update(web.into())]);
+    deploy(&mut swarm, "app:2", &["shop.test", "shop.test/admin!"]);
+    let rollback = RollBackStack { name: "shop".into(), revision: Some(1), request: Default::default() };
+    let findings = swarm.decide(&rollback).findings;
+    assert_eq!(
+        Vec::from_iter(findings.iter().map(|it| (it.code.word(), it.consent()))),
+        [("opened-route", None)]
+    );
 }
 
 #[test]

@@ -65,13 +65,14 @@ impl Intent for RollBackService {
     }
 
     fn asks_for(&self, code: FindingCode) -> bool {
-        rollback_asks_for(self.options, code)
+        rollback_asks_for(code)
     }
 }
 
-/// A rollback names its replicas as a file does.
-pub(crate) fn rollback_asks_for(options: RollbackOptions, code: FindingCode) -> bool {
-    code == FindingCode::SharedVolume || (code == FindingCode::OpenedRoute && options.lift_restrictions)
+/// A rollback names its replicas as a file does. And it keeps the restrictions of proven releases by itself, so it opens only what a
+/// failed release has closed, or what its flag asks for.
+pub(crate) fn rollback_asks_for(code: FindingCode) -> bool {
+    matches!(code, FindingCode::SharedVolume | FindingCode::OpenedRoute)
 }
 
 fn rollback_warnings(

@@ -92,7 +92,7 @@ impl Intent for RollBackStack {
     }
 
     fn asks_for(&self, code: FindingCode) -> bool {
-        rollback_asks_for(self.request.options, code)
+        rollback_asks_for(code)
     }
 }
 
