@@ -11,7 +11,9 @@ use skep_manager::intent::services::UpdateService;
 use skep_manager::intent::stacks::{DeployStack, StackRequest};
 use skep_manager::intent::{Context, Decision, Finding, FindingCode, Intent};
 use skep_manager::{ControlApi, ControlError};
-use skep_model::{Change, ObjectKey, ServiceMode, ServiceSpec, StackSpec, Timestamp};
+use skep_model::{
+    Change, Object, ObjectKey, RevisionCause, ServiceMode, ServiceSpec, StackRevision, StackSpec, Timestamp,
+};
 use skep_runtime::Random;
 use skep_store::{Event, View, Watch};
 
@@ -238,6 +240,10 @@ impl Console {
                 // The state was restored from a snapshot.
                 Err(_) => return,
             };
+            // The leader's own rollback gives services the same specs as the operator's would.
+            if commit.events.iter().any(records_automatic_rollback) {
+                continue;
+            }
             let is_written = |change: &&Change| commit.events.iter().any(|event| is_effect(event, change));
             if let Some(change) = writes.iter().filter(is_written).find(|change| is_own(change)) {
                 let (key, version) = (change.key(), commit.version);
@@ -247,6 +253,12 @@ impl Console {
         let others = if consents.is_empty() { "" } else { ", in spite of other consents" };
         self.world.events.note(format_args!("intent: nothing is written for {:?}{others}", words(findings)));
     }
+}
+
+fn records_automatic_rollback(event: &Event) -> bool {
+    let is_automatic = |record: &StackRevision| record.cause == RevisionCause::AutomaticRollback;
+    event.before.is_none()
+        && matches!(&event.after, Some(Object::StackRevision(record)) if is_automatic(record))
 }
 
 fn is_effect(event: &Event, change: &Change) -> bool {
