@@ -33,9 +33,13 @@ impl Site {
 
     /// Deploys a web server on each node, and returns where it answers.
     pub(super) fn deploy(&self) -> Vec<SocketAddr> {
+        self.deploy_with("skep")
+    }
+
+    pub(super) fn deploy_with(&self, client: &str) -> Vec<SocketAddr> {
         let web = format!("{{image: skep/whoami, ports: ['{PORT}:80'], deploy: {{replicas: 3}}}}");
         self.laptop.append("compose.yml", &format!("{{name: app, services: {{web: {web}}}}}"));
-        let said = self.laptop.run("skep up").ok();
+        let said = self.laptop.run(&format!("{client} up")).ok();
         assert!(said.contains(&format!(":{PORT}")) && !said.contains("127.0.0.1"), "{said}");
         let targets: Vec<SocketAddr> =
             self.servers.iter().map(|it| (it.host.namespaces().address(), PORT).into()).collect();

@@ -73,7 +73,8 @@ fn has_raised(site: &Site) -> bool {
 #[test]
 fn one_command_upgrades_a_swarm_under_load() {
     let site = old_swarm();
-    let targets = site.deploy();
+    // A newer client does not deploy through a daemon of 0.6.0.
+    let targets = site.deploy_with("./old");
     let (before, nodes) = (containers(&site), site.nodes());
     let load = Load::start(&site.switch.namespace(), &targets, 100);
 
