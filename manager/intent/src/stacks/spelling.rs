@@ -55,24 +55,59 @@ fn keep_files<I>(own: &mut [ContentReference<I>], known: &[ContentReference<I>])
 
 #[cfg(test)]
 mod tests {
+    use skep_model::{FileTarget, Mount, MountKind, NetworkTarget, ServiceNetwork, Ulimit};
+
     use super::*;
 
-    fn spec(environment: &[&str], hosts: &[&str]) -> ServiceSpec {
+    fn texts(items: &[&str]) -> Vec<String> {
+        items.iter().map(ToString::to_string).collect()
+    }
+
+    /// Each list whose order has no meaning gets an item for each of these names.
+    fn spec(names: [&str; 2]) -> ServiceSpec {
         let mut spec = ServiceSpec::default();
-        spec.task.container.environment = environment.iter().map(ToString::to_string).collect();
-        spec.task.container.hosts = hosts.iter().map(ToString::to_string).collect();
+        let container = &mut spec.task.container;
+        for name in names {
+            container.environment.push(format!("{name}=1"));
+            container.capability_add.push(name.into());
+            container.capability_drop.push(name.into());
+            container.ulimits.push(Ulimit { name: name.into(), soft: 1, hard: 1 });
+            container.mounts.push(Mount {
+                target: format!("/{name}"),
+                kind: MountKind::bind("/srv"),
+                read_only: false,
+            });
+            container.hosts.extend([format!("1.1.1.1 {name}"), format!("2.2.2.2 {name}")]);
+            let file = FileTarget { path: name.into(), ..FileTarget::default() };
+            container.configs.push(ContentReference { id: None, name: name.into(), version: 0, file });
+            let target = NetworkTarget::Name(name.into());
+            spec.task.networks.push(ServiceNetwork {
+                target,
+                aliases: texts(&names),
+                options: Default::default(),
+            });
+        }
         spec
     }
 
     #[test]
-    fn another_order_is_a_change_only_where_it_has_a_meaning() {
-        let deployed = spec(&["A=1", "A=2", "B=3"], &["1.1.1.1 a", "2.2.2.2 a", "3.3.3.3 b"]);
-        let mut same = spec(&["B=3", "A=1", "A=2"], &["3.3.3.3 b", "1.1.1.1 a", "2.2.2.2 a"]);
+    fn another_order_changes_no_service() {
+        let (mut same, deployed) = (spec(["b", "a"]), spec(["a", "b"]));
         keep_spelling(&mut same, &deployed);
         assert_eq!(same, deployed);
-        let other = spec(&["A=2", "A=1", "B=3"], &["2.2.2.2 a", "1.1.1.1 a", "3.3.3.3 b"]);
-        let mut kept = other.clone();
+    }
+
+    #[test]
+    fn another_value_is_kept_and_so_is_an_order_that_has_a_meaning() {
+        let mut deployed = spec(["a", "b"]);
+        deployed.task.container.environment = texts(&["A=1", "A=2"]);
+        let mut changed = deployed.clone();
+        let container = &mut changed.task.container;
+        container.environment.swap(0, 1);
+        container.hosts.swap(0, 1);
+        container.ulimits[0].soft = 5;
+        let mut kept = changed.clone();
         keep_spelling(&mut kept, &deployed);
-        assert_eq!(kept, other);
+        assert_eq!(kept, changed);
     }
 }
