@@ -5,7 +5,8 @@ use skep_model::{Change, KEEP_DATA_LABEL, Mount, MountKind, NodeState, ServiceSp
 use skep_runtime::Env;
 use skep_store::testing::DirectProposer;
 
-use super::{ControlApi, ControlError};
+use super::{ControlApi, ControlError, Ticket};
+use crate::StackRequest;
 use crate::objects_test::node;
 
 fn database(name: &str) -> ServiceSpec {
@@ -66,19 +67,40 @@ async fn no_update_or_deployment_drops_the_rules_for_data_by_leaving_them_out() 
     assert!(!keeps_data());
 }
 
+fn member(name: &str) -> ServiceSpec {
+    let mut spec = ServiceSpec { name: format!("shop_{name}"), ..ServiceSpec::default() };
+    spec.task.container.image = "web".into();
+    spec.labels.insert(skep_model::STACK_LABEL.into(), "shop".into());
+    spec
+}
+
+/// Deploys one service of a file that also has the other.
+fn only(name: &str, other: &str) -> StackRequest {
+    let spec =
+        skep_model::StackSpec { name: "shop".into(), services: vec![member(name)], ..Default::default() };
+    StackRequest { left_out: vec![format!("shop_{other}")], ..spec.into() }
+}
+
 #[tokio::test]
 async fn pruning_spares_the_services_that_a_deployment_leaves_out() {
-    let member = |name: &str| {
-        let mut spec = ServiceSpec { name: format!("shop_{name}"), ..ServiceSpec::default() };
-        spec.task.container.image = "web".into();
-        spec.labels.insert(skep_model::STACK_LABEL.into(), "shop".into());
-        spec
-    };
     let api = swarm_with(member("orphan")).await;
     api.create_service(member("db")).await.unwrap();
-    let spec =
-        skep_model::StackSpec { name: "shop".into(), services: vec![member("web")], ..Default::default() };
-    let request = crate::StackRequest { left_out: vec!["shop_db".into()], ..spec.into() };
-    let done = api.deploy_stack(request, true).await.unwrap();
+    let done = api.deploy_stack(only("web", "db"), true).await.unwrap();
     assert_eq!((done.removed, done.kept), (vec!["shop_orphan".to_owned()], vec!["shop_db".to_owned()]));
+}
+
+#[tokio::test]
+async fn deployments_of_different_services_overtake_each_other_only_if_one_would_remove_an_orphan() {
+    let api = swarm_with(member("web")).await;
+    let ticket = Ticket::new(&api.view(), "shop", api.now());
+    let slow = |other| {
+        let mut request = only("web", other);
+        request.revision.ticket = Some(ticket);
+        request
+    };
+    tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+    api.create_service(member("db")).await.unwrap();
+    api.deploy_stack(only("db", "web"), true).await.unwrap();
+    assert!(matches!(api.deploy_stack(slow("other"), true).await, Err(ControlError::Overtaken(_))));
+    api.deploy_stack(slow("db"), true).await.unwrap();
 }

@@ -120,7 +120,9 @@ impl<'a> Deployment<'a> {
         self.store_stack(ids.stack);
         let is_change = self.done.revision != current_revision(self.view, &spec.name);
         if is_change && let Some(ticket) = self.revision.ticket {
-            ticket.check(self.view, spec, prune)?;
+            // Deployments of single services do not compete just because they would remove orphans.
+            let is_whole = prune && (self.done.kept.is_empty() || !self.done.removed.is_empty());
+            ticket.check(self.view, spec, is_whole)?;
         }
         Ok((self.scratch.into_transaction().changes, self.done))
     }
