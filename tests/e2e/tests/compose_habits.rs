@@ -4,7 +4,7 @@
 mod tests {
     use std::fs::{self, File};
 
-    use skep_harness::{Host, Registry, until};
+    use skep_harness::{Cluster, Host, Registry, until};
 
     const SERVICE: &str = "image: busybox, command: [sh, -c, 'echo I am $$ME; exec sleep 1000'], stop_signal: SIGKILL, \
                            deploy: {update_config: {monitor: 1ms}}";
@@ -152,5 +152,56 @@ secrets: {token: {environment: TOKEN}}
             skep(command).ok();
         }
         assert_eq!(fs::read_to_string(host.path("shop/data/log")).unwrap(), "saved\n".repeat(4));
+    }
+
+    #[test]
+    fn a_workers_open_connection_to_another_node_outlasts_the_removal_of_its_stack() {
+        let cluster = Cluster::new(1, 1);
+        let host = cluster.host(0);
+        host.import_busybox("busybox");
+        cluster.host(1).import_busybox("busybox");
+        let on = |node| {
+            format!(
+                "image: busybox, restart: always, \
+                 deploy: {{update_config: {{monitor: 1ms}}, placement: {{constraints: [node.hostname=={node}]}}}}"
+            )
+        };
+        let talk = "echo first; until [ -e /end ]; do sleep 0.1; done; sleep 2; echo last; \
+                    until busybox grep -q last /data/log; do sleep 0.1; done; busybox touch /done";
+        let worker = format!(
+            r#"trap "busybox touch /end" TERM; until busybox nc db 7 </dev/null; do sleep 0.1; done; ({talk}) | busybox nc db 7 > /data/log & until [ -e /done ]; do sleep 0.1; done"#
+        );
+        write(
+            host,
+            &format!(
+                "db: {{{}, command: busybox nc -ll -p 7 -e cat, stop_signal: SIGKILL}}, \
+                 worker: {{{}, command: [sh, -c, '{worker}'], volumes: ['./data:/data'], depends_on: [db]}}",
+                on("host1"),
+                on("host0")
+            ),
+        );
+        let log = || fs::read_to_string(host.path("shop/data/log")).unwrap_or_default();
+        host.skep_at(&host.path("shop"), "up").ok();
+        until("the connection is open", || (log() == "first\n").then_some(()));
+        host.skep_at(&host.path("shop"), "down").ok();
+        assert_eq!(log(), "first\nlast\n");
+    }
+
+    #[test]
+    fn a_service_that_cannot_be_stopped_holds_up_no_other_and_a_rollback_brings_an_orphan_back() {
+        let host = Host::started();
+        host.import_busybox("busybox");
+        let skep = |line: &str| host.skep_at(&host.path("shop"), line);
+        let services = || skep("service ls --format {{.Name}}={{.Replicas}}").ok().replace('\n', " ");
+        let agent = SERVICE.replace("deploy: {", "deploy: {mode: global, ");
+        let kept = format!("agent: {{{agent}}}, web: {{{SERVICE}}}");
+        write(&host, &format!("{kept}, old: {{{SERVICE}}}"));
+        skep("up -d").ok();
+        write(&host, &kept);
+        skep("up --remove-orphans web").ok();
+        assert_eq!(services(), "shop_agent=1/1 shop_web=1/1 ");
+        skep("stack rollback shop").ok();
+        assert!(skep("stop agent web").failed().contains("cannot be stopped"));
+        assert_eq!(services(), "shop_agent=1/1 shop_old=1/1 shop_web=0/0 ");
     }
 }

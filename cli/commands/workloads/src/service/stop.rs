@@ -8,9 +8,16 @@ use skep_terminal::progress::{Goal, converge};
 use super::state::TIMEOUT;
 use super::together::{by_stack, path_of};
 
-/// The services of one stack are stopped in one transaction.
+/// The services of one stack are stopped in one transaction. One that the managers will refuse goes alone, so that it holds up no other.
 pub(crate) async fn stop(client: &Client, services: Vec<Service>) -> Result<(), Failure> {
-    each(&by_stack(services, |service| service), async |services| stop_together(client, services).await).await
+    let (stoppable, others): (Vec<_>, Vec<_>) = services.into_iter().partition(can_be_stopped);
+    let mut groups = by_stack(stoppable, |service| service);
+    groups.extend(others.into_iter().map(|service| vec![service]));
+    each(&groups, async |services| stop_together(client, services).await).await
+}
+
+fn can_be_stopped(Service { spec, .. }: &Service) -> bool {
+    spec.schedule.is_some() || spec.mode.as_ref().is_some_and(|mode| mode.replicated.is_some())
 }
 
 async fn stop_together(client: &Client, services: &[Service]) -> Result<(), Failure> {
