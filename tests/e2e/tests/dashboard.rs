@@ -1,27 +1,38 @@
 //! Uses `skep dashboard` with a real browser. The steps are in tests/browser.
 
+use std::path::Path;
+use std::process::Command;
+
+use skep_harness::{Host, skep_binary, workspace};
+
+/// The command that runs a script of tests/browser with the host's socket. The browser keeps its files in `directory`.
+/// `laptop` is a test host of its own, like a user's computer: Chromium drops requests whenever a container starts beside it.
+pub(crate) fn browser_script(laptop: &Host, host: &Host, script: &str, directory: &Path) -> Command {
+    let mut node = Command::new("node");
+    node.current_dir(workspace().join("tests/browser")).arg(script);
+    node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules"));
+    node.env("SKEP", skep_binary()).env("SKEP_HOST", format!("unix://{}", host.socket().display()));
+    node.env("XDG_CONFIG_HOME", directory).env("XDG_CACHE_HOME", directory);
+    laptop.enter(&mut node);
+    node
+}
+
 #[cfg(test)]
 mod tests {
     use std::path::PathBuf;
-    use std::process::Command;
 
-    use skep_harness::{Cluster, Host, skep_binary, workspace};
+    use skep_harness::{Cluster, Host};
 
-    /// Runs a script with the host's socket. The browser gets a test host of its own, like a user's computer:
-    /// Chromium drops requests whenever a container starts beside it.
+    use super::browser_script;
+
     fn browse(host: &Host, script: &str, arguments: &[PathBuf]) {
         browse_from(&Host::new(), host, script, arguments);
     }
 
     fn browse_from(laptop: &Host, host: &Host, script: &str, arguments: &[PathBuf]) {
         let directory = tempfile::tempdir().unwrap();
-        let mut node = Command::new("node");
-        node.current_dir(workspace().join("tests/browser")).arg(script).args(arguments).arg(directory.path());
-        node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules"));
-        node.env("SKEP", skep_binary()).env("SKEP_HOST", format!("unix://{}", host.socket().display()));
-        node.env("XDG_CONFIG_HOME", directory.path()).env("XDG_CACHE_HOME", directory.path());
-        laptop.enter(&mut node);
-        let output = node.output().expect("Node.js runs");
+        let mut node = browser_script(laptop, host, script, directory.path());
+        let output = node.args(arguments).arg(directory.path()).output().expect("Node.js runs");
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
         println!("{text}");
         assert!(output.status.success() && text.contains("all passed"));
