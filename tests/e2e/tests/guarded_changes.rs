@@ -1,8 +1,11 @@
 //! Makes each change of guarded_changes/table.yml with every client that can express it. A dangerous one gets the same refusal from
-//! all of them and changes nothing. A harmless one is made without a question.
+//! all of them and changes nothing; the dashboard shows that refusal's consequence in its plan. A harmless one is made without a
+//! question.
 
 #[cfg(test)]
 mod bench;
+#[cfg(test)]
+mod browser;
 #[cfg(test)]
 mod project;
 #[cfg(test)]
@@ -28,15 +31,26 @@ mod tests {
         Some(&ran.err[start..advice + ran.err[advice..].find(&label)? + label.len()])
     }
 
+    /// How a plan words the finding that a refusal begins with.
+    fn as_in_plan(refusal: &str, consent: &str) -> String {
+        let (_subject, consequence) = refusal.lines().next().unwrap().split_once(": ").unwrap();
+        format!("Needs consent ({consent}): {consequence}")
+    }
+
+    fn consents_in(plan: &str) -> Vec<&str> {
+        plan.lines().filter(|line| line.contains("Needs consent")).collect()
+    }
+
     fn faults_of_dangerous(bench: &Bench, row: &Row) -> Vec<String> {
         let project = Project::before(bench, row);
         let consent = project.row.refused.as_deref().unwrap();
-        let (mut faults, mut texts) = (Vec::new(), BTreeSet::new());
+        let (mut faults, mut texts, mut plans) = (Vec::new(), BTreeSet::new(), Vec::new());
         for client in row.clients() {
             let before = project.state();
             let ran = project.change(client);
-            match refusal(&ran, consent) {
-                Some(text) if ran.code == client.code_of_refusal() => drop(texts.insert(text.to_owned())),
+            match (client.code_of_refusal(), refusal(&ran, consent)) {
+                (Some(code), Some(text)) if ran.code == code => drop(texts.insert(text.to_owned())),
+                (None, _) if ran.code == 0 => plans.push((client, ran.out)),
                 _ => faults.push(format!("{client:?} was not refused for {consent}: {ran:?}")),
             }
             let mut changed = Vec::from_iter(before.symmetric_difference(&project.state()).cloned());
@@ -49,6 +63,12 @@ mod tests {
         if texts.len() > 1 {
             faults.push(format!("the refusals differ: {texts:#?}"));
         }
+        let expected = Vec::from_iter(texts.first().map(|text| as_in_plan(text, consent)));
+        for (client, plan) in plans {
+            if consents_in(&plan) != expected {
+                faults.push(format!("{client:?} should ask for just {expected:?}, but shows:\n{plan}"));
+            }
+        }
         faults
     }
 
@@ -56,7 +76,7 @@ mod tests {
         let project = Project::before(bench, row);
         let before = project.state();
         let ran = project.change(client);
-        if ran.code != 0 || ran.err.contains("--consent") {
+        if ran.code != 0 || ran.err.contains("--consent") || !consents_in(&ran.out).is_empty() {
             return Some(format!("{client:?} failed or asked: {ran:?}"));
         }
         (project.state() == before).then(|| format!("{client:?} has changed nothing: {ran:?}"))

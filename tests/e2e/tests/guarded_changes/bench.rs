@@ -1,4 +1,4 @@
-//! The swarm that the rows share, and Docker's Python library beside it.
+//! The swarm that the rows share, and Docker's Python library and the browser beside it.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
@@ -9,7 +9,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use skep_harness::{Cluster, Ran, workspace};
 use tempfile::TempDir;
 
+use super::browser::{Action, Browser};
+
 pub(super) struct Bench {
+    /// One page for all actions, because it is slow to start. It comes first, so that it ends before the swarm.
+    browser: Mutex<Browser>,
     pub(super) cluster: Cluster,
     /// One process for all statements, because it is slow to start.
     python: Mutex<Child>,
@@ -20,6 +24,7 @@ pub(super) struct Bench {
 impl Bench {
     pub(super) fn new(nodes: u8) -> Self {
         let cluster = Cluster::new(1, nodes - 1);
+        let browser = Mutex::new(Browser::start(cluster.host(0)));
         for host in (0..nodes).map(|number| cluster.host(number)) {
             host.import_busybox("busybox");
         }
@@ -36,7 +41,13 @@ impl Bench {
         cluster.host(0).enter(&mut python);
         // Temporary files may be in /run, where nothing counts as data.
         let root = tempfile::tempdir_in("/var/tmp").unwrap();
-        Self { cluster, python: Mutex::new(python.spawn().unwrap()), root, projects_made: AtomicU32::new(0) }
+        Self {
+            browser,
+            cluster,
+            python: Mutex::new(python.spawn().unwrap()),
+            root,
+            projects_made: AtomicU32::new(0),
+        }
     }
 
     /// A name for a stack that is part of no other one's name, and a path for its files.
@@ -51,6 +62,10 @@ impl Bench {
         let answer = BufReader::new(python.stdout.as_mut().unwrap()).lines().next();
         let err: String = serde_json::from_str(&answer.expect("the script answers").unwrap()).unwrap();
         Ran { code: i32::from(!err.is_empty()), out: String::new(), err }
+    }
+
+    pub(super) fn dashboard(&self, action: &Action<'_>, confirm: bool) -> Ran {
+        self.browser.lock().expect("the browser has not failed in another row").act(action, confirm)
     }
 }
 

@@ -68,6 +68,7 @@ impl<'b> Project<'b> {
         self.bench.cluster.host(0).docker(&self.directory, &Vec::from_iter(line.split(' ')))
     }
 
+    /// The dashboard's button would give the consent, so there a dangerous change is cancelled.
     pub(super) fn change(&self, client: Client) -> Ran {
         let row = &self.row;
         let stack = row.project.as_ref().unwrap_or(&self.stack);
@@ -79,12 +80,15 @@ impl<'b> Project<'b> {
             .replace("service create", &create)
             .replace("service update", "service update -d --no-resolve-image")
             .replace("service scale", "service scale -d");
+        let confirm = row.refused.is_none();
         match client {
             Client::Up => self.skep(&format!("up -d{prune} -p {stack}")),
             Client::StackDeploy => self.skep(&deploy),
             Client::Command => self.skep(&command),
             Client::DockerCommand => self.docker(&command),
             Client::Python => self.bench.python(row.python.as_ref().unwrap()),
+            Client::DashboardPaste => self.bench.dashboard(&row.paste(stack).unwrap(), confirm),
+            Client::DashboardDialog => self.bench.dashboard(&row.dialog().unwrap(), confirm),
             Client::DockerDeploy => self.docker(&deploy),
         }
     }

@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use skep_harness::workspace;
 
+use super::browser::Action;
+
 type Mapping = Map<String, Value>;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -15,14 +17,18 @@ pub(super) enum Client {
     Command,
     DockerCommand,
     Python,
+    DashboardPaste,
+    DashboardDialog,
     DockerDeploy,
 }
 
 impl Client {
-    pub(super) fn code_of_refusal(self) -> i32 {
+    /// None for the dashboard, which shows what needs consent before it sends the change.
+    pub(super) fn code_of_refusal(self) -> Option<i32> {
         match self {
-            Self::Up | Self::StackDeploy | Self::Command => 8,
-            Self::DockerCommand | Self::Python | Self::DockerDeploy => 1,
+            Self::Up | Self::StackDeploy | Self::Command => Some(8),
+            Self::DockerCommand | Self::Python | Self::DockerDeploy => Some(1),
+            Self::DashboardPaste | Self::DashboardDialog => None,
         }
     }
 }
@@ -73,9 +79,36 @@ impl Row {
             (Client::Command, self.command.is_some()),
             (Client::DockerCommand, self.command.is_some() && !self.only_skep),
             (Client::Python, self.python.is_some()),
+            (Client::DashboardPaste, self.paste("shop").is_some()),
+            (Client::DashboardDialog, self.dialog().is_some()),
             (Client::DockerDeploy, self.file.is_some() && !self.only_skep),
         ];
         all.into_iter().filter_map(|(client, can)| can.then_some(client)).collect()
+    }
+
+    /// The new file as it is pasted into the dashboard. None if it has a relative path or names another file.
+    pub(super) fn paste<'r>(&self, stack: &'r str) -> Option<Action<'r>> {
+        let text = self.stack_file(self.file.as_ref()?);
+        let needs_directory = text.contains("./") || text.contains("file:");
+        if needs_directory {
+            return None;
+        }
+        Some(Action::Paste { stack, text, prune: self.prune })
+    }
+
+    /// The dashboard's dialog that does all that the command does, if there is one.
+    pub(super) fn dialog(&self) -> Option<Action<'_>> {
+        let change = |service, verb, value| Some(Action::ChangeService { service, verb, value });
+        match Vec::from_iter(self.command.as_ref()?.split(' '))[..] {
+            ["service", "scale", pair] => {
+                let (service, replicas) = pair.split_once('=').unwrap();
+                change(service, "Scale", Some(replicas))
+            }
+            ["service", "update", "--image", image, service] => change(service, "Update image", Some(image)),
+            ["service", "rm", service] => change(service, "Remove", None),
+            ["node", "drain", node] => Some(Action::Drain { node }),
+            _ => None,
+        }
     }
 
     /// The same row with another name for `shop`, and with `/srv` below `root`.

@@ -8,12 +8,17 @@
 #   has_data   a task whose data the managers must know of first
 # The change, in each form that it has:
 #   file       the services of the new file, for `skep up`, `skep stack deploy` and `docker stack deploy`.
-#              `project` deploys it under another name, and `prune` with --prune
-#   command    for skep and docker. A service that it creates is part of the project
+#              `project` deploys it under another name, and `prune` with --prune.
+#              It is also pasted into the dashboard, unless it has a relative path (`./`) or names another file (`file:`)
+#   command    for skep and docker. A service that it creates is part of the project.
+#              The dashboard has a dialog for exactly these forms: `service scale NAME=N`, `service update --image IMAGE NAME`,
+#              `service rm NAME` and `node drain NAME`
 #   python     for Docker's Python library. tests/clients/docker_statements.py has the names that it can use
 #   only_skep  Docker's CLI lacks the command, or does not read the keys that change
 # The result:
-#   refused    the consent that every client is asked for. A row without it is harmless
+#   refused    the consent that every client is asked for. A row without it is harmless.
+#              The dashboard must show the consent with the consequence that the others get, and is then cancelled.
+#              In a harmless row it must show none, and is confirmed
 #
 # Each run has its own name in place of `shop`, and its own directory in place of /srv.
 
