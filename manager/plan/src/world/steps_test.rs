@@ -251,3 +251,45 @@ fn tasks_that_wait_for_steps_get_no_node_when_their_service_is_removed() {
     world.write(Scheduler.plan(&world.view(), world.now).groups.concat());
     assert_eq!(world.count(|task| task.service == WEB && !task.is_assigned()), 2);
 }
+
+#[test]
+fn a_dependant_that_gets_the_new_image_first_waits_a_moment_for_the_migration() {
+    let in_stack = |mut spec: ServiceSpec| {
+        spec.labels.insert(skep_model::STACK_LABEL.into(), "shop".into());
+        spec
+    };
+    let worker = |tag| {
+        let web =
+            Dependency { service: "web".into(), condition: DependencyCondition::Started, required: true };
+        in_stack(ServiceSpec {
+            name: "worker".into(),
+            pre_start: Vec::new(),
+            depends_on: vec![web],
+            ..version(tag)
+        })
+    };
+    let has_new_code = |world: &World| {
+        world.count(|task| task.service == ServiceId::new(78) && task.spec_version == 2 && task.is_assigned())
+            > 0
+    };
+    for is_web_sent in [true, false] {
+        let mut world = World::new(3);
+        world.deploy(in_stack(version(1)));
+        world.deploy_as(78, worker(1));
+        pass_steps(&mut world);
+        world.wait(Duration::from_secs(60));
+
+        world.deploy_as(78, worker(2));
+        world.work();
+        world.wait(Duration::from_secs(5));
+        assert!(!has_new_code(&world));
+        if is_web_sent {
+            world.deploy(in_stack(version(2)));
+            world.work();
+            world.report(TaskState::Failed, is_step);
+        }
+        world.wait(Duration::from_secs(60));
+        world.finish();
+        assert_eq!(has_new_code(&world), !is_web_sent);
+    }
+}

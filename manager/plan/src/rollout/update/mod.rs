@@ -16,6 +16,7 @@ mod canary;
 mod failure_action;
 mod overlap;
 mod planner;
+mod sent_first;
 mod slot;
 mod staleness;
 mod step;

@@ -12,7 +12,7 @@ use skep_store::View;
 use super::overlap::Overlap;
 use super::slot::{Readiness, Replacer, Slot, Urgency, slots};
 use super::staleness::{Staleness, may_have_stale_tasks};
-use super::{canary, failure_action};
+use super::{canary, failure_action, sent_first};
 use crate::eviction::shared_network::awaited_owners;
 use crate::rollout::release::{SlotResult, all_slots_have_lasted, count_failures, watch_time};
 use crate::rounds::reconciler::Plan;
@@ -72,6 +72,9 @@ pub(super) fn plan_service(
     }
     if service.update.as_deref() != Some(&status) {
         plan.group([Change::Update(Service { update: Some(Box::new(status)), ..service.clone() }.into())]);
+    }
+    if sent_first::awaits_migration(view, service, now, plan) {
+        return;
     }
     replace_next_slots(
         view,
