@@ -28,6 +28,8 @@ const LOGIN_AGE_MAX: Duration = Duration::from_secs(600);
 const CONNECT_SECONDS: u32 = 30;
 /// The same for a session, which connects by itself if the shared connection fails. The host has been silent for a while then.
 const RECONNECT_SECONDS: u32 = 10;
+/// How often a login is checked for its socket.
+const LOGIN_POLL: Duration = Duration::from_millis(5);
 /// With these, ssh gives up after 15 s on a host that has fallen silent, and soon notices one that has rebooted.
 const KEEP_ALIVE: [&str; 4] = ["-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=3"];
 
@@ -141,17 +143,30 @@ impl Ssh {
     /// Opens the shared connection if there is none. ssh may ask for a password here.
     async fn open_shared(&self) -> io::Result<()> {
         let Some(shared) = &self.shared else { return Ok(()) };
-        if std::os::unix::net::UnixStream::connect(shared).is_ok() {
+        let is_open = || std::os::unix::net::UnixStream::connect(shared).is_ok();
+        if is_open() {
             return Ok(());
         }
         let mut command = self.command(CONNECT_SECONDS);
         command.arg("true").stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
         let mut login = Login(command.spawn().map_err(not_started)?);
         let messages = login.0.stderr.take();
+        // The login is of use as soon as its socket is there. To wait for `true` would take three more round trips.
+        let opened = async {
+            while !is_open() {
+                tokio::time::sleep(LOGIN_POLL).await;
+            }
+        };
         // Read what it says while it runs, because it may say more than fits into the pipe.
-        let ended = async { login.0.wait().await };
-        let (ended, reported) = until_ended(ended, messages).await;
-        if ended?.success() { Ok(()) } else { Err(failed(&reported)) }
+        let mut ended = Box::pin(async move { until_ended(async { login.0.wait().await }, messages).await });
+        tokio::select! {
+            biased;
+            (ended, reported) = &mut ended => if ended?.success() { Ok(()) } else { Err(failed(&reported)) },
+            () = opened => {
+                tokio::spawn(ended);
+                Ok(())
+            }
+        }
     }
 
     fn command(&self, connect_seconds: u32) -> Command {
