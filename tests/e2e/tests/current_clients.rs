@@ -155,6 +155,19 @@ secrets:
     }
 
     #[test]
+    fn dockers_client_waits_for_a_job_but_not_for_a_schedule() {
+        let host = manager();
+        host.import_busybox("busybox");
+        let job = "service create --no-resolve-image --name once --mode replicated-job --replicas 2 busybox busybox true";
+        docker(&host, job).ok();
+        let tasks = host.skep(&["service", "ps", "once", "--format", "{{.Name}} {{.CurrentState}}"]).ok();
+        assert!(tasks.contains("once.1 Complete") && tasks.contains("once.2 Complete"), "{tasks}");
+        let stack = "services: {report: {image: skep/whoami, deploy: {mode: replicated-job}, x-skep: {schedule: '@yearly'}}}";
+        host.skep_with_input(&["stack", "deploy", "-c", "-", "app"], stack).ok();
+        docker(&host, "service update --no-resolve-image --env-add A=1 app_report").ok();
+    }
+
+    #[test]
     fn testcontainers_runs_a_compose_file() {
         let host = manager();
         // The Python for which its packages were installed, whatever `PATH` the client gets.

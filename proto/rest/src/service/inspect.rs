@@ -105,6 +105,7 @@ impl From<&skep_model::Service> for Service {
         let spec = ServiceSpec::from(&*service.spec);
         // The update of a stopped service goes on at its start. Docker's client would wait for it.
         let is_resting = service.spec.mode.replicas() == Some(0) && service.has_open_update();
+        let update = service.update.as_deref().filter(|_| !is_resting).map(UpdateStatus::from);
         let virtual_ips = service.endpoint.vips.iter();
         Self {
             id: service.id.to_string(),
@@ -125,7 +126,7 @@ impl From<&skep_model::Service> for Service {
             previous_spec: service.previous_spec.as_deref().map(ServiceSpec::from),
             proven_spec: None,
             pruned: service.pruned.is_some(),
-            update_status: service.update.as_deref().filter(|_| !is_resting).map(UpdateStatus::from),
+            update_status: update.or_else(|| UpdateStatus::of_schedule(service)),
             job_status: JobStatus::of(service),
             pre_start_status: None,
             release_status: None,

@@ -1,6 +1,6 @@
 //! Answers about tasks.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
 use skep_model::{Reason, TaskErrorKind, TaskMessageKind};
 
@@ -9,7 +9,7 @@ use crate::{Version, rfc3339};
 
 /// The answer to `GET /tasks/{id}`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
+#[serde(rename_all = "PascalCase", default, remote = "Self")]
 pub struct Task {
     #[serde(rename = "ID")]
     pub id: String,
@@ -22,8 +22,15 @@ pub struct Task {
     pub spec: TaskSpec,
     #[serde(rename = "ServiceID")]
     pub service_id: String,
-    /// Slot number among the replicas.
+    /// Its number among the replicas, from 1; 0 for a global service. It is sent as one of the next two.
+    #[serde(skip)]
     pub slot: u32,
+    /// The same, except that Docker counts the tasks of a replicated job from 0. Its client waits for that slot.
+    #[serde(rename = "Slot")]
+    pub docker_slot: u32,
+    /// The number from 1, for the task of a replicated job. Docker does not have this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub job_slot: Option<u32>,
     /// The id of its node; empty if it has none yet.
     #[serde(rename = "NodeID", skip_serializing_if = "String::is_empty")]
     pub node_id: String,
@@ -122,12 +129,34 @@ impl From<(&skep_model::Task, Option<&skep_model::ServiceSpec>)> for Task {
             spec: spec.map(|spec| TaskSpec::from(&spec.task)).unwrap_or_default(),
             service_id: task.service.to_string(),
             slot: task.slot,
+            docker_slot: task.slot,
+            job_slot: None,
             node_id: task.node.map(|node| node.to_string()).unwrap_or_default(),
             status: TaskStatus::from(&task.status),
             desired_state: task.desired.to_string(),
             job_iteration: None,
             networks_attachments: Vec::new(),
         }
+    }
+}
+
+impl Task {
+    /// Marks it as the task of a replicated job.
+    pub fn count_from_zero(&mut self) {
+        (self.docker_slot, self.job_slot) = (self.slot.saturating_sub(1), Some(self.slot));
+    }
+}
+
+impl Serialize for Task {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Self::serialize(self, serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Task {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let task = Self::deserialize(deserializer)?;
+        Ok(Self { slot: task.job_slot.unwrap_or(task.docker_slot), ..task })
     }
 }
 

@@ -70,6 +70,14 @@ pub struct ReleaseStatus {
 }
 
 impl UpdateStatus {
+    /// A scheduled job has all that was asked for as soon as it has its spec. Without this, Docker's client waits for its next run.
+    pub(crate) fn of_schedule(service: &skep_model::Service) -> Option<Self> {
+        service.spec.schedule.as_ref()?;
+        let at = rfc3339(service.meta.created_at);
+        let (state, message) = ("completed".into(), "it runs on its schedule".into());
+        Some(Self { state, message, started_at: at.clone(), completed_at: at, ..Self::default() })
+    }
+
     /// Whether tasks are being replaced.
     pub fn is_under_way(&self) -> bool {
         matches!(self.state.as_str(), "updating" | "rollback_started")

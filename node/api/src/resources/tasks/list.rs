@@ -43,6 +43,9 @@ fn shown(view: &View, task: &skep_model::Task) -> Task {
     let run = view.service(task.service).and_then(|service| service.job);
     let run = run.filter(|run| task.spec_version >= run.since_spec_version);
     shown.job_iteration = run.map(|run| Version { index: run.iteration });
+    if task.slot > 0 && view.service(task.service).is_some_and(|service| service.spec.mode.is_job()) {
+        shown.count_from_zero();
+    }
     shown.networks_attachments = task.networks.iter().map(|place| task_network(view, place)).collect();
     if let Some(node) = lost_node(view, task) {
         shown.status.contact_lost_at = rfc3339(node.status.since);
