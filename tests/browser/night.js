@@ -110,8 +110,10 @@ async function rollsBackAndRestarts() {
   await press('Cancel');
   await act('Roll back', 'from revision 3 to revision 2');
   assert.equal(release(), 'RELEASE=two');
+  skep('service create -d --name shop_seed -l com.docker.stack.namespace=shop --restart-condition none busybox sh -c', 'exit 0');
+  await until(() => /Complete/.test(skep('service ps shop_seed')));
   const before = containers('shop_db');
-  await act('Restart', 'The service is down meanwhile');
+  await act('Restart', 'The service is down meanwhile', async (question) => assert.doesNotMatch(await question.innerText(), /shop_seed/));
   await until(() => ![before, ''].includes(containers('shop_db')));
 }
 

@@ -46,7 +46,7 @@ pub struct Client {
     on_stale: Option<fn(&str)>,
     /// Whether a change may have been made that the command has not seen the end of.
     pub(crate) is_in_doubt: Arc<AtomicBool>,
-    remembered: Option<Arc<RememberedAnswers>>,
+    pub(crate) remembered: Option<Arc<RememberedAnswers>>,
 }
 
 impl Client {
@@ -78,13 +78,6 @@ impl Client {
             is_in_doubt: Arc::default(),
             remembered: None,
         }
-    }
-
-    /// A client that asks only once for the daemon's description and for each list, until it changes anything. It is of no
-    /// use to a caller that waits for those to change.
-    #[must_use]
-    pub fn remembering(&self) -> Self {
-        Self { remembered: Some(Arc::default()), ..self.clone() }
     }
 
     /// The same client without questions for passwords: it fails where one would be needed.
@@ -215,8 +208,8 @@ impl Client {
     }
 
     async fn fetch(&self, path: &str) -> Result<Bytes, Failure> {
-        if let Some(answer) = self.remembered.as_ref().and_then(|remembered| remembered.get(path)) {
-            return Ok(answer);
+        if let Some(answer) = self.remembered.as_ref().and_then(|remembered| remembered.take(path)) {
+            return answer;
         }
         let answer = self.again(|| self.json(Method::GET, path, None)).await?;
         if let Some(remembered) = &self.remembered {
@@ -268,10 +261,8 @@ impl Client {
         if let Some(hidden) = self.hides(&method, path).await {
             return Err(hidden);
         }
-        if method != Method::GET
-            && let Some(remembered) = &self.remembered
-        {
-            remembered.forget();
+        if method != Method::GET {
+            self.forget();
         }
         let doing = || format!("{method} {path}");
         let mut request = request_to_daemon(&method, path);
@@ -394,11 +385,15 @@ fn encoded(body: &impl Serialize) -> Result<Bytes, Failure> {
 async fn refused(response: Response<Incoming>) -> Failure {
     let status = response.status();
     let bytes = response.into_body().collect().await.map(|body| body.to_bytes()).unwrap_or_default();
-    let error = serde_json::from_slice(&bytes).unwrap_or_else(|_| {
+    refusal(status, &bytes)
+}
+
+pub(crate) fn refusal(status: StatusCode, bytes: &[u8]) -> Failure {
+    let error = serde_json::from_slice(bytes).unwrap_or_else(|_| {
         let message = if bytes.is_empty() {
             status.to_string()
         } else {
-            String::from_utf8_lossy(&bytes).trim().to_owned()
+            String::from_utf8_lossy(bytes).trim().to_owned()
         };
         ErrorMessage { message, code: None, findings: Vec::new() }
     });

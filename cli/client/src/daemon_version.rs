@@ -61,6 +61,7 @@ fn is_decided_by_managers(path: &str) -> bool {
         ["services" | "stacks", _]
             | ["services" | "stacks", _, "update" | "stop" | "rollback"]
             | ["nodes", _, "drain"]
+            | ["plan", "nodes", ..]
     )
 }
 

@@ -8,6 +8,7 @@
 //! ssh_managers.rs the managers that stand in for the host of a context
 //! liveness.rs     ends the connections to a daemon that has stopped answering; hung_daemon.rs: when a single one has
 //! daemon_version.rs refuses a daemon that is too old
+//! remembered.rs   reads ahead, and asks for each list only once
 //! consent.rs      what the user has agreed to
 //! other_engine.rs calls Docker's daemon, for imports and migrations
 //! shell.rs        runs scripts on a host over ssh

@@ -225,7 +225,10 @@ impl SshManagers {
         let (own, name) = (&self.hosts[OWN], &self.context);
         let ask = |position: usize| async move {
             sleep(patience).await;
-            self.greet(position).await.ok().filter(|swarm| self.objection(position, swarm).is_none())?;
+            self.greet(position, "/info")
+                .await
+                .ok()
+                .filter(|swarm| self.objection(position, swarm).is_none())?;
             let path = format!("/nodes/{}", own.node_id);
             while self.hosts[position]
                 .get::<Node>(&path)
@@ -240,7 +243,7 @@ impl SshManagers {
         let asked = FuturesUnordered::from_iter((OWN + 1..self.hosts.len()).map(ask));
         let mut witnesses = asked.filter_map(std::future::ready);
         let (reason, other) = tokio::select! {
-            greeted = self.greet(OWN) => match greeted {
+            greeted = self.greet(OWN, "/info") => match greeted {
                 Ok(swarm) if self.is_in_other_swarm(&swarm) => ("it is no longer the node that this context knows, and may be in another swarm".to_owned(), OWN + 1),
                 Ok(_) => return Ok(()),
                 Err(reason) if self.hosts.len() == 1 => return Err(reason),
@@ -301,7 +304,7 @@ impl SshManagers {
     }
 
     async fn examine(&self, position: usize) -> Verdict {
-        let swarm = match self.greet(position).await {
+        let swarm = match self.greet(position, "/info?quorum=1").await {
             Ok(swarm) => swarm,
             Err(reason) => return Verdict::Useless(reason),
         };
@@ -316,9 +319,15 @@ impl SshManagers {
                 Verdict::Useless(objection)
             };
         }
-        if swarm.managers > 1
-            && self.hosts[position].get::<Node>(&format!("/nodes/{}", swarm.node_id)).await.is_err()
-        {
+        let has_quorum = match swarm.has_quorum {
+            Some(answer) => answer,
+            // A daemon of 0.6.0 does not say.
+            None => {
+                swarm.managers <= 1
+                    || self.hosts[position].get::<Node>(&format!("/nodes/{}", swarm.node_id)).await.is_ok()
+            }
+        };
+        if !has_quorum {
             return Verdict::LastResort("it has no quorum".into());
         }
         Verdict::Usable(Box::new(swarm))
@@ -334,7 +343,7 @@ impl SshManagers {
         (state.current, state.swarm) = (position, swarm);
     }
 
-    async fn greet(&self, position: usize) -> Result<SwarmInfo, String> {
+    async fn greet(&self, position: usize, path: &str) -> Result<SwarmInfo, String> {
         let host = &self.hosts[position];
         let last_failure = host.last_failure.lock().clone();
         if let Some((_, reason)) =
@@ -342,7 +351,7 @@ impl SshManagers {
         {
             return Err(reason);
         }
-        match host.get::<Info>("/info").await {
+        match host.get::<Info>(path).await {
             Ok(info) => Ok(info.unwrap_or_default().swarm),
             Err(reason) => {
                 *host.last_failure.lock() = Some((Instant::now(), reason.clone()));

@@ -40,6 +40,18 @@ pub async fn print_addresses(client: &Client, stack: &str) -> Result<(), Failure
     Ok(())
 }
 
+/// The paths that [`print_addresses`] reads for these services, for [`Client::read_ahead`].
+pub async fn reads(client: &Client, services: &[Service]) -> Vec<String> {
+    let mut paths = Vec::from_iter(client.host().starts_with("ssh://").then(|| "/info".to_owned()));
+    for service in services {
+        paths.extend(service.spec.routes.is_some().then(|| "/routes".to_owned()));
+        for port in &service.endpoint.ports {
+            paths.extend(trial_path(client, service, port).await);
+        }
+    }
+    paths
+}
+
 /// Where this computer reaches the daemon's host.
 async fn host_of(client: &Client) -> String {
     if client.host().starts_with("ssh://")
@@ -114,22 +126,24 @@ async fn print_routes(client: &Client, services: &[Service]) -> Result<(), Failu
 
 /// Why a port does not answer; none if it does, or if it cannot be tried.
 async fn fault(client: &Client, service: &Service, port: &PortConfig) -> Option<Finding> {
-    if port.protocol == "udp"
-        || service.spec.mode.as_ref().and_then(count) == Some(0)
-        || client.is_confined().await
-    {
-        return None;
-    }
+    let path = trial_path(client, service, port).await?;
     let end = Instant::now() + PATIENCE;
     loop {
         // The deployment has succeeded, even if the port has gone since, or the manager.
-        let found: Vec<Finding> = client.get(&format!("/doctor/ports/{}", port.published_port)).await.ok()?;
+        let found: Vec<Finding> = client.get(&path).await.ok()?;
         let fault = found.into_iter().next()?;
         if Instant::now() >= end {
             return Some(fault);
         }
         sleep(PAUSE).await;
     }
+}
+
+/// The call that tries a port; none if it cannot be tried.
+async fn trial_path(client: &Client, service: &Service, port: &PortConfig) -> Option<String> {
+    let is_stopped = service.spec.mode.as_ref().and_then(count) == Some(0);
+    let can_be_tried = port.protocol != "udp" && !is_stopped && !client.is_confined().await;
+    can_be_tried.then(|| format!("/doctor/ports/{}", port.published_port))
 }
 
 fn count(mode: &ServiceMode) -> Option<u64> {

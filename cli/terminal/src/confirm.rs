@@ -27,7 +27,7 @@ pub fn agrees(question: &str) -> Result<bool, Failure> {
 pub fn consent_question() -> Option<Ask> {
     fn ask(findings: &[ChangeFinding]) -> bool {
         for finding in findings {
-            output::warning(&format!("WARNING: service {}: {}", finding.subject, finding.consequence));
+            output::warning(&format!("WARNING: {finding}"));
         }
         agrees("Go ahead anyway?").unwrap_or(false)
     }

@@ -27,6 +27,7 @@ pub async fn announce(client: &Client, stack: &str, before: &[Service]) -> Resul
             break;
         }
         tokio::time::sleep(PAUSE).await;
+        client.forget();
         after = read(client, stack).await?;
     }
     delta(stack, before, &after).iter().try_for_each(output::line)

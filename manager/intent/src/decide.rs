@@ -6,7 +6,7 @@ use skep_model::{Change, Object, ObjectKey, Role, Service, ServiceId, Timestamp}
 use skep_store::{Scratch, View};
 
 use crate::services::removal;
-use crate::{Caller, ControlError, Finding, FindingCode, rules};
+use crate::{Caller, ControlError, Finding, rules};
 
 /// What a user wants of the swarm. It holds all that comes from outside, such as the ids of new objects, so deciding it again
 /// on the same view gives the same result.
@@ -24,8 +24,8 @@ pub trait Intent: Send + Sync {
         context: Context<'_>,
     ) -> Result<(Vec<Change>, Self::Outcome), ControlError>;
 
-    /// Whether it asks for exactly what findings of this kind describe.
-    fn asks_for(&self, _code: FindingCode) -> bool {
+    /// Whether it asks for exactly what this finding describes.
+    fn asks_for(&self, _finding: &Finding) -> bool {
         false
     }
 
@@ -35,7 +35,7 @@ pub trait Intent: Send + Sync {
     }
 
     /// The findings that follow from its purpose, and not from its changes alone.
-    fn findings(&self, _before: &View, _after: &View, _now: Timestamp) -> Vec<Finding> {
+    fn findings(&self, _decided: &Decision<Self::Outcome>, _now: Timestamp) -> Vec<Finding> {
         Vec::new()
     }
 }
@@ -79,15 +79,16 @@ pub fn decide<I: Intent>(
     let mut scratch = Scratch::new(view.clone());
     scratch.apply(changes.clone());
     let after = scratch.view();
-    let mut findings =
-        rules::findings(view, &after, &changed_services(&changes), intent.declared().as_deref());
-    findings.extend(intent.findings(view, &after, context.now));
-    for finding in &mut findings {
+    let findings = rules::findings(view, &after, &changed_services(&changes), intent.declared().as_deref());
+    let mut decision = Decision { changes, findings, outcome, before: view.clone(), after };
+    decision.findings.extend(intent.findings(&decision, context.now));
+    let Decision { findings, after, .. } = &mut decision;
+    for finding in findings {
         let subject = after.service_named(&finding.subject).or_else(|| view.service_named(&finding.subject));
-        finding.is_asked_for = intent.asks_for(finding.code)
+        finding.is_asked_for |= intent.asks_for(finding)
             || subject.is_some_and(|service| finding.code.is_in_label_of(&service.spec));
     }
-    Ok(Decision { changes, findings, outcome, before: view.clone(), after })
+    Ok(decision)
 }
 
 fn changed_services(changes: &[Change]) -> Vec<ServiceId> {

@@ -23,20 +23,46 @@ pub enum FindingCode {
     LostData,
     /// A service writes where another one does, but they are not the same program on the same data.
     SharedData,
+    /// Data stays where it is, but no task has it any more.
+    LeftData,
+    /// Tasks on different nodes have different files under one name.
+    SplitData,
+    /// Data does not get the backups or the failover that its spec asks for.
+    UnprotectedData,
+    /// Files that the client has do not reach the task.
+    UnsentPath,
+    /// A service with data follows a tag that has moved.
+    NewerImage,
+    /// A setting closes, stops or opens something, as it says.
+    RiskySetting,
+    IgnoredSetting,
     /// A route gets less protection, as its spec says.
     LoosenedRoute,
     PausedRoute,
+    /// A service is down while its host reboots.
+    Interrupted,
     CutOffDependant,
     UnawaitedMigration,
+    /// Says where a service has its data.
+    DataPlace,
+    /// Says which image a service gets.
+    MovedTag,
+    /// Says what becomes of a service that has no restart policy.
+    DefaultRestart,
 }
 
 impl FindingCode {
-    /// Whether a change is refused for it. The others are warnings.
+    /// Whether a change is refused for it.
     pub fn needs_consent(self) -> bool {
         matches!(
             self,
             Self::SecondWriter | Self::SharedVolume | Self::OpenedRoute | Self::Stranded | Self::LostData
         )
+    }
+
+    /// Whether it describes no harm, but a choice that was made for the user.
+    pub fn is_note(self) -> bool {
+        matches!(self, Self::DataPlace | Self::MovedTag | Self::DefaultRestart)
     }
 
     pub fn word(self) -> &'static str {
@@ -47,10 +73,21 @@ impl FindingCode {
             Self::Stranded => "stranded",
             Self::LostData => "lost-data",
             Self::SharedData => "shared-data",
+            Self::LeftData => "left-data",
+            Self::SplitData => "split-data",
+            Self::UnprotectedData => "unprotected-data",
+            Self::UnsentPath => "unsent-path",
+            Self::NewerImage => "newer-image",
+            Self::RiskySetting => "risky-setting",
+            Self::IgnoredSetting => "ignored-setting",
             Self::LoosenedRoute => "loosened-route",
+            Self::Interrupted => "interrupted",
             Self::PausedRoute => "paused-route",
             Self::CutOffDependant => "cut-off-dependant",
             Self::UnawaitedMigration => "unawaited-migration",
+            Self::DataPlace => "data-place",
+            Self::MovedTag => "moved-tag",
+            Self::DefaultRestart => "default-restart",
         }
     }
 
@@ -76,6 +113,11 @@ pub struct Finding {
 impl Finding {
     pub(crate) fn new(code: FindingCode, subject: &str, consequence: impl Into<String>) -> Self {
         Self { code, subject: subject.to_owned(), consequence: consequence.into(), is_asked_for: false }
+    }
+
+    /// Whether the user is told of it after the change. A warning of what was asked for is only shown in plans.
+    pub fn is_reported(&self) -> bool {
+        self.code.needs_consent() || !self.is_asked_for
     }
 
     /// The word without which the change is refused, such as `second-writer:shop_db`. None for a warning.

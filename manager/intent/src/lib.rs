@@ -6,10 +6,11 @@
 //! ```text
 //! decide.rs     an intent, and the one function that decides it
 //! finding.rs    a harm that a change would do, and the consent that overrides it
-//! rules/        what is harmful: second writers, opened routes, broken dependencies
+//! rules/        what is harmful: second writers, data that is left behind, opened routes, broken dependencies
 //! services/     the intents for single services
 //! stacks/       deployments, rollbacks and removals of stacks
-//! nodes/        updates, drains and removals of nodes
+//! project/      what a deployment of `skep up` decides besides: conventions, the places of paths, moved tags
+//! nodes/        updates, drains, reboots and removals of nodes
 //! contents/     the versions of secrets and configs
 //! networks.rs   which networks are in use, and how they are removed
 //! caller.rs     who asks; error.rs: why a request fails
@@ -20,9 +21,12 @@ pub mod contents;
 mod decide;
 mod error;
 mod finding;
+#[cfg(test)]
+mod fixture;
 pub mod networks;
 pub mod nodes;
-mod rules;
+pub mod project;
+pub mod rules;
 pub mod services;
 pub mod stacks;
 

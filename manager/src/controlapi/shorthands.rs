@@ -88,7 +88,7 @@ impl ControlApi {
         request: impl Into<StackRequest>,
         prune: bool,
     ) -> Result<StackDeployed, ControlError> {
-        let intent = DeployStack::new(StackRequest { prune, ..request.into() }, &|| self.env.random().id())?;
+        let intent = DeployStack::new(StackRequest { prune, ..request.into() }, &|| self.env.random().id());
         Ok(self.insist(intent).await?.outcome)
     }
 
@@ -99,7 +99,7 @@ impl ControlApi {
         request: impl Into<StackRequest>,
         prune: bool,
     ) -> Result<(StackDeployed, View), ControlError> {
-        let intent = DeployStack::new(StackRequest { prune, ..request.into() }, &|| self.env.random().id())?;
+        let intent = DeployStack::new(StackRequest { prune, ..request.into() }, &|| self.env.random().id());
         let decision = self.dry_run(view, &intent)?;
         let after = decision.after_success(&decision.outcome.removed);
         Ok((decision.outcome, after))

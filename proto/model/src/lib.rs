@@ -104,7 +104,6 @@ pub use reason::{
     NodeMessage, NodeMessageKind, Reason, Redactable, StopReason, StopReasonKind, TaskError, TaskErrorKind,
     TaskMessage, TaskMessageKind,
 };
-pub use spec::Ticks;
 pub use spec::{
     ADDRESSES_LABEL, Availability, BALANCE_LABEL, BackupPolicy, Balance, BindingRule, COMPOSE_LABEL, Canary,
     ClusterSpec, ConfigReference, Constraint, ContainerSpec, ContentReference, ContentSpec, Conventions,
@@ -128,6 +127,7 @@ pub use spec::{
     Compound, DAILY_BACKUPS_MIN, Grant, GrantKind, HIDDEN, HOST_SETTINGS, JsonField, LinkOptions,
     LocalAddressing, SERVICE_SETTINGS, SettingRow,
 };
+pub use spec::{DataPath, DeployedPaths, Ticks, project_volume, shown_relative};
 pub use task::{
     AssignedContent, ContentKey, ExpectedPorts, NODE_ID_LABEL, SERVICE_ID_LABEL, StateOwner, TASK_ID_LABEL,
     TaskAssignment, TaskReport, TaskState, TaskTemplate, check_task_template,

@@ -274,6 +274,10 @@ pub const VOLUME_REPORT_WAIT: Duration = Duration::from_secs(60);
 pub const HOST_PATH_WAIT: Duration = Duration::from_secs(600);
 /// Paths about which one call can ask the nodes.
 pub const ASKED_PATHS_MAX: usize = 256;
+/// Mounts of relative paths with data, in one deployment of a project.
+pub const PROJECT_PATHS_MAX: usize = 4_096;
+/// Paths in one call of `GET /batch`.
+pub const BATCHED_READS_MAX: usize = 128;
 /// Other nodes that can keep a copy of a volume.
 pub const VOLUME_COPIES_MAX: u32 = 8;
 /// Time between two copies of a volume.

@@ -98,7 +98,8 @@ mod tests {
             host.skep(&["why", "app_loop"]).out.contains("exits with code 0").then_some(())
         });
         let file = format!("services: {{{}, web: {{image: skep/whoami, restart: always}}}}", script("seed"));
-        assert!(up(&host, &[], &file).ok().contains("app_seed has no restart policy"));
+        let seeded = up(&host, &[], &file);
+        assert!(seeded.code == 0 && seeded.err.contains("app_seed: It has no restart policy"), "{seeded:?}");
         until("it is done", || {
             host.skep(&["why", "app_seed"]).out.contains("1 of 1 tasks are complete").then_some(())
         });

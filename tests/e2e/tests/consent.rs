@@ -50,6 +50,8 @@ mod tests {
         let host = host_with_busybox();
         up(&host, &format!("{SITE}{DATABASE}"));
         let before = services(&host);
+        let by_flag = skep(&host, "up --scale db=2");
+        assert!(by_flag.code == 8 && by_flag.err.contains("--consent shared-volume:shop_db."), "{by_flag:?}");
         edit(&host, "db:", "pg:");
         for (line, consent) in [
             ("up", "second-writer:shop_pg"),

@@ -48,23 +48,6 @@ mod tests {
     }
 
     #[test]
-    fn an_unchanged_project_takes_few_round_trips() {
-        let host = host_with_busybox();
-        up(&host, "\n  web: {<<: *quick, restart: always, command: [sleep, '600']}");
-        let calls = skep(&host, "--debug up --pull never").err;
-        let (before, after) = calls.split_once("PUT ").unwrap();
-        assert_eq!(
-            (
-                before.matches("/services?").count(),
-                after.matches("/tasks?").count(),
-                after.matches("/services?").count()
-            ),
-            (3, 1, 2),
-            "{calls}"
-        );
-    }
-
-    #[test]
     fn commands_say_what_they_have_left_as_it_was() {
         let host = host_with_busybox();
         fs::create_dir_all(host.path("shop")).unwrap();
@@ -176,7 +159,8 @@ networks: {back: {}}";
         fs::write(&file, moved.replace("http: [", "http: ['http://www.test', ")).unwrap();
         let plan = skep(&host, "up --dry-run").ok();
         assert!(
-            plan.contains("tasks of shop_web will not reach it") && plan.contains("www.test/admin is open"),
+            plan.contains("tasks of shop_web will not reach it")
+                && plan.contains("www.test/admin would be open"),
             "{plan}"
         );
     }

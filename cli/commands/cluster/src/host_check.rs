@@ -7,11 +7,14 @@ use skep_model::protocol::IMAGE_PORT;
 use skep_rest::{Finding, Info};
 use skep_terminal::output;
 
+/// The call that [`after`] makes.
+pub const PATH: &str = "/doctor/host";
+
 /// Does the work and then checks the host, even if the work has failed: a finding may be the reason. Both at once
 /// would load the same kernel modules, which fails with busybox's modprobe.
 pub async fn after<T>(client: &Client, work: impl Future<Output = T>) -> T {
     let done = work.await;
-    report(client, "/doctor/host").await;
+    report(client, PATH).await;
     done
 }
 

@@ -11,6 +11,7 @@ mod client_only;
 pub mod container;
 pub mod down;
 mod down_volumes;
+mod first_swarm;
 pub mod image;
 pub mod log_flags;
 mod log_position;

@@ -75,7 +75,7 @@ impl<'a> Pins<'a> {
         self.add_built(names, id);
         for image in names.iter().filter_map(|name| name.parse::<ImageReference>().ok()) {
             let by_id = format!("{image}@{id}");
-            let path = format!("/distribution/{}/json", Query::segment(&by_id));
+            let path = lookup_path(&by_id);
             // If it has been pushed, the registry is asked for its name, as in a deployment.
             if let Ok(found) = self.client.get(&path).await {
                 self.planned.insert(
@@ -122,15 +122,11 @@ impl<'a> Pins<'a> {
     }
 
     async fn ask(&self, name: &str) -> Result<Resolved, Failure> {
-        // The daemon refuses an invalid name and says why.
-        let Ok(image) = name.parse::<ImageReference>() else { return Ok(Resolved::AsItIs) };
-        if image.digest().is_some() || is_builtin_image(name) {
-            return Ok(Resolved::AsItIs);
-        }
+        let Some(image) = needs_lookup(name) else { return Ok(Resolved::AsItIs) };
         if let Some(pin) = self.planned.get(&image.canonical()) {
             return Ok(Resolved::Pinned(pin.clone()));
         }
-        let path = format!("/distribution/{}/json", Query::segment(name));
+        let path = lookup_path(name);
         match logged_in(self.client, image.domain())?.get::<DistributionInspect>(&path).await {
             Ok(found) => {
                 // An image that has been pushed has a manifest, by whose digest nodes pull it.
@@ -143,6 +139,15 @@ impl<'a> Pins<'a> {
             Err(failure) => Err(failure),
         }
     }
+}
+
+/// None if the name has a digest already, or no registry can have it. The daemon refuses an invalid name and says why.
+pub(crate) fn needs_lookup(name: &str) -> Option<ImageReference> {
+    name.parse::<ImageReference>().ok().filter(|image| image.digest().is_none() && !is_builtin_image(name))
+}
+
+pub(crate) fn lookup_path(name: &str) -> String {
+    format!("/distribution/{}/json", Query::segment(name))
 }
 
 fn platforms(found: DistributionInspect) -> Vec<Platform> {

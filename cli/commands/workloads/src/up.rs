@@ -1,29 +1,24 @@
 //! `skep up`.
 
-use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, FromArgMatches, ValueEnum};
 use skep_client::{Client, Failure};
-#[cfg(feature = "daemon")]
-use skep_cluster_commands::daemon::start_daemon;
 use skep_cluster_commands::host_check;
 use skep_compose::Outline;
 use skep_model::units::parse_duration;
 use skep_model::{PullPolicy, ServiceMode, StackSpec};
-use skep_rest::{Info, SwarmInit};
 use skep_terminal::Running;
 use skep_terminal::addresses::print_addresses;
 use skep_terminal::output;
 
-#[cfg(not(feature = "daemon"))]
-use super::client_only::start_daemon;
+use super::first_swarm::ensure_swarm;
 use super::migration::{self, DOCKER_SOCKET};
 use super::project_names::label_container_names;
 use super::stack::{
-    CleanExits, Deployment, Project, ProjectFlags, PullRules, ReleaseFlags, ResolveImage, Selection, deploy,
-    follow_compose, refuse_written_volumes, warn_of_image_volumes, with_dependencies,
+    CleanExits, Deployment, Project, ProjectFacts, ProjectFlags, PullRules, ReleaseFlags, ResolveImage,
+    Selection, deploy, read_ahead, refuse_written_volumes, warn_of_image_volumes, with_dependencies,
 };
 
 /// Deploy a compose file and wait until it runs; starts a daemon and a swarm if needed.
@@ -154,12 +149,8 @@ impl Up {
         let (mut spec, outline) = (file.spec(name)?, file.outline(name));
         scale(&mut spec, &self.scale)?;
         let builds = if self.no_build { Vec::new() } else { file.builds(name)? };
-        let preparing = &client.remembering();
-        if !dry_run {
-            ensure_swarm(preparing, self.quiet, &self.generic).await?;
-        }
-        project.check_data(preparing, &spec).await?;
-        file.keep_data(preparing, &mut spec).await?;
+        let whole = spec.clone();
+        file.keep_data(&mut spec);
         label_container_names(&mut spec, &outline);
         let (quiet, timeout) = (self.quiet, self.timeout());
         let declared = project.all_services().unwrap_or_else(|| spec.services.clone());
@@ -167,8 +158,7 @@ impl Up {
             spec,
             builds,
             host_paths: outline.host_paths.clone(),
-            project_directory: file.directory(&outline),
-            has_home: true,
+            project: Some(self.facts(&project, &chosen, &outline)),
             prune: self.removes_orphans(&project),
             detach: false,
             allows_unhealthy: self.detach && !self.wait,
@@ -177,34 +167,38 @@ impl Up {
             announce: false,
             prints_addresses: self.from_docker.is_none() && self.for_run.is_none(),
             resolve_image: ResolveImage::default(),
-            pull_rules: Some(self.pull_rules(&chosen, &outline)),
             with_registry_auth: true,
             release: self.release.clone(),
             selection: Selection { declared, ..Selection::default() },
         };
         self.select(&mut deployment, &chosen, &outline.services);
-        for note in follow_compose(preparing, &mut deployment.spec, &outline).await?.notes(dry_run) {
-            tell(is_silent, &note)?;
+        let preparing = &client.remembering();
+        if !dry_run {
+            self.reach_swarm(preparing, &deployment).await?;
         }
+        project.check_data(preparing, &whole).await?;
         if self.renew_anon_volumes {
-            refuse_written_volumes(client, &deployment.spec, &outline.shared_anonymous_volumes).await?;
+            refuse_written_volumes(preparing, &deployment.spec, &outline.shared_anonymous_volumes).await?;
         }
         let clean_exits = CleanExits::of(&deployment.spec, &outline);
         if self.from_docker.is_none() {
             Box::pin(migration::refuse_second_writer(preparing, &deployment.spec)).await?;
         }
         match &self.from_docker {
-            Some(socket) => Box::pin(migration::move_in(client, socket, deployment, self.yes)).await?,
-            None => deploy(client, deployment).await?,
+            Some(socket) => {
+                preparing.forget();
+                Box::pin(migration::move_in(client, socket, deployment, self.yes)).await?;
+            }
+            None => deploy(preparing, deployment).await?,
         }
         if dry_run {
             return Ok(());
         }
-        warn_of_image_volumes(client, name).await?;
+        warn_of_image_volumes(preparing, name).await?;
         if self.from_docker.is_some() {
             print_addresses(client, name).await?;
         }
-        clean_exits.warn(client).await;
+        clean_exits.warn(preparing).await;
         let next = format!("Next: skep stack ps {name}, skep logs {name}, skep down {name}");
         tell(quiet || !output::stdout_is_terminal(), &next)
     }
@@ -225,8 +219,23 @@ impl Up {
         self.for_run.is_none() && (self.prune || self.remove_orphans || project.removes_orphans)
     }
 
-    fn pull_rules(&self, chosen: &[String], outline: &Outline) -> PullRules {
-        PullRules { flag: self.pull.policy(), named: chosen.to_vec(), in_file: outline.pull_policies.clone() }
+    fn facts(&self, project: &Project, chosen: &[String], outline: &Outline) -> ProjectFacts {
+        let (flag, in_file) = (self.pull.policy(), outline.pull_policies.clone());
+        ProjectFacts {
+            directory: project.file.directory(outline),
+            pull_rules: PullRules { flag, named: chosen.to_vec(), in_file },
+            without_restart: outline.without_restart.clone(),
+            uses_restart: outline.uses_restart,
+        }
+    }
+
+    /// A distant daemon has its swarm as a rule, so the first call to it also asks for all that the deployment needs.
+    async fn reach_swarm(&self, client: &Client, deployment: &Deployment) -> Result<(), Failure> {
+        if !client.is_local() {
+            let host_check = (!client.is_swarm()).then(|| host_check::PATH.to_owned());
+            read_ahead(client, deployment, Vec::from_iter(host_check)).await?;
+        }
+        ensure_swarm(client, self.quiet, &self.generic).await
     }
 
     fn timeout(&self) -> Duration {
@@ -267,6 +276,7 @@ impl Up {
             recreate: running
                 .filter(|name| self.force_recreate && (chosen.is_empty() || chosen.contains(name)))
                 .collect(),
+            scaled: self.scale.iter().map(|(key, _)| format!("{}_{key}", stack.name)).collect(),
         };
     }
 }
@@ -297,74 +307,6 @@ fn scale(stack: &mut StackSpec, wanted: &[(String, u64)]) -> Result<(), Failure>
     Ok(())
 }
 
-async fn ensure_swarm(client: &Client, quiet: bool, generic: &[String]) -> Result<(), Failure> {
-    if client.is_swarm() {
-        return Ok(());
-    }
-    if client.is_local() {
-        start(client, quiet, generic).await?;
-    } else {
-        // A host that does not answer is not asked for a check as well.
-        client.get::<Info>("/info").await?;
-    }
-    host_check::after(client, manage(client, quiet)).await
-}
-
-/// Makes sure that a daemon runs.
-async fn start(client: &Client, quiet: bool, generic: &[String]) -> Result<(), Failure> {
-    match client.ping().await {
-        Err(Failure::NotRunning { .. }) => {
-            let pid = start_daemon(client, generic).await?;
-            tell(quiet, &format!("Started the daemon (process {pid})"))
-        }
-        answer => answer,
-    }
-}
-
-/// Makes sure that this node manages a swarm.
-async fn manage(client: &Client, quiet: bool) -> Result<(), Failure> {
-    let swarm = client.get::<Info>("/info").await?.swarm;
-    match swarm.local_node_state.as_str() {
-        "inactive" => {
-            let node = init_swarm(client).await?;
-            tell(quiet, &format!("Started a swarm with this node ({node}) as its manager"))
-        }
-        "active" if swarm.control_available => Ok(()),
-        "active" => Err(Failure::Invalid("This node is a worker: deploy on a manager of its swarm".into())),
-        state => Err(Failure::Invalid(format!(
-            "This node's swarm is {state}: {}",
-            if swarm.error.is_empty() { "try again in a moment" } else { &swarm.error }
-        ))),
-    }
-}
-
-/// Returns the id of its node. Unlike `swarm init`, it does not make the user choose between this computer's addresses.
-async fn init_swarm(client: &Client) -> Result<String, Failure> {
-    let mut init = SwarmInit { availability: "active".into(), ..SwarmInit::default() };
-    let ambiguous = match client.post("/swarm/init", &init).await {
-        Err(failure) if failure.to_string().contains("--advertise-addr") => failure,
-        started => return started,
-    };
-    if client.is_local()
-        && let Ok(address) = address_of_default_route()
-    {
-        output::warning(&format!(
-            "This host has several addresses. The swarm uses {address}, that of its default route."
-        ));
-        init.advertise_addr = address.to_string();
-        return client.post("/swarm/init", &init).await;
-    }
-    output::warning("Run \"skep swarm init --advertise-addr ADDRESS\" once, and then \"skep up\" again.");
-    Err(ambiguous)
-}
-
-/// To connect a UDP socket sends nothing. The address is reserved for documentation, so no other route leads there.
-fn address_of_default_route() -> std::io::Result<IpAddr> {
-    let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
-    socket.connect((Ipv4Addr::new(192, 0, 2, 1), 9))?;
-    Ok(socket.local_addr()?.ip())
-}
-
-fn tell(quiet: bool, text: &str) -> Result<(), Failure> {
+pub(crate) fn tell(quiet: bool, text: &str) -> Result<(), Failure> {
     if quiet { Ok(()) } else { output::line(text) }
 }

@@ -46,6 +46,12 @@ impl Goal {
         Self::of(client, filters.clone(), filters, timeout, quiet).await
     }
 
+    /// The paths that one look at a stack reads, for [`Client::read_ahead`].
+    pub fn reads(stack: &str) -> Vec<String> {
+        let filters = Filters::default().with_stack(stack);
+        vec![services_path(&filters), tasks_path(&filters)]
+    }
+
     /// Waits for one service, by id.
     pub async fn service(client: &Client, id: &str, timeout: Duration, quiet: bool) -> Result<Self, Failure> {
         let (services, tasks) = (Filters::default().with("id", id), Filters::default().with("service", id));
@@ -168,14 +174,13 @@ impl Goal {
     }
 
     pub(super) async fn services(&self, client: &Client) -> Result<Vec<Service>, Failure> {
-        let query = Query::new("/services").with_some("filters", self.services.json().as_deref());
-        let query = query.with_flag("status", true);
-        Ok(retry::get::<Option<Vec<Service>>>(client, query.as_str()).await?.unwrap_or_default())
+        Ok(retry::get::<Option<Vec<Service>>>(client, &services_path(&self.services))
+            .await?
+            .unwrap_or_default())
     }
 
     pub(super) async fn tasks(&self, client: &Client) -> Result<Vec<Task>, Failure> {
-        let query = Query::new("/tasks").with_some("filters", self.tasks.json().as_deref());
-        Ok(retry::get::<Option<Vec<Task>>>(client, query.as_str()).await?.unwrap_or_default())
+        Ok(retry::get::<Option<Vec<Task>>>(client, &tasks_path(&self.tasks)).await?.unwrap_or_default())
     }
 
     /// Also begins to read the output of new `pre_start` steps, and returns the lines that have arrived.
@@ -220,6 +225,18 @@ impl Goal {
         }));
         Ok((all, lines))
     }
+}
+
+fn services_path(filters: &Filters) -> String {
+    Query::new("/services")
+        .with_some("filters", filters.json().as_deref())
+        .with_flag("status", true)
+        .as_str()
+        .to_owned()
+}
+
+fn tasks_path(filters: &Filters) -> String {
+    Query::new("/tasks").with_some("filters", filters.json().as_deref()).as_str().to_owned()
 }
 
 /// What the tasks of a service's steps have as their service.

@@ -53,8 +53,9 @@ async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
     let mut steps = TaskOutput::default();
     let mut addresses_of = goal.addresses_of.as_ref();
     let mut succeeded_at = None;
+    // The first look may have been read ahead.
+    let client = &client.remembering();
     loop {
-        let client = &client.remembering();
         let decided = match &goal.revision {
             Some(revision) => Some(revision.has_succeeded(client).await),
             None => None,
@@ -93,6 +94,7 @@ async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
             display = ProgressDisplay::new(true);
             Box::pin(print_addresses(client, stack)).await?;
             if !is_done && !lacks_node {
+                client.forget();
                 continue;
             }
         }
@@ -108,7 +110,7 @@ async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
                 output::warning("The swarm keeps working on it; \"skep service ls\" shows the progress");
                 return Err(Failure::Ended(INTERRUPTED));
             }
-            () = tokio::time::sleep(POLL_PERIOD) => {}
+            () = tokio::time::sleep(POLL_PERIOD) => client.forget(),
         }
     }
 }

@@ -1,9 +1,10 @@
 //! Removes a node.
 
-use skep_model::{Change, NodeId, NodeRole, NodeState, ObjectKey};
+use skep_model::{Change, NodeId, NodeRole, NodeState, ObjectKey, Timestamp};
 use skep_store::View;
 
-use crate::{Context, ControlError, Intent};
+use super::departure::Departure;
+use crate::{Context, ControlError, Decision, Finding, Intent};
 
 /// Removes a node permanently. Its certificate is no longer accepted.
 #[derive(Clone, Debug)]
@@ -40,6 +41,16 @@ impl Intent for RemoveNode {
             )));
         }
         Ok((vec![Change::Remove { key: ObjectKey::Node(node.id), version: node.meta.version }], node.id))
+    }
+
+    /// As in Docker, the tasks go on without the node and all that it has.
+    fn asks_for(&self, finding: &Finding) -> bool {
+        finding.code.needs_consent()
+    }
+
+    fn findings(&self, decided: &Decision<NodeId>, now: Timestamp) -> Vec<Finding> {
+        let Decision { before, after, outcome: id, .. } = decided;
+        before.node(*id).map(|node| Departure { before, after, node, now }.findings()).unwrap_or_default()
     }
 }
 

@@ -1,12 +1,13 @@
 //! Applies the rules to each service that a decision changes.
 
 use std::cell::LazyCell;
+use std::collections::BTreeSet;
 
 use skep_model::{Service, ServiceId};
 use skep_store::View;
 
 use super::writers::{self, Writers};
-use super::{dependencies, routes};
+use super::{dependencies, left_data, routes, settings};
 use crate::Finding;
 
 /// What a decision does to one service. A service that is pruned counts as removed.
@@ -26,7 +27,7 @@ pub(crate) fn findings(
     changed: &[ServiceId],
     declared: Option<&[&str]>,
 ) -> Vec<Finding> {
-    let mut findings = Vec::new();
+    let (mut findings, mut with_other_data) = (Vec::new(), BTreeSet::new());
     let writers = LazyCell::new(|| Writers::of(after));
     for id in changed {
         let [old, new] = [before, after]
@@ -35,7 +36,10 @@ pub(crate) fn findings(
         findings.extend(writers::findings(change, || &writers));
         findings.extend(routes::findings(change));
         findings.extend(dependencies::findings(change));
+        findings.extend(settings::findings(change));
+        with_other_data.extend(left_data::concerned(change));
     }
+    findings.extend(left_data::findings(before, after, &with_other_data));
     findings.sort_by(|one, other| one.subject.cmp(&other.subject));
     findings
 }

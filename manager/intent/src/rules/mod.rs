@@ -3,9 +3,13 @@
 
 mod change;
 mod dependencies;
+mod left_data;
 mod routes;
 #[cfg(test)]
 mod rules_test;
+mod settings;
+pub mod storage;
 mod writers;
 
 pub(crate) use change::findings;
+pub use settings::{RiskySetting, risky_settings};

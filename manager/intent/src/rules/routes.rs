@@ -28,7 +28,8 @@ pub(super) fn findings(change: ServiceChange<'_>) -> Vec<Finding> {
         }
     }
     if let Some(old) = old {
-        loosened.extend(unguarded_alias(old, new));
+        findings
+            .extend(unguarded_alias(old, new).map(|text| Finding::new(FindingCode::OpenedRoute, name, text)));
         loosened.extend(unguarded_port(old, new));
     }
     findings.extend(loosened.into_iter().map(|text| Finding::new(FindingCode::LoosenedRoute, name, text)));
@@ -102,7 +103,7 @@ fn unguarded_port(old: &Service, new: &Service) -> Option<String> {
     })
 }
 
-/// A restriction belongs to one host name, so a further name leads past it.
+/// A restriction belongs to one host name, so a further name leads past it. A route for the very path asks for that.
 fn unguarded_alias(old: &Service, new: &Service) -> Option<String> {
     let routes = &new.spec.routes;
     for alias in routes.iter().filter(|route| old.routes().all(|known| known.host != route.host)) {
@@ -110,12 +111,15 @@ fn unguarded_alias(old: &Service, new: &Service) -> Option<String> {
             routes.iter().filter(|route| route.is_restricted() && route.path.len() > alias.path.len())
         {
             let same_page = Route { host: alias.host.clone(), ..guarded.clone() };
-            if same_page
-                .covering(routes)
-                .is_some_and(|taken| taken.forwards() && taken.port == guarded.port && !taken.is_restricted())
-            {
+            let is_open = |taken: &Route| {
+                taken.forwards()
+                    && taken.port == guarded.port
+                    && !taken.is_restricted()
+                    && taken.path != guarded.path
+            };
+            if same_page.covering(routes).is_some_and(is_open) {
                 return Some(format!(
-                    "{} is open, although {} is restricted.",
+                    "{} would be open, although {} is restricted. Give it a route of its own.",
                     same_page.url(),
                     guarded.url()
                 ));

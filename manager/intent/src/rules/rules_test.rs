@@ -1,151 +1,15 @@
 //! Tests which changes need consent, through each intent that can express them.
 
 use skep_model::{
-    Availability, Change, DataId, Meta, Mount, MountKind, Node, NodeDescription, NodeId, NodeRole, NodeSpec,
-    NodeState, NodeStatus, ReleaseState, Route, STACK_LABEL, STOPPED_LABEL, Service, ServiceMode,
-    ServiceSpec, StackSpec, TaskId, Timestamp, Volume, VolumeMount,
+    Availability, Change, GroupVolume, MountKind, Node, NodeId, NodeSpec, NodeState, ReleaseState,
+    STOPPED_LABEL, Service, VolumeGroup, VolumeGroupId, VolumeMount, VolumePolicy,
 };
-use skep_store::{Scratch, Store, View};
 
-use crate::nodes::{DrainNode, UpdateNode};
-use crate::services::{CreateService, RemoveService, UpdateService};
-use crate::stacks::{DeployStack, RemoveStack, RollBackStack, StackRequest};
-use crate::{CONSENT_LABEL, Context, Decision, Intent, decide};
-
-const NOW: Timestamp = Timestamp::from_nanos(1_800_000_000_000_000_000);
-const NONE: [&str; 0] = [];
-
-/// A swarm of the nodes `a` and `b`, in which no planner runs.
-struct Swarm {
-    view: View,
-    ids: std::cell::Cell<u128>,
-}
-
-impl Swarm {
-    fn with(services: &[ServiceSpec]) -> Self {
-        let mut swarm = Self { view: Store::default().view(), ids: 100.into() };
-        swarm.apply([node(1, "a", NodeState::Ready), node(2, "b", NodeState::Ready)]);
-        for spec in services {
-            swarm.view = swarm.decide(&swarm.creation(spec)).after;
-        }
-        swarm
-    }
-
-    fn apply(&mut self, changes: impl IntoIterator<Item = Change>) {
-        let mut scratch = Scratch::new(self.view.clone());
-        scratch.apply(changes);
-        self.view = scratch.view();
-    }
-
-    fn id(&self) -> u128 {
-        self.ids.replace(self.ids.get() + 1)
-    }
-
-    fn decide<I: Intent>(&self, intent: &I) -> Decision<I::Outcome> {
-        decide(&self.view, intent, Context { caller: None, now: NOW }).unwrap()
-    }
-
-    fn needs(&self, intent: &impl Intent) -> Vec<String> {
-        self.decide(intent).findings.iter().filter_map(crate::Finding::consent).collect()
-    }
-
-    fn creation(&self, spec: &ServiceSpec) -> CreateService {
-        CreateService::new(spec.clone().into(), &|| self.id()).unwrap()
-    }
-
-    fn file(&self, services: &[ServiceSpec], change: impl FnOnce(&mut StackRequest)) -> DeployStack {
-        let name = services[0].stack().unwrap().to_owned();
-        let mut request =
-            StackRequest::from(StackSpec { name, services: services.to_vec(), ..StackSpec::default() });
-        change(&mut request);
-        DeployStack::new(request, &|| self.id()).unwrap()
-    }
-
-    /// What it takes to give a service this spec: in a file, and alone, as Docker's client sends it.
-    fn needs_for(&self, spec: &ServiceSpec) -> [Vec<String>; 2] {
-        let alone = match self.view.service_named(&spec.name) {
-            None => self.needs(&self.creation(spec)),
-            Some(_) => self.needs(&UpdateService::new(&spec.name, None, spec.clone().into()).unwrap()),
-        };
-        [self.needs(&self.file(std::slice::from_ref(spec), |_| {})), alone]
-    }
-}
-
-fn node(id: u128, hostname: &str, state: NodeState) -> Change {
-    let node = Node {
-        id: NodeId::new(id),
-        meta: Meta::default(),
-        spec: NodeSpec::default(),
-        role: NodeRole::Worker,
-        description: NodeDescription { hostname: hostname.into(), ..NodeDescription::default() },
-        status: NodeStatus { state, ..NodeStatus::default() },
-        manager: None,
-        key_digest: String::new(),
-        certificate: None,
-        number: 0,
-    };
-    Change::Update(node.into())
-}
-
-/// A slot of `shop_db` has the volume `rows` on node `a`.
-fn record(slot: u32) -> Change {
-    let volume = Volume {
-        id: Volume::id_of("shop_db", slot, "rows"),
-        meta: Meta::default(),
-        name: "rows".into(),
-        service: "shop_db".into(),
-        slot,
-        node: NodeId::new(1),
-        hostname: "a".into(),
-        task: TaskId::new(1),
-        since: NOW,
-        left: None,
-        data: DataId::default(),
-        directory: String::new(),
-        target: String::new(),
-        image: String::new(),
-        stack: String::new(),
-        path_in_file: String::new(),
-    };
-    Change::Create(volume.into())
-}
-
-/// `places` are names of volumes, or paths of the host.
-fn service(name: &str, image: &str, places: &[&str]) -> ServiceSpec {
-    let labels = [(STACK_LABEL.into(), name.split_once('_').unwrap().0.into())].into();
-    let mut spec = ServiceSpec { name: name.into(), labels, ..ServiceSpec::default() };
-    spec.task.container.image = image.into();
-    for (index, place) in places.iter().enumerate() {
-        let kind = match place.starts_with('/') {
-            true => MountKind::bind(*place),
-            false => MountKind::Volume(VolumeMount { name: (*place).into(), ..VolumeMount::default() }),
-        };
-        spec.task.container.mounts.push(Mount { target: format!("/data{index}"), kind, read_only: false });
-    }
-    spec
-}
-
-fn changed(mut spec: ServiceSpec, change: impl FnOnce(&mut ServiceSpec)) -> ServiceSpec {
-    change(&mut spec);
-    spec
-}
-
-fn db() -> ServiceSpec {
-    service("shop_db", "postgres:16", &["rows"])
-}
-
-fn scaled(spec: ServiceSpec, replicas: u64) -> ServiceSpec {
-    ServiceSpec { mode: ServiceMode::Replicated { replicas }, ..spec }
-}
-
-/// A URL that ends in `!` is restricted.
-fn routed(name: &str, image: &str, urls: &[&str]) -> ServiceSpec {
-    let route = |url: &&str| {
-        let allow = Vec::from_iter(url.ends_with('!').then(|| "10.0.0.0/8".to_owned()));
-        Route { port: 80, allow, ..Route::at(&format!("http://{}", url.trim_end_matches('!'))).unwrap() }
-    };
-    ServiceSpec { routes: urls.iter().map(route).collect(), ..service(name, image, &[]) }
-}
+use crate::fixture::{NONE, NOW, Swarm, changed, db, node, record, routed, scaled, service};
+use crate::nodes::{DrainNode, RebootNode, RemoveNode, UpdateNode};
+use crate::services::{RemoveService, UpdateService};
+use crate::stacks::{RemoveStack, RollBackStack};
+use crate::{CONSENT_LABEL, Context, decide};
 
 #[test]
 fn the_same_program_on_the_same_data_needs_consent_with_and_without_a_file() {
@@ -220,6 +84,8 @@ fn a_second_replica_on_a_volume_needs_consent_once_unless_a_file_names_it() {
     assert_eq!(swarm.needs_for(&scaled(db(), 2)), [NONE; 2], "it has no data yet");
     swarm.apply([record(1)]);
     assert_eq!(swarm.needs_for(&scaled(db(), 2)), [vec![], vec!["shared-volume:shop_db"]]);
+    let by_flag = swarm.file(&[scaled(db(), 2)], |request| request.scaled.push("shop_db".into()));
+    assert_eq!(swarm.needs(&by_flag), ["shared-volume:shop_db"]);
     assert_eq!(
         swarm.needs_for(&scaled(service("shop_db", "postgres:16", &["rows{{.Task.Slot}}"]), 2)),
         [NONE; 2]
@@ -314,4 +180,72 @@ fn a_volume_in_a_directory_strands_its_service_before_the_node_has_reported_it()
     let mut swarm = Swarm::with(&[bound]);
     swarm.apply([record(1)]);
     assert_eq!(swarm.needs(&DrainNode { reference: "a".into() }), ["stranded:shop_db"]);
+}
+
+#[test]
+fn the_only_service_of_a_file_is_renamed_whatever_its_command_unless_it_shares_a_directory_of_the_host() {
+    for (place, needed) in [("rows", &["second-writer:shop_pg"][..]), ("/srv/uploads", &[])] {
+        let mut swarm = Swarm::with(&[]);
+        swarm.view = swarm.decide(&swarm.file(&[service("shop_db", "postgres", &[place])], |_| {})).after;
+        let renamed = changed(service("shop_pg", "postgres", &[place]), |spec| {
+            spec.task.container.command.push("-F".into())
+        });
+        assert_eq!(swarm.needs(&swarm.file(&[renamed], |_| {})), needed);
+    }
+}
+
+#[test]
+fn a_new_host_name_does_not_lead_past_a_restriction_unless_it_names_that_path() {
+    let swarm = Swarm::with(&[routed("shop_web", "app", &["shop.test", "shop.test/admin!"])]);
+    for (urls, needed) in [
+        (&["new.test", "shop.test/admin!"][..], &["opened-route:shop_web"][..]),
+        (&["shop.test", "new.test", "shop.test/admin!"], &["opened-route:shop_web"]),
+        (&["new.test", "new.test/admin!"], &[]),
+        (&["shop.test", "new.test", "shop.test/admin!", "new.test/admin"], &[]),
+    ] {
+        assert_eq!(swarm.needs_for(&routed("shop_web", "app", urls)), [needed; 2], "{urls:?}");
+    }
+}
+
+#[test]
+fn every_client_hears_of_data_that_is_left_behind_and_only_a_file_of_its_risky_settings() {
+    let mut swarm = Swarm::with(&[db()]);
+    swarm.apply([record(1)]);
+    let moved = service("shop_db", "postgres:16", &["other"]);
+    let update = UpdateService::new("shop_db", None, moved.clone().into()).unwrap();
+    assert_eq!(swarm.reported(&update), ["left-data:shop_db"]);
+    assert_eq!(swarm.reported(&swarm.file(&[moved], |_| {})), ["risky-setting:shop_db", "left-data:shop_db"]);
+    assert_eq!(swarm.reported(&RemoveStack { name: "shop".into() }), NONE);
+}
+
+#[test]
+fn the_removal_of_a_node_names_its_data_and_needs_no_consent() {
+    let mut swarm = Swarm::with(&[db()]);
+    swarm.apply([record(1), node(1, "a", NodeState::Down)]);
+    let removal = |name: &str| RemoveNode { reference: name.into(), force: true };
+    assert_eq!(swarm.reported(&removal("a")), ["lost-data:shop_db"]);
+    assert_eq!(swarm.needs(&removal("a")), NONE);
+    assert_eq!(swarm.reported(&removal("b")), NONE);
+    let spec = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
+    let drain = UpdateNode { reference: "a".into(), version: 0, spec };
+    assert_eq!(swarm.decide(&drain).findings, swarm.decide(&removal("a")).findings);
+}
+
+#[test]
+fn a_reboot_is_refused_for_data_that_would_fail_over_or_wait_on_a_paused_node() {
+    let reboot = RebootNode { reference: "a".into() };
+    let mut swarm = Swarm::with(&[db()]);
+    swarm.apply([record(1)]);
+    assert_eq!(swarm.needs(&reboot), NONE);
+    let spec = NodeSpec { availability: Availability::Pause, ..NodeSpec::default() };
+    swarm.view = swarm.decide(&UpdateNode { reference: "a".into(), version: 0, spec }).after;
+    assert_eq!(swarm.needs(&reboot), ["stranded:shop_db"]);
+
+    let policy =
+        VolumePolicy { volume: "rows".into(), copies: 1, auto_failover: true, ..VolumePolicy::default() };
+    let mut swarm = Swarm::with(&[changed(db(), |spec| spec.volume_policies.push(policy))]);
+    let mut group = VolumeGroup::new(VolumeGroupId::new(1), NodeId::new(1), "a".into());
+    group.volumes.push(GroupVolume { name: "rows".into(), slot: 1, ..GroupVolume::default() });
+    swarm.apply([record(1), Change::Create(group.into())]);
+    assert_eq!(swarm.needs(&reboot), ["lost-data:shop_db"]);
 }

@@ -4,9 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use skep_model::{
-    Mount, MountKind, MountRole, STOPPED_LABEL, Service, ServiceSpec, directory_volume, is_scratch_path,
-};
+use skep_model::{Mount, MountRole, STOPPED_LABEL, Service, ServiceSpec, directory_volume, is_scratch_path};
 use skep_plan::fit_together;
 use skep_store::View;
 
@@ -92,7 +90,8 @@ fn of_pair(change: ServiceChange<'_>, new: &Service, other: &Service) -> Option<
 }
 
 /// Whether an edit of the stack's last file has dropped the other service and added this one, with the same program. That is a
-/// rename, whatever else it changes.
+/// rename, whatever else it changes. A file that has no other service in common with the last one may be another file of the stack,
+/// whose program shares a directory of the host.
 fn takes_place_of(change: ServiceChange<'_>, new: &Service, other: &Service) -> bool {
     let last = new.spec.stack().and_then(|stack| change.before.stack_named(stack));
     let Some((last, declared)) = last.zip(change.declared) else { return false };
@@ -100,7 +99,13 @@ fn takes_place_of(change: ServiceChange<'_>, new: &Service, other: &Service) -> 
     change.old.is_none()
         && new.spec.has_same_repository(&other.spec)
         && listed().any(|name| name == other.spec.name)
-        && listed().any(|name| declared.contains(&name))
+        && (listed().any(|name| declared.contains(&name)) || shares_own_data(new, other))
+}
+
+/// Whether both write to one volume, or to one directory of their project.
+fn shares_own_data(one: &Service, other: &Service) -> bool {
+    let is_own = |place: &String| !place.starts_with('/') || other.spec.relative_path_of(place).is_some();
+    places(one).intersection(&places(other)).any(is_own)
 }
 
 /// Whether the user has written down both. Docker's client sends the services of a file one by one, so a request without a file
@@ -129,18 +134,13 @@ fn runs_same_command(one: &ServiceSpec, other: &ServiceSpec) -> bool {
     one.entrypoint.iter().chain(&one.command).eq(other.entrypoint.iter().chain(&other.command))
 }
 
-/// Where a service writes for as long as it runs: paths of the host, and `VOLUME/SUBPATH` for volumes.
+/// Where a service writes for as long as it runs.
 fn places(service: &Service) -> BTreeSet<String> {
     let spec = &service.spec;
     if spec.mode.is_job() || replicas(spec) == 0 {
         return BTreeSet::new();
     }
-    let place = |mount: &Mount| match (mount.host_path(), &mount.kind) {
-        (Some(path), _) => Some(path),
-        (None, MountKind::Volume(volume)) => Some(format!("{}/{}", volume.name, volume.subpath)),
-        (None, _) => None,
-    };
-    let written = spec.data_writing_mounts().filter_map(place).filter(|place| !is_scratch_path(place));
+    let written = spec.data_writing_mounts().filter_map(Mount::place).filter(|place| !is_scratch_path(place));
     written.filter_map(|place| spec.expand_for_slot(service.id, 1, &place)).collect()
 }
 

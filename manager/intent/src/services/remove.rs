@@ -4,7 +4,7 @@ use skep_model::{Change, ObjectKey, Service, ServiceId};
 use skep_store::View;
 
 use super::resolve::find_together;
-use crate::{Context, ControlError, Intent};
+use crate::{Context, ControlError, Finding, FindingCode, Intent};
 
 /// Removes a service. Its tasks are stopped and deleted. Of those that go together, the leader ends the dependants first.
 #[derive(Clone, Debug)]
@@ -20,6 +20,11 @@ impl Intent for RemoveService {
     fn changes(&self, view: &View, _: Context<'_>) -> Result<(Vec<Change>, ServiceId), ControlError> {
         let removals = find_together(view, &self.reference, &self.with)?.map(removal).collect();
         Ok((removals, view.find_service(&self.reference)?.id))
+    }
+
+    /// The data waits for a service of the same name.
+    fn asks_for(&self, finding: &Finding) -> bool {
+        finding.code == FindingCode::LeftData
     }
 }
 

@@ -9,7 +9,7 @@ use skep_store::View;
 use super::canary::reject_canary;
 use super::resolve::find_unchanged;
 use super::{check_ports, resolve_names};
-use crate::{Context, ControlError, FindingCode, Intent};
+use crate::{Context, ControlError, Finding, FindingCode, Intent};
 
 /// Returns a service to its previous spec. The current one becomes the previous one if it has worked.
 #[derive(Clone, Debug)]
@@ -64,8 +64,8 @@ impl Intent for RollBackService {
         Ok((next.changes(), warnings))
     }
 
-    fn asks_for(&self, code: FindingCode) -> bool {
-        rollback_asks_for(code)
+    fn asks_for(&self, finding: &Finding) -> bool {
+        rollback_asks_for(finding.code)
     }
 }
 

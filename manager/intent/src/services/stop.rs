@@ -5,7 +5,7 @@ use skep_store::{Scratch, View};
 
 use super::resolve::find_together;
 use super::update_spec;
-use crate::{Context, ControlError, Intent};
+use crate::{Context, ControlError, Finding, FindingCode, Intent};
 
 /// Stops a service, or the schedule of a job. Of those that stop together, the leader ends the dependants first.
 #[derive(Clone, Debug)]
@@ -26,6 +26,10 @@ impl Intent for StopService {
             }
         }
         Ok((scratch.into_transaction().changes, ()))
+    }
+
+    fn asks_for(&self, finding: &Finding) -> bool {
+        finding.code == FindingCode::RiskySetting
     }
 }
 

@@ -8,7 +8,7 @@ use skep_store::View;
 
 use super::resolve::find_unchanged;
 use super::{RegistryLogins, ServiceRequest, check_mode, check_ports, resolve_names};
-use crate::{Context, ControlError, Intent};
+use crate::{Context, ControlError, Finding, FindingCode, Intent};
 
 /// Replaces a service's spec. Docker's API also scales, stops and starts services in this way.
 #[derive(Clone, Debug)]
@@ -60,6 +60,11 @@ impl Intent for UpdateService {
             None => update_spec_and_login(view, service, spec, logins, context.now),
         };
         Ok((changes, ()))
+    }
+
+    /// It names the settings that it changes, where a file may hide them among many.
+    fn asks_for(&self, finding: &Finding) -> bool {
+        finding.code == FindingCode::RiskySetting
     }
 }
 

@@ -2,13 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use skep_model::{Change, ConfigId, NetworkId, SecretId, ServiceId, StackId, StackSpec, validate_stack};
+use skep_model::{
+    Change, ConfigId, NetworkId, SecretId, ServiceId, StackId, StackSpec, Timestamp, validate_stack,
+};
+use skep_plan::{ProjectOrigin, give_homes};
 use skep_store::View;
 
 use super::deployment::{Deployment, Ids};
 use super::{ContentsDeployed, RevisionRequest};
+use crate::project::Project;
+use crate::rules::storage;
 use crate::services::RegistryLogins;
-use crate::{Context, ControlError, FindingCode, Intent};
+use crate::{Context, ControlError, Decision, Finding, FindingCode, Intent};
 
 /// A user's request for a stack.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +30,12 @@ pub struct StackRequest {
     pub prune: bool,
     /// The services that are in the file, but not part of this deployment. They are not pruned.
     pub left_out: Vec<String>,
+    /// The services whose numbers of replicas are not those of the file.
+    pub scaled: Vec<String>,
+    /// If set, the services get a home.
+    pub origin: Option<ProjectOrigin>,
+    /// Set if the file was read as Compose reads it.
+    pub project: Option<Project>,
 }
 
 impl From<StackSpec> for StackRequest {
@@ -57,6 +68,15 @@ pub struct StackDeployed {
     pub secrets: ContentsDeployed,
     /// The result for its configs.
     pub configs: ContentsDeployed,
+    /// Those about the conventions, places, images and homes that the services have got.
+    pub(crate) findings: Vec<Finding>,
+}
+
+impl StackDeployed {
+    /// Whether there is no release to wait for.
+    pub fn is_unchanged(&self) -> bool {
+        self.created.is_empty() && self.updated.is_empty() && !self.is_recorded
+    }
 }
 
 /// Creates or updates a stack according to its spec.
@@ -67,12 +87,8 @@ pub struct DeployStack {
 }
 
 impl DeployStack {
-    /// # Errors
-    /// If the spec is invalid.
-    pub fn new(mut request: StackRequest, random: &dyn Fn() -> u128) -> Result<Self, ControlError> {
-        request.spec = request.spec.normalized();
+    pub fn new(request: StackRequest, random: &dyn Fn() -> u128) -> Self {
         let spec = &request.spec;
-        validate_stack(spec)?;
         let ids = Ids {
             stack: StackId::new(random()),
             networks: spec.networks.iter().map(|_| NetworkId::new(random())).collect(),
@@ -80,7 +96,32 @@ impl DeployStack {
             secrets: spec.secrets.iter().map(|_| SecretId::new(random())).collect(),
             configs: spec.configs.iter().map(|_| ConfigId::new(random())).collect(),
         };
-        Ok(Self { request, ids })
+        Self { request, ids }
+    }
+
+    /// The spec that would be deployed on this view, and what there is to say about how it differs from the request's.
+    ///
+    /// # Errors
+    /// If it is invalid, or a project cannot get its files or images.
+    pub fn completed_spec(&self, view: &View) -> Result<(StackSpec, Vec<Finding>), ControlError> {
+        let StackRequest { spec, origin, project, .. } = &self.request;
+        let (mut spec, mut findings) = (spec.clone(), Vec::new());
+        if let Some(project) = project {
+            findings = project.complete(view, &mut spec, origin.unwrap_or_default())?;
+        }
+        if let Some(origin) = origin {
+            for (service, text) in give_homes(view, &mut spec, *origin) {
+                findings.push(Finding::new(FindingCode::IgnoredSetting, &service, text));
+            }
+        }
+        let mut spec = spec.normalized();
+        validate_stack(&spec)?;
+        for service in &mut spec.services {
+            if let Some(deployed) = view.service_named(&service.name) {
+                service.inherit_project_labels(&deployed.spec);
+            }
+        }
+        Ok((spec, findings))
     }
 }
 
@@ -92,18 +133,32 @@ impl Intent for DeployStack {
         view: &View,
         context: Context<'_>,
     ) -> Result<(Vec<Change>, StackDeployed), ControlError> {
-        let mut spec = self.request.spec.clone();
-        for service in &mut spec.services {
-            if let Some(deployed) = view.service_named(&service.name) {
-                service.inherit_project_labels(&deployed.spec);
-            }
-        }
-        Deployment::new(view, &spec, &self.request, context.now).run(&self.ids, self.request.prune)
+        let (spec, findings) = self.completed_spec(view)?;
+        let deployment = Deployment::new(view, &spec, &self.request, context.now);
+        let (changes, done) = deployment.run(&self.ids, self.request.prune)?;
+        Ok((changes, StackDeployed { findings, ..done }))
     }
 
     /// A file names its replicas beside their volume.
-    fn asks_for(&self, code: FindingCode) -> bool {
-        code == FindingCode::SharedVolume
+    fn asks_for(&self, finding: &Finding) -> bool {
+        finding.code == FindingCode::SharedVolume && !self.request.scaled.contains(&finding.subject)
+    }
+
+    /// Also what the file does not show about its data.
+    fn findings(&self, decided: &Decision<StackDeployed>, _: Timestamp) -> Vec<Finding> {
+        let Decision { after, outcome: done, .. } = decided;
+        let mut findings = done.findings.clone();
+        for service in after.stack_services(&self.request.spec.name) {
+            findings.extend(storage::missing_targets(after, service));
+        }
+        for service in done.created.iter().chain(&done.updated).filter_map(|name| after.service_named(name)) {
+            findings.extend(storage::written_anonymous(after, service));
+            findings.extend(storage::needed_for_failover(service));
+            if service.spec.conventions().expects_shared_volumes && after.node_count() > 1 {
+                findings.extend(storage::separate(after, service));
+            }
+        }
+        findings
     }
 
     fn declared(&self) -> Option<Vec<&str>> {

@@ -6,7 +6,7 @@ use skep_store::View;
 use super::contents::unused_contents;
 use crate::networks::{other_user, remove_later};
 use crate::services::removal;
-use crate::{Context, ControlError, Intent};
+use crate::{Context, ControlError, Finding, FindingCode, Intent};
 
 /// Removes a stack's services and networks, and its secrets and configs unless other services use them.
 #[derive(Clone, Debug)]
@@ -71,5 +71,10 @@ impl Intent for RemoveStack {
         }
         changes.extend(skep_plan::kept_revision(view, name));
         Ok((changes, gone))
+    }
+
+    /// The data waits for the next deployment.
+    fn asks_for(&self, finding: &Finding) -> bool {
+        finding.code == FindingCode::LeftData
     }
 }

@@ -9,7 +9,7 @@ use skep_plan::{
 use skep_store::{Scratch, View};
 
 use crate::services::rollback_asks_for;
-use crate::{Context, ControlError, FindingCode, Intent};
+use crate::{Context, ControlError, Finding, Intent};
 
 /// What a user says about a deployment or rollback, apart from its content.
 #[derive(Clone, Debug, Default)]
@@ -91,8 +91,8 @@ impl Intent for RollBackStack {
         Ok((changes, StackRolledBack { revision, restores: target.revision, warnings }))
     }
 
-    fn asks_for(&self, code: FindingCode) -> bool {
-        rollback_asks_for(code)
+    fn asks_for(&self, finding: &Finding) -> bool {
+        rollback_asks_for(finding.code)
     }
 }
 

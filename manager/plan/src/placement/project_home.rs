@@ -28,8 +28,9 @@ pub struct ProjectOrigin {
     pub is_local: bool,
 }
 
-/// Labels the stack's services with their home. A label that the file sets itself wins. Returns warnings about those.
-pub fn give_homes(view: &View, stack: &mut StackSpec, origin: ProjectOrigin) -> Vec<String> {
+/// Labels the stack's services with their home. A label that the file sets itself wins. Returns the services whose label has no
+/// effect, each with the reason.
+pub fn give_homes(view: &View, stack: &mut StackSpec, origin: ProjectOrigin) -> Vec<(String, String)> {
     let mut warnings = Vec::new();
     let of_project = present_home(view, &stack.name).or_else(|| first_home(view, stack, origin));
     for spec in stack.services.iter_mut().filter(|spec| !spec.mode.is_global()) {
@@ -39,13 +40,13 @@ pub fn give_homes(view: &View, stack: &mut StackSpec, origin: ProjectOrigin) -> 
             // A host that has joined again has left a node of the same name behind.
             match view.nodes().filter(is_named).max_by_key(|node| node.meta.created_at) {
                 Some(node) => *written = node.id.to_string(),
-                None => warnings.push(format!(
-                    "service {}: the label {HOME_LABEL} names no node, so it runs on any. Use a host name, a node's id, or {NO_HOME}.",
-                    spec.name
+                None => warnings.push((
+                    spec.name.clone(),
+                    format!("The label {HOME_LABEL} names no node, so it runs on any. Use a host name, a node's id, or {NO_HOME}."),
                 )),
             }
         }
-        warnings.extend(overruled_home(view, spec));
+        warnings.extend(overruled_home(view, spec).map(|text| (spec.name.clone(), text)));
         let of_service = view.service_named(&spec.name).and_then(|deployed| own_home(view, deployed));
         if let Some(home) = of_service.or(of_project) {
             spec.labels.entry(HOME_LABEL.into()).or_insert_with(|| home.to_string());
@@ -78,7 +79,7 @@ fn overruled_home(view: &View, spec: &ServiceSpec) -> Option<String> {
         return None;
     };
     Some(format!(
-        "service {name}: the label {HOME_LABEL} does not put it on {}, because {reason}.",
+        "The label {HOME_LABEL} does not put it on {}, because {reason}.",
         home.description.hostname
     ))
 }

@@ -189,7 +189,7 @@ fn a_file_may_name_the_home_of_a_service() {
     assert_eq!(given(&world, services.to_vec(), 1, true), [2, 0, 0]);
     let mut stack = StackSpec { name: "shop".into(), services: services.into(), ..StackSpec::default() };
     let warnings = give_homes(&world.view(), &mut stack, ProjectOrigin::default());
-    assert!(warnings.len() == 1 && warnings[0].contains("shop_typo"), "{warnings:?}");
+    assert!(warnings.len() == 1 && warnings[0].0 == "shop_typo", "{warnings:?}");
 }
 
 #[test]
@@ -209,7 +209,9 @@ fn a_home_that_data_or_directories_overrule_gets_a_warning() {
     let warnings = |world: &World, spec: &ServiceSpec, home| {
         let services = vec![at_home(spec.clone(), home)];
         let mut stack = StackSpec { name: "shop".into(), services, ..StackSpec::default() };
-        give_homes(&world.view(), &mut stack, ProjectOrigin::default()).concat()
+        String::from_iter(
+            give_homes(&world.view(), &mut stack, ProjectOrigin::default()).into_iter().map(|(_, text)| text),
+        )
     };
     let mut in_project = mounting(service("shop", "db"), "/srv/shop/data");
     in_project.labels.insert(PROJECT_NODE_LABEL.into(), NodeId::new(1).to_string());

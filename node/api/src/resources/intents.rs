@@ -52,7 +52,7 @@ pub(crate) fn plan<T>(api: &Api, decision: &Decision<T>, stack: &str, warnings: 
 
 /// The findings of a change that was made.
 pub(crate) fn warnings<T>(decision: &Decision<T>) -> Vec<String> {
-    decision.findings.iter().map(ToString::to_string).collect()
+    decision.findings.iter().filter(|finding| finding.is_reported()).map(ToString::to_string).collect()
 }
 
 /// Hides the values that the caller may not read. Specs are compared before that, in the whole view, or a new password would

@@ -1,6 +1,7 @@
 //! The API calls, by the kind of object that they concern.
 
 pub(crate) mod alerts;
+pub(crate) mod batch;
 pub(crate) mod containers;
 pub(crate) mod images;
 pub(crate) mod intents;

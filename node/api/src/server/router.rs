@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use axum::extract::Request;
 use axum::routing::{MethodFilter, MethodRouter, on};
-use axum::{Router, middleware};
+use axum::{Extension, Router, middleware};
 use skep_api_base::context::api::{Api, ReportRouter};
 use skep_api_base::http::incoming::Incoming;
 use skep_api_base::http::refusal::Refusal;
@@ -21,8 +21,8 @@ use super::parts::Parts;
 use crate::access::{Audit, Rule, Scope, gate};
 use crate::buildkit;
 use crate::resources::{
-    alerts, containers, images, networks, secrets, services, stacks, swarm, system, tasks, unsupported,
-    volumes,
+    alerts, batch, containers, images, networks, secrets, services, stacks, swarm, system, tasks,
+    unsupported, volumes,
 };
 
 pub(crate) struct Route {
@@ -50,6 +50,7 @@ const NODE: &[Route] = routes! {
     GET "/_ping" => system::info::ping, View Own Read "ping";
     GET "/version" => system::info::version, View Own Read "version";
     GET "/info" => system::info::info, View Own Read "info";
+    GET "/batch" => batch::read, View Own Read "several reads";
     GET "/distribution/{*path}" => images::registries::distribution, Deploy Own Read "image lookup";
     POST "/auth" => images::registries::log_in, Deploy Own Read "login";
     POST "/build" => images::build::build, Deploy Own Host "build";
@@ -133,6 +134,7 @@ const SWARM: &[Route] = routes! {
     POST "/nodes/{id}/update" => swarm::nodes::update, Admin All Change "node update";
     POST "/nodes/{id}/drain" => swarm::nodes::drain, Admin All Change "node drain";
     GET "/nodes/{id}/stranded" => swarm::nodes::stranded, Admin All Read "node drain";
+    GET "/nodes/{id}/reboot" => swarm::nodes::reboot, Admin All Read "node reboot";
     GET "/nodes/{id}/df" => system::usage::disk, Admin All Read "system df";
     POST "/networks/prune" => networks::calls::prune, Admin All Change "network prune";
     POST "/networks/{id}/connect" => networks::calls::connect, Admin All Host "network connect";
@@ -225,6 +227,8 @@ const PLANS: &[Route] = routes! {
     DELETE "/plan/services/{id}" => services::change::remove, Deploy Service Read "plan of service rm";
     DELETE "/plan/stacks/{name}" => stacks::deploy::remove, Deploy Stack Read "plan of stack rm";
     POST "/plan/nodes/{id}/drain" => swarm::nodes::drain, Admin All Read "plan of node drain";
+    POST "/plan/nodes/{id}/update" => swarm::nodes::update, Admin All Read "plan of node update";
+    DELETE "/plan/nodes/{id}" => swarm::nodes::remove, Admin All Read "plan of node rm";
 };
 
 /// Calls about backups and about moving volumes, which Docker does not have.
@@ -292,7 +296,8 @@ pub(crate) fn router(api: &Api, parts: &Arc<Parts>) -> Router {
     let calls = gated(api, parts, all_routes()).fallback(no_call).method_not_allowed_fallback(no_call);
     let calls = calls.layer(middleware::from_fn_with_state(Arc::clone(parts), super::full_disk::advise));
     // This layer removes the version from the path before the inner router matches it.
-    Router::new().fallback_service(calls).layer(middleware::from_fn(negotiate))
+    let calls = Router::new().fallback_service(calls).layer(middleware::from_fn(negotiate));
+    calls.clone().layer(Extension(batch::Calls(calls)))
 }
 
 fn gated(api: &Api, parts: &Arc<Parts>, routes: impl Iterator<Item = &'static Route>) -> Router {

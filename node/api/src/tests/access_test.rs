@@ -9,7 +9,9 @@ use axum::http::{Request, StatusCode};
 use futures::StreamExt;
 use serde_json::{Value, json};
 use skep_manager::{Binding, Throttle};
-use skep_model::{AuditClass, Change, Cluster, Redactable, Role, STACK_LABEL, TaskError, TaskId};
+use skep_model::{
+    AuditClass, Change, Cluster, NodeRole, NodeState, Redactable, Role, STACK_LABEL, TaskError, TaskId,
+};
 
 use super::bench::{Bench, update};
 use crate::access::{Audit, Peer, Scope, Session};
@@ -106,6 +108,7 @@ fn request(bench: &Bench, route: &Route, stack: &str) -> (String, Value) {
         ("secrets" | "configs", _) => with(named(stack, "web"), "Data", "bmV3"),
         ("networks", _) => with(named(stack, "new"), "Driver", "overlay"),
         ("users" | "tokens", _) => json!({"Name": "new", "Role": "view", "Stacks": [stack]}),
+        ("nodes", "update") => json!({"Role": "worker", "Availability": "pause"}),
         (_, "exec") => json!({"Cmd": ["sh"]}),
         _ => json!({}),
     };
@@ -113,6 +116,7 @@ fn request(bench: &Bench, route: &Route, stack: &str) -> (String, Value) {
     let found = match first {
         "secrets" => view.secret_named(&name).map(|it| it.meta),
         "configs" => view.config_named(&name).map(|it| it.meta),
+        "nodes" => view.find_node(&name).ok().map(|it| it.meta),
         _ => view.service_named(&name).map(|it| it.meta),
     };
     let version = found.unwrap_or_default().version;
@@ -274,6 +278,23 @@ async fn without_a_valid_token_no_route_answers_and_one_entry_is_made() {
 }
 
 #[tokio::test]
+async fn each_read_of_a_batch_has_its_own_rule_and_no_stream_is_among_them() {
+    let bench = team().await;
+    let token = token(&bench, Role::Deploy, &["shop"]).await;
+    let paths =
+        ["/services", "/stacks/shop/ticket", "/stacks/blog/ticket", "/doctor/host", "/images/a/b/json"];
+    let batch = format!("/batch?path={}", paths.join("&path="));
+    let (_, text) = send(&bench, &token, "GET", &batch, &Value::Null).await;
+    let answers: Vec<skep_rest::BatchAnswer> = serde_json::from_str(&text).unwrap();
+    assert_eq!(Vec::from_iter(answers.iter().map(|answer| answer.status)), [200, 200, 403, 403, 403]);
+    assert_eq!(answers[0].body, send(&bench, &token, "GET", "/services", &Value::Null).await.1);
+    for path in ["/events", "/batch", "/services/shop_web/logs"] {
+        let (status, _) = send(&bench, &token, "GET", &format!("/batch?path={path}"), &Value::Null).await;
+        assert_eq!(status, StatusCode::BAD_REQUEST, "{path}");
+    }
+}
+
+#[tokio::test]
 async fn an_exec_instance_is_only_for_its_creator_and_its_arguments_are_not_recorded() {
     let bench = team().await;
     let (one, other) =
@@ -363,6 +384,10 @@ async fn a_dry_run_changes_nothing_unlike_the_same_call_without_its_prefix() {
     for route in all_routes().filter(|it| it.path.starts_with("/plan/")) {
         let bench = team().await;
         let admin = token(&bench, Role::Admin, &[]).await;
+        // Only a worker that is down can be removed.
+        let mut node = skep_model::Node::clone(bench.control.view().find_node("one").unwrap());
+        (node.manager, node.spec.role, node.status.state) = (None, NodeRole::Worker, NodeState::Down);
+        bench.write(vec![update(node)]).await;
         let (path, body) = request(&bench, route, "shop");
         let before = state(&bench);
         let mut findings = Value::Null;

@@ -4,7 +4,7 @@ use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
 
-use crate::{Invalid, Node};
+use crate::{Invalid, Node, NodeRole, ServiceSpec};
 
 /// A condition on nodes for placing tasks: `key == value` or `key != value`.
 ///
@@ -163,6 +163,19 @@ impl fmt::Display for Constraint {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let operator = if self.equal { "==" } else { "!=" };
         write!(out, "{} {operator} {}", self.key, self.value)
+    }
+}
+
+impl ServiceSpec {
+    /// Whether its constraints keep it off nodes with this role. A global service is meant to follow the roles.
+    pub fn excludes_role(&self, role: NodeRole) -> bool {
+        let mut constraints =
+            self.task.placement.constraints.iter().filter_map(|text| text.parse::<Constraint>().ok());
+        !self.mode.is_global()
+            && constraints.any(|own| {
+                own.subject == NodeProperty::Role
+                    && own.value.eq_ignore_ascii_case(&role.to_string()) != own.equal
+            })
     }
 }
 

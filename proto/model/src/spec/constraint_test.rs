@@ -81,3 +81,15 @@ fn wrong_syntax_is_said() {
     }
     assert_eq!("node.id==a != b".parse::<Constraint>().unwrap_err().path, "constraints");
 }
+
+#[test]
+fn a_role_is_excluded_by_either_operator() {
+    let constraints =
+        ["node.role == worker", "node.role!=Manager", "node.role==manager", "node.labels.role==worker"];
+    let excludes = |text: &str| {
+        let mut spec = ServiceSpec::default();
+        spec.task.placement.constraints.push(text.into());
+        spec.excludes_role(NodeRole::Manager)
+    };
+    assert_eq!(constraints.map(excludes), [true, true, false, false]);
+}

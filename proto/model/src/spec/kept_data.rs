@@ -81,6 +81,16 @@ impl Mount {
         };
         Some(format!("/{}", clean_path(&path)))
     }
+
+    /// Where its files are: an absolute path of the host, or `VOLUME` or `VOLUME/SUBPATH`. None for memory and anonymous volumes.
+    pub fn place(&self) -> Option<String> {
+        self.host_path().or_else(|| match &self.kind {
+            MountKind::Volume(volume) if !volume.name.is_empty() => {
+                Some(format!("{}/{}", volume.name, volume.subpath).trim_end_matches('/').to_owned())
+            }
+            _ => None,
+        })
+    }
 }
 
 impl ServiceSpec {

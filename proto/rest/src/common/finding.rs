@@ -18,3 +18,9 @@ pub struct ChangeFinding {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub consent: String,
 }
+
+impl std::fmt::Display for ChangeFinding {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(out, "service {}: {}", self.subject, self.consequence)
+    }
+}

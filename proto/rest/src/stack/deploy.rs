@@ -53,6 +53,15 @@ pub struct StackDeploy {
     /// If set, the services get a home: one node, on which they run unless they ask for more.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<StackOrigin>,
+    /// If set, the stack is a project of `skep up`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub project: Option<crate::StackProject>,
+    /// The full names of the services whose numbers of replicas are not those of the file.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub scaled: Vec<String>,
+    /// Paths to read, as `GET /batch` does, if no service changes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub reads: Vec<String>,
 }
 
 /// Where the deployment of a project comes from.
@@ -111,6 +120,15 @@ pub struct StackDeployed {
     pub configs: ContentsDeployed,
     /// Warnings for the user.
     pub warnings: Vec<String>,
+    /// What else was decided for the user.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
+    /// The changed services that get other containers.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub replaced: Vec<String>,
+    /// The answers to the request's `Reads`; empty if they were not made.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub reads: Vec<crate::BatchAnswer>,
     /// Whether the revision is new, and its outcome in the history says how the change ends.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub recorded: bool,

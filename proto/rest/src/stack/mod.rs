@@ -4,6 +4,7 @@ mod deploy;
 mod history;
 mod paths;
 mod plan;
+mod project;
 
 pub use deploy::{
     ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackOrigin, StackPlan, StackRemoved,
@@ -12,3 +13,4 @@ pub use deploy::{
 pub use history::{HistoryEntry, StackDiff, StackRollback, StackRolledBack, UpdatesChanged};
 pub use paths::{NodePath, StackPath};
 pub use plan::{ChangePlan, PlanStep, Setting, SettingChange};
+pub use project::{ProjectPath, ServiceTags, StackProject};

@@ -203,6 +203,9 @@ pub struct SwarmInfo {
     /// The swarm's settings. Only set on managers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster: Option<crate::ClusterInfo>,
+    /// Whether this manager reaches a leader. Only set on request. Docker does not have this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub has_quorum: Option<bool>,
 }
 
 fn is_zero(number: &u64) -> bool {

@@ -252,14 +252,14 @@ mod tests {
     #[test]
     fn removing_the_last_copy_by_force_warns_too() {
         let warning = with_home_and_copy_down().skep("node rm --force host2").err;
-        assert!(warning.contains("gives up the last copy") && warning.contains(" of host1\n"), "{warning}");
+        assert!(warning.contains("gives up the last copy") && warning.contains(" of host1, "), "{warning}");
     }
 
     #[test]
     fn removing_the_last_copy_warns_while_its_home_is_down() {
         let journal = with_home_and_copy_down();
         let warning = journal.skep("node rm host2").err;
-        assert!(warning.contains("gives up the last copy") && warning.contains(" of host1\n"), "{warning}");
+        assert!(warning.contains("gives up the last copy") && warning.contains(" of host1, "), "{warning}");
         let advice = journal.skep("doctor").out;
         assert!(advice.contains("host1") && !advice.contains("volume failover"), "{advice}");
     }
@@ -268,9 +268,12 @@ mod tests {
     fn removing_the_node_with_the_last_copy_warns_of_the_loss() {
         let journal = with_home_and_copy_down();
         let home = journal.skep("node rm host1").err;
-        assert!(home.contains("waits for its copy on host2") && !home.contains("EMPTY"), "{home}");
+        assert!(home.contains("waits for its copy on host2") && !home.contains("WITHOUT"), "{home}");
         let last = journal.skep("node rm host2").err;
-        assert!(last.contains("without host2, these tasks start with EMPTY volumes"), "{last}");
-        assert!(home.contains(" is on host1, ") && last.contains(" has a copy on host2, "), "{home}{last}");
+        assert!(last.contains("starts on another node WITHOUT this data"), "{last}");
+        assert!(
+            home.contains(" is on host1, ") && last.contains(" has its last copy on host2, "),
+            "{home}{last}"
+        );
     }
 }

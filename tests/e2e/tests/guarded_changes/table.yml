@@ -84,7 +84,12 @@ services:
     file: {pg: {<<: *db, command: sleep 900}, web: {}}
     only_skep: true
     refused: second-writer:shop_pg
-  - name: it is renamed there, and one of its two mounts changes
+  - name: it is the only service, and is renamed with an argument
+    before: {db: *db}
+    file: {pg: {<<: *db, command: sleep 900}}
+    only_skep: true
+    refused: second-writer:shop_pg
+  - name: it is renamed beside other services, and one of its two mounts changes
     before: {db: {volumes: ["rows:/data", "/srv/uploads:/dumps"]}, web: {}}
     file: {pg: {volumes: ["rows:/data", "dumps:/dumps"]}, web: {}}
     only_skep: true
@@ -294,6 +299,12 @@ services:
     each: *server
     before: {web: *guarded}
     file: {web: {x-skep: {http: [*site, {<<: *office, url: "http://shop.test/admn"}]}}}
+    only_skep: true
+    refused: opened-route:shop_web
+  - name: the site gets another host name, and its restricted route keeps the old one
+    each: *server
+    before: {web: *guarded}
+    file: {web: {x-skep: {http: [{<<: *site, url: "http://www.shop.test"}, *office]}}}
     only_skep: true
     refused: opened-route:shop_web
   - name: a restricted host name is dropped, and a wildcard would take it

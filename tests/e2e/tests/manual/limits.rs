@@ -128,6 +128,10 @@ fn contents() -> Rows {
             "objects that one deployment changes; a service counts as two, so just under 1,000 fit",
             format!("at most {}", number(own::TRANSACTION_CHANGES_MAX)),
         ),
+        (
+            "mounts of relative paths with data in a project",
+            format!("at most {}", number(own::PROJECT_PATHS_MAX)),
+        ),
         ("earlier revisions of each kind kept for a stack", own::STACK_REVISIONS_KEPT.to_string()),
         ("body of an API request in JSON", format!("at most {}", size(own::REQUEST_BYTES_MAX))),
     ]

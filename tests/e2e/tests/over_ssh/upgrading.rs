@@ -164,7 +164,12 @@ fn hosts_reboot_in_turn(site: &Site) {
         .laptop
         .run("skep node update --availability pause host1; skep node reboot --force host1")
         .failed();
-    assert!(said.contains("host1 is paused, so agent, db would not start there again"), "{said}");
+    for service in ["agent", "db"] {
+        assert!(
+            said.contains(&format!("{service}: host1 is paused, so it would not start there again")),
+            "{said}"
+        );
+    }
     site.laptop
         .run("skep node update --availability active host1; skep node update --availability pause host2")
         .ok();

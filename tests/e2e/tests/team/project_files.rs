@@ -170,7 +170,7 @@ fn every_checkout_has_the_same_data_and_none_overwrites_what_a_task_wrote() {
         write(&ci.host, name, "1");
     }
     let first = ci.skep(&["up", &shop]);
-    assert!(first.code == 0 && first.err.contains("what it has here is not sent"), "{first:?}");
+    assert!(first.code == 0 && first.err.contains("what the client has there is not sent"), "{first:?}");
     let inside = |script: &str| ci.skep(&["service", "exec", "shop_web", "sh", "-c", script]).ok();
     assert_eq!(inside("cat /rows.db; echo /data/*").trim(), "/data/db");
     inside("for file in /db/rows /rows.db /app.d/edited /app.d/saved; do printf t >$file; done");
@@ -237,7 +237,7 @@ fn a_token_finds_what_a_deployment_on_the_node_has_left() {
     );
     write(&ci.host, "compose.yml", &file.replace("./data:", "./shop/data:"));
     let other_path = ci.skep(&["up", "--dry-run", &remote]);
-    assert!(other_path.err.contains("keeps ./shop/data in volume"), "{other_path:?}");
+    assert!(other_path.out.contains("keeps ./shop/data in volume"), "{other_path:?}");
     write(&ci.host, "compose.yml", &file);
     admin.skep(&["stack", "allow", "shop", "--bind", &data]).ok();
     ci.skep(&["up", &remote]).ok();

@@ -96,7 +96,7 @@ impl Command {
         let spec = self.world.desk().file.spec();
         let call = |control| {
             let console = self.console(control);
-            async move { console.deploy(spec).await }
+            async move { console.deploy(spec, None).await }
         };
         self.ask(call).await.is_some()
     }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use skep_manager::intent::services::UpdateService;
 use skep_manager::intent::stacks::{DeployStack, StackRequest};
 use skep_manager::intent::{Context, Decision, Finding, FindingCode, Intent};
-use skep_manager::{ControlApi, ControlError};
+use skep_manager::{ControlApi, ControlError, ProjectOrigin};
 use skep_model::{
     Change, Object, ObjectKey, RevisionCause, ServiceMode, ServiceSpec, StackRevision, StackSpec, Timestamp,
 };
@@ -70,16 +70,16 @@ impl<I: Intent> Intent for Observed<'_, I> {
         result
     }
 
-    fn asks_for(&self, code: FindingCode) -> bool {
-        self.intent.asks_for(code)
+    fn asks_for(&self, finding: &Finding) -> bool {
+        self.intent.asks_for(finding)
     }
 
     fn declared(&self) -> Option<Vec<&str>> {
         self.intent.declared()
     }
 
-    fn findings(&self, before: &View, after: &View, now: Timestamp) -> Vec<Finding> {
-        self.intent.findings(before, after, now)
+    fn findings(&self, decided: &Decision<I::Outcome>, now: Timestamp) -> Vec<Finding> {
+        self.intent.findings(decided, now)
     }
 }
 
@@ -105,8 +105,13 @@ impl Console {
         move || random.id()
     }
 
-    pub(super) async fn deploy(&self, spec: StackSpec) -> Result<(), ControlError> {
-        let intent = DeployStack::new(StackRequest { prune: true, ..spec.into() }, &self.ids())?;
+    /// With an `origin`, the services get a home.
+    pub(super) async fn deploy(
+        &self,
+        spec: StackSpec,
+        origin: Option<ProjectOrigin>,
+    ) -> Result<(), ControlError> {
+        let intent = DeployStack::new(StackRequest { prune: true, origin, ..spec.into() }, &self.ids());
         self.submit(intent).await.map(drop)
     }
 
@@ -283,9 +288,7 @@ fn words(findings: &[Finding]) -> Vec<String> {
 /// The findings that need a consent which is not among these. The operator never consents by a label.
 fn lacking(intent: &impl Intent, findings: &[Finding], consents: &[String]) -> Vec<Finding> {
     let lacks = |finding: &&Finding| {
-        HARMS.contains(&finding.code)
-            && !intent.asks_for(finding.code)
-            && !consents.contains(&consent(finding))
+        HARMS.contains(&finding.code) && !intent.asks_for(finding) && !consents.contains(&consent(finding))
     };
     findings.iter().filter(lacks).cloned().collect()
 }

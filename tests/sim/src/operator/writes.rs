@@ -66,6 +66,8 @@ mod tests {
                 "DELETE /plan/services/{id}",
                 "DELETE /plan/stacks/{name}",
                 "POST /plan/nodes/{id}/drain",
+                "POST /plan/nodes/{id}/update",
+                "DELETE /plan/nodes/{id}",
                 "POST /stacks/{name}/plan",
                 "POST /stacks/{name}/files",
                 "POST /stacks/{name}/paths",

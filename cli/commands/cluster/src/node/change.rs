@@ -1,7 +1,7 @@
 //! Looks up nodes and changes their specs.
 
 use skep_client::{Client, Failure, Nothing, Query};
-use skep_rest::{Info, Node, NodeSpec};
+use skep_rest::{ChangePlan, Info, Node, NodeSpec};
 
 /// The id of a node given by name or id; `self` means this node.
 pub(super) async fn resolve(client: &Client, name: &str) -> Result<String, Failure> {
@@ -15,13 +15,28 @@ pub(super) async fn resolve(client: &Client, name: &str) -> Result<String, Failu
 
 /// Applies a change to a node's current spec.
 pub async fn change(client: &Client, name: &str, change: impl FnOnce(&mut NodeSpec)) -> Result<(), Failure> {
-    let path = format!("/nodes/{}", resolve(client, name).await?);
-    let node: Node = client.get(&path).await?;
-    let mut spec = node.spec;
+    let (path, spec) = update(client, name, change).await?;
+    client.post::<Nothing>(&path, &spec).await.map(drop)
+}
+
+/// What that would do.
+pub(super) async fn plan(
+    client: &Client,
+    name: &str,
+    change: impl FnOnce(&mut NodeSpec),
+) -> Result<ChangePlan, Failure> {
+    let (path, spec) = update(client, name, change).await?;
+    client.post(&format!("/plan{path}"), &spec).await
+}
+
+async fn update(
+    client: &Client,
+    name: &str,
+    change: impl FnOnce(&mut NodeSpec),
+) -> Result<(String, NodeSpec), Failure> {
+    let Node { id, version, mut spec, .. } = find(client, name).await?;
     change(&mut spec);
-    let query = Query::new(format!("{path}/update")).with("version", node.version.index.to_string());
-    let _: Nothing = client.post(query.as_str(), &spec).await?;
-    Ok(())
+    Ok((format!("/nodes/{id}/update?version={}", version.index), spec))
 }
 
 /// The node with this id or host name, or `self`.

@@ -13,7 +13,6 @@ use skep_terminal::{confirm, output};
 
 use super::change::resolve;
 use super::successors::{PendingSlots, Successors, tasks};
-use super::volumes;
 
 /// The states of tasks that may be running.
 const LIVE: [&str; 6] = ["assigned", "accepted", "preparing", "ready", "starting", "running"];
@@ -70,10 +69,9 @@ impl Drain {
 
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let id = resolve(client, &self.node).await?;
-        let held = volumes::on(client, &id).await?;
+        let held = swarm_volumes(client).await?.into_iter().filter(|volume| volume.node_id == id);
         // The results of earlier operations say nothing about this drain.
-        let earlier: BTreeSet<String> =
-            held.into_iter().filter_map(|it| Some(it.protection?.operation?.id)).collect();
+        let earlier: BTreeSet<String> = held.filter_map(|it| Some(it.protection?.operation?.id)).collect();
         let mut successors = Box::pin(Successors::of(client, &id)).await?;
         let (mut empty, began) = (0, Instant::now());
         let begun: ServiceUpdated = client.post(&format!("/nodes/{id}/drain"), &()).await?;
@@ -109,10 +107,6 @@ impl Drain {
             empty =
                 if left.is_empty() && tasks == 0 && outstanding.waiting.is_empty() { empty + 1 } else { 0 };
             if empty > if outstanding.unplaced.is_empty() { 0 } else { LOOKS_PATIENT } {
-                let mut unmoved = all;
-                unmoved
-                    .retain(|volume| volume.node_id == id && !volume.service.is_empty() && !volume.host_path);
-                volumes::warn(&unmoved, false);
                 return self.report(&outstanding);
             }
             stuck =

@@ -4,16 +4,15 @@ mod add;
 mod change;
 mod command;
 mod drain;
+mod foreseen;
 mod inspect;
 mod ls;
 mod ps;
 mod reboot;
 mod rm;
 mod role;
-mod role_constraints;
 mod successors;
 mod update;
-mod volumes;
 
 pub use change::change;
 use change::resolve;

@@ -1,15 +1,14 @@
 //! `skep node reboot`. A host's shutdown hands its tasks over by itself (`packaging/skep.service`), so no node is
 //! drained, and an interruption leaves nothing to undo.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::{ArgGroup, Args};
-use skep_client::{Client, Failure, Filters, Query};
-use skep_model::{MountKind, ServiceSpec};
-use skep_rest::{Node, Service, ServiceMode, SwarmVolume, Task};
+use skep_client::{Client, Failure};
+use skep_rest::{ChangeFinding, Node, Service, ServiceMode};
 use skep_terminal::flag_values::some_time;
-use skep_terminal::output;
+use skep_terminal::{confirm, output};
 
 use super::resolve;
 use crate::hosts::{
@@ -57,23 +56,24 @@ impl Reboot {
         let others = nodes.iter().filter(|node| Some(&node.id) != sick);
         let mut problems: Vec<String> =
             others.filter_map(trouble).map(|it| format!("The swarm is not healthy: {it}")).collect();
-        for node in chosen.iter().filter(|node| node.spec.availability == "pause") {
-            problems.extend(outage_while_paused(client, node).await?);
+        let mut warnings = Vec::new();
+        for node in &chosen {
+            for finding in client.get::<Vec<ChangeFinding>>(&format!("/nodes/{}/reboot", node.id)).await? {
+                match finding.code.as_str() {
+                    "lost-data" if !self.force => problems.push(format!("{finding} --force accepts it.")),
+                    "stranded" => problems.push(finding.to_string()),
+                    _ => warnings.push(finding.to_string()),
+                }
+            }
         }
-        if !self.force {
-            problems.extend(risks(&nodes, &chosen, &client.get::<Vec<SwarmVolume>>("/swarm/volumes").await?));
+        if !self.force && loses_quorum(&nodes, &chosen) {
+            let text = "With fewer than three managers, nothing can be changed or rescheduled while one reboots. --force accepts that.";
+            problems.push(text.into());
         }
         if !problems.is_empty() {
             return Err(refuse(&problems));
         }
-        for node in &chosen {
-            for (service, why) in stranded(client, node).await? {
-                output::warning(&format!(
-                    "WARNING: {service} is down while {} reboots: {why}",
-                    node.description.hostname
-                ));
-            }
-        }
+        confirm::warn(&warnings);
         let members = Members::reach(client, chosen, &self.ssh, Logins::default()).await?;
         problems.extend(members.all.iter().filter_map(why_daemon_stays_down));
         if !problems.is_empty() {
@@ -170,82 +170,27 @@ fn why_daemon_stays_down(member: &Member) -> Option<String> {
     Some(format!("{}: its daemon would not start again: {reason}", member.name()))
 }
 
-/// The services that no other node can take, each with the reason.
-async fn stranded(client: &Client, node: &Node) -> Result<BTreeMap<String, String>, Failure> {
-    client.get(&format!("/nodes/{}/stranded", node.id)).await
-}
-
-/// A paused node starts no tasks, so those that no other node can take would stay down.
-async fn outage_while_paused(client: &Client, node: &Node) -> Result<Option<String>, Failure> {
-    let stranded = stranded(client, node).await?;
-    let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
-    let held =
-        volumes.into_iter().filter(|volume| volume.node_id == node.id && (volume.in_use || volume.host_path));
-    let mut services = BTreeSet::from_iter(held.map(|volume| volume.service).chain(stranded.into_keys()));
-    let filters = Filters::default().with("node", &node.id).with("desired-state", "running").json();
-    let tasks: Option<Vec<Task>> =
-        client.get(Query::new("/tasks").with_some("filters", filters.as_deref()).as_str()).await?;
-    for service in client.get::<Vec<Service>>("/services").await? {
-        if is_tied_to_host(&service) && tasks.iter().flatten().any(|task| task.service_id == service.id) {
-            services.insert(service.spec.name);
-        }
-    }
-    if services.is_empty() {
-        return Ok(None);
-    }
-    let (name, services) = (&node.description.hostname, Vec::from_iter(services).join(", "));
-    Ok(Some(format!(
-        "{name} is paused, so {services} would not start there again. First run \"skep node update --availability active {name}\"."
-    )))
-}
-
-/// Whether it is global, or mounts a path that other hosts may lack.
-fn is_tied_to_host(service: &Service) -> bool {
-    ServiceSpec::try_from(service.spec.clone()).is_ok_and(|spec| {
-        let container = &spec.task.container;
-        let mut paths = container.mounts.iter().filter(|mount| matches!(mount.kind, MountKind::Bind { .. }));
-        spec.mode.is_global() || paths.any(|mount| !container.has_copy_of(mount))
-    })
-}
-
-/// What the reboots would cost besides time.
-fn risks(nodes: &[Node], chosen: &[Node], volumes: &[SwarmVolume]) -> Vec<String> {
-    let managers = nodes.iter().filter(|node| node.manager_status.is_some()).count();
-    let quorum = (managers < 3 && chosen.iter().any(|node| node.manager_status.is_some())).then(|| {
-        "With fewer than three managers, nothing can be changed or rescheduled while one reboots. --force accepts that.".to_owned()
-    });
-    let fails_over = |volume: &&SwarmVolume| {
-        volume.in_use
-            && volume.protection.as_ref().is_some_and(|it| it.auto_failover)
-            && chosen.iter().any(|it| it.id == volume.node_id)
-    };
-    let failovers = volumes.iter().filter(fails_over).map(|SwarmVolume { name, hostname, service, .. }| {
-        format!("The volume {name} would fail over while {hostname} reboots. Run \"skep stop {service}\" first, or accept that with --force.")
-    });
-    quorum.into_iter().chain(failovers).collect()
+fn loses_quorum(nodes: &[Node], chosen: &[Node]) -> bool {
+    let is_manager = |node: &&Node| node.manager_status.is_some();
+    nodes.iter().filter(is_manager).count() < 3 && chosen.iter().any(|node| is_manager(&node))
 }
 
 #[cfg(test)]
 mod tests {
-    use skep_rest::{ManagerStatus, VolumeProtection};
+    use skep_rest::ManagerStatus;
 
     use super::*;
 
     #[test]
-    fn a_lost_quorum_and_a_failover_are_risks() {
+    fn a_manager_costs_the_quorum_unless_there_are_three() {
         let node = |id: &str| Node {
             id: id.into(),
             manager_status: Some(ManagerStatus::default()),
             ..Node::default()
         };
         let (nodes, worker) = (["a", "b", "c"].map(node), [Node::default()]);
-        assert_eq!((risks(&nodes, &nodes, &[]), risks(&nodes[..2], &worker, &[])), (vec![], vec![]));
-        assert!(risks(&nodes[..2], &nodes[..1], &[])[0].contains("fewer than three managers"));
-        let protection = Some(VolumeProtection { auto_failover: true, ..VolumeProtection::default() });
-        let volumes =
-            [SwarmVolume { node_id: "c".into(), in_use: true, protection, ..SwarmVolume::default() }];
-        assert!(risks(&nodes, &nodes, &volumes)[0].contains("would fail over"));
-        assert!(risks(&nodes, &nodes[..2], &volumes).is_empty());
+        assert!(!loses_quorum(&nodes, &nodes) && !loses_quorum(&nodes[..2], &worker));
+        assert!(loses_quorum(&nodes[..2], &nodes[..1]));
     }
 
     #[test]

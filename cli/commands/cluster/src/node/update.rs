@@ -2,12 +2,12 @@
 
 use clap::Args;
 use skep_client::{Client, Failure};
-use skep_terminal::confirm::warn_and_pause;
+use skep_rest::NodeSpec;
 use skep_terminal::output;
 use skep_terminal::swarm_warnings;
 
-use super::change::{change, find, resolve};
-use super::volumes;
+use super::change::{change, find, plan};
+use super::foreseen::warn_of;
 
 /// Update a node.
 #[derive(Debug, Args)]
@@ -36,37 +36,34 @@ impl Update {
             None => Ok((text.clone(), String::new())),
         });
         let labels = labels.collect::<Result<Vec<_>, _>>()?;
-        let drains = self.availability.as_deref().is_some_and(|word| word.eq_ignore_ascii_case("drain"));
-        let mut held =
-            if drains { volumes::on(client, &resolve(client, &self.node).await?).await? } else { Vec::new() };
-        let mut warnings = Vec::new();
-        if let Some(volume) = held.first().filter(|volume| volume.node_state == "down")
-            && find(client, &volume.node_id).await?.spec.availability != "drain"
-        {
-            warnings.extend(volumes::only_data(&held));
-        }
-        if let Some(role) = self.role.as_deref().filter(|role| ["manager", "worker"].contains(role)) {
-            let node = find(client, &self.node).await?;
-            warnings.extend(super::role_constraints::role_warning(client, &node, role).await?);
-        }
-        warn_and_pause(&warnings).await;
-        let role_changes = self.role.is_some();
-        change(client, &self.node, |spec| {
-            if spec.availability == "drain" {
-                held.clear();
-            }
+        let apply = |spec: &mut NodeSpec| {
             spec.labels.retain(|key, _| !self.label_rm.contains(key));
-            spec.labels.extend(labels);
-            if let Some(availability) = self.availability {
-                spec.availability = availability;
+            spec.labels.extend(labels.clone());
+            if let Some(availability) = &self.availability {
+                spec.availability.clone_from(availability);
             }
-            if let Some(role) = self.role {
-                spec.role = role;
+            if let Some(role) = &self.role {
+                spec.role.clone_from(role);
             }
-        })
-        .await?;
-        output::line(self.node)?;
-        volumes::warn(&held, false);
-        if role_changes { swarm_warnings::warn(client).await } else { Ok(()) }
+        };
+        let mut has_data = false;
+        if self.availability.as_deref().is_some_and(|word| word.eq_ignore_ascii_case("drain")) {
+            let findings = plan(client, &self.node, apply).await?.findings;
+            let is_down = find(client, &self.node).await?.status.state == "down";
+            has_data = !is_down && findings.iter().any(|finding| finding.code == "data-place");
+            warn_of(&findings, is_down.then_some("lost-data")).await;
+        } else if let Some(role) = &self.role {
+            super::role::warn_of_role(client, std::slice::from_ref(&self.node), role).await;
+        }
+        change(client, &self.node, apply).await?;
+        output::line(&self.node)?;
+        if has_data {
+            let node = &self.node;
+            output::warning(&format!(
+                "WARNING: a volume needs time to move, and if no other node can take it, the task stops and waits. Keep {node} running \
+                 until \"skep node drain {node}\" returns"
+            ));
+        }
+        if self.role.is_some() { swarm_warnings::warn(client).await } else { Ok(()) }
     }
 }

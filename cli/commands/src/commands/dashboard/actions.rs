@@ -78,6 +78,14 @@ async fn with_image(client: &Client, spec: ServiceSpec, image: String) -> Result
     Ok(ServiceSpec::from(&spec))
 }
 
+/// The ids of the services that a restart of the stack restarts.
+pub(super) async fn restarted(
+    State(client): State<Client>,
+    Path(stack): Path<String>,
+) -> Result<Json<Vec<String>>, Refusal> {
+    Ok(Json(service::restarted_with(&client, &stack).await?.into_iter().map(|service| service.id).collect()))
+}
+
 /// Sets a node's availability.
 pub(super) async fn node(
     State(client): State<Client>,

@@ -9,6 +9,7 @@ use clap::Args;
 use skep_client::{Client, Failure, Query};
 use skep_credentials::CredentialStore;
 use skep_model::protocol::KEPT_CONTEXT_PREFIX;
+use skep_rest::AuthConfig;
 use skep_terminal::flag_values::pairs;
 use skep_terminal::output;
 use skep_terminal::registry_login::warn_of_skipped_login;
@@ -175,7 +176,12 @@ fn logins() -> Option<String> {
     let all = all
         .inspect_err(|error| output::warning(&format!("WARNING: building without logins: {error}")))
         .ok()?;
-    (!all.is_empty()).then(|| STANDARD.encode(json(&all)))
+    logins_header(&all)
+}
+
+/// The value of the header for these logins, by registry.
+pub(crate) fn logins_header(logins: &BTreeMap<String, AuthConfig>) -> Option<String> {
+    (!logins.is_empty()).then(|| STANDARD.encode(json(logins)))
 }
 
 fn json(value: &impl serde::Serialize) -> String {

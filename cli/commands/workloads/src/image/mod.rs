@@ -26,6 +26,7 @@ mod stack_choice;
 pub(super) mod tag;
 mod transfer;
 
+pub(crate) use build::logins_header;
 pub use command::Command;
 pub(crate) use of_stack::build_for_stack;
 pub(crate) use pull::pull;

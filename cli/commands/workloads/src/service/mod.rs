@@ -29,3 +29,4 @@ pub use inspect::one;
 pub(super) use ls::list;
 pub(super) use rm::remove;
 pub use scale::set_replicas;
+pub use state::restarted_with;

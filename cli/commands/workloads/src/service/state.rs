@@ -66,6 +66,15 @@ pub(crate) async fn services_unless_container(
     }
 }
 
+/// The services that a restart of their stack restarts.
+///
+/// # Errors
+/// If the stack cannot be read.
+pub async fn restarted_with(client: &Client, stack: &str) -> Result<Vec<Service>, Failure> {
+    let all = skep_terminal::stack_services::of_stack(client, stack).await?;
+    Box::pin(taking_part(client, &all, Change::Restart)).await
+}
+
 /// The services that are changed with their stack.
 async fn taking_part(client: &Client, all: &[Service], change: Change) -> Result<Vec<Service>, Failure> {
     let mut chosen = without_scripts(client, all, change).await?;

@@ -46,7 +46,12 @@ impl CleanExits {
         }
         let deadline = Instant::now() + WATCHED;
         let mut watched = of_stack(client, &self.stack).await.unwrap_or_default();
-        watched.retain(|service| self.services.contains(&service.spec.name));
+        // The managers decide whether it gets the default policy.
+        watched.retain(|service| {
+            let policy = service.spec.task_template.restart_policy.as_ref();
+            self.services.contains(&service.spec.name)
+                && policy.is_none_or(|policy| policy.condition != "none")
+        });
         let query = Query::new("/tasks")
             .with_some("filters", Filters::default().with_stack(&self.stack).json().as_deref());
         while let Ok(tasks) = client.get::<Vec<Task>>(query.as_str()).await {
@@ -65,6 +70,7 @@ impl CleanExits {
                 break;
             }
             tokio::time::sleep(POLL_PERIOD).await;
+            client.forget();
         }
     }
 }

@@ -1,24 +1,25 @@
 //! `skep stack deploy`, and the deployment that `skep up` shares.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
 use skep_client::contexts::ChosenBy;
 use skep_client::{Client, Failure};
-use skep_model::StackSpec;
 use skep_model::units::parse_duration;
-use skep_rest::{Info, Node, StackDeploy, StackDeployed, StackOrigin, StackTicket};
-use skep_terminal::exposed;
-use skep_terminal::output;
+use skep_model::{StackSpec, limits};
+use skep_rest::{StackDeployed, StackTicket};
 use skep_terminal::progress::{Goal, check_not_replaced, converge};
 use skep_terminal::stack_services::stack_path;
+use skep_terminal::{addresses, confirm, exposed, output};
 
 use super::deployment::{Deployment, ResolveImage};
 use super::failover::Recreations;
+use super::request::{Prepared, prepare};
 use super::{
-    ComposeFile, PulledImages, ReleaseFlags, Selection, host_paths, images, moved_tags, plan, project_files,
+    ComposeFile, PulledImages, ReleaseFlags, Selection, host_paths, image_volumes, images, plan,
+    project_files,
 };
 
 /// Deploy a new stack or update an existing one.
@@ -87,8 +88,7 @@ impl Deploy {
             spec,
             builds,
             host_paths: Vec::new(),
-            project_directory: None,
-            has_home: false,
+            project: None,
             prune,
             detach,
             allows_unhealthy: false,
@@ -97,7 +97,6 @@ impl Deploy {
             announce,
             prints_addresses: false,
             resolve_image,
-            pull_rules: None,
             with_registry_auth,
             release,
             selection: Selection::default(),
@@ -109,7 +108,9 @@ impl Deploy {
 /// Deploys the stack, prints what changed, and waits until it runs. A dry run builds the images too, because only that
 /// shows whether they change.
 pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<(), Failure> {
-    let ticket = client.get(&format!("{}/ticket", stack_path(&deployment.spec.name))).await?;
+    let client = &client.remembering();
+    read_ahead(client, &deployment, Vec::new()).await?;
+    let ticket = client.get(&ticket_path(&deployment)).await?;
     name_swarm(client, &deployment);
     let recreations = Recreations::default();
     match super::failover::until_done(client, |is_repeat| {
@@ -120,12 +121,50 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
         Err(Failure::Daemon { status: 412, message, .. }) => {
             Err(Failure::NotConverged(output::capitalised(&message)))
         }
-        Ok(()) if deployment.pull_rules.is_some() && !deployment.release.dry_run => {
+        Ok(()) if deployment.project.is_some() && !deployment.release.dry_run => {
             PulledImages::of(client, &deployment.spec.name).forget(&deployment.spec);
             Ok(())
         }
         outcome => outcome,
     }
+}
+
+/// Asks in one call for all that is read before a deployment is sent, and for these further paths.
+pub(crate) async fn read_ahead(
+    client: &Client,
+    deployment: &Deployment,
+    mut paths: Vec<String>,
+) -> Result<(), Failure> {
+    paths.extend(look(deployment).into_iter().chain([ticket_path(deployment)]));
+    paths.extend(deployment.project.is_some().then(|| "/info".to_owned()));
+    let (lookups, logins) = images::lookups(deployment)?;
+    // They come last, so that the ticket is older than the digests.
+    paths.extend(lookups);
+    client.with_build_keys(None, crate::image::logins_header(&logins)).read_ahead(paths).await
+}
+
+fn ticket_path(deployment: &Deployment) -> String {
+    format!("{}/ticket", stack_path(&deployment.spec.name))
+}
+
+/// The paths of one look at the stack and its data.
+fn look(deployment: &Deployment) -> Vec<String> {
+    let mut paths = Goal::reads(&deployment.spec.name);
+    let has_mounts = deployment.spec.services.iter().any(|spec| !spec.task.container.mounts.is_empty());
+    paths.extend((has_mounts || deployment.project.is_some()).then(|| "/swarm/volumes".to_owned()));
+    paths
+}
+
+/// The paths that are read after a deployment which has changed nothing.
+async fn last_look(client: &Client, deployment: &Deployment) -> Result<Vec<String>, Failure> {
+    let (stack, mut paths) = (&deployment.spec.name, look(deployment));
+    if deployment.project.is_some() {
+        paths.extend(addresses::reads(client, &exposed::read(client, stack).await?).await);
+        paths.extend(image_volumes::reads(client, stack).await?);
+    }
+    let mut seen = BTreeSet::new();
+    paths.retain(|path| seen.len() < limits::BATCHED_READS_MAX && seen.insert(path.clone()));
+    Ok(paths)
 }
 
 /// Says which swarm is about to change, unless it is that of this computer. Programs read standard output, so it is not printed there.
@@ -148,29 +187,30 @@ async fn attempt(
     is_repeat: bool,
 ) -> Result<(), Failure> {
     let Deployment { ref release, detach, quiet, timeout, announce, .. } = *deployment;
-    let (mut spec, moves) = (deployment.spec.clone(), client.moves());
-    let preparing = &client.remembering();
-    let reruns = Box::pin(project_files::resolve(preparing, deployment, &mut spec)).await?;
-    let moved = choose_images(preparing, deployment, &mut spec).await?;
-    let mut request = request_for(preparing, deployment, &spec, ticket, reruns.due.clone()).await?;
-    reruns.report_skipped(&spec, &request.recreate);
-    let path = stack_path(&spec.name);
-    if release.dry_run {
-        return plan::show(client, &path, &request, &release.plan, &deployment.selection.left_out, &moved)
-            .await;
+    if is_repeat {
+        client.forget();
     }
-    host_paths::create(client, &spec, &deployment.host_paths, quiet).await?;
+    let moves = client.moves();
+    let Prepared { mut request, spec, reruns } = Box::pin(prepare(client, deployment, ticket)).await?;
+    if release.dry_run {
+        return plan::show(client, &spec.name, &request, &release.plan, &reruns).await;
+    }
+    host_paths::create(client, &spec.name, &request, &deployment.host_paths, quiet).await?;
     let trial =
         spec.services.iter().filter_map(|service| Some(service.canary?.period)).max().unwrap_or_default();
+    client.read_ahead(look(deployment)).await?;
     let mut goal = Goal::stack(client, &spec.name, timeout.saturating_add(trial), quiet).await?;
-    let before = if announce { exposed::read(client, &spec.name).await? } else { Vec::new() };
+    let before = exposed::read(client, &spec.name).await?;
+    request.reads = last_look(client, deployment).await?;
     recreations.drop_done(client, &spec.name, &mut request.recreate).await?;
-    let done: StackDeployed = client.put(&path, &request).await?;
+    let mut done: StackDeployed = client.put(&stack_path(&spec.name), &request).await?;
+    client.remember(&request.reads, std::mem::take(&mut done.reads));
     client.may_have_changed();
-    done.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
-    moved.iter().for_each(moved_tags::MovedTag::print);
+    confirm::warn(&done.warnings);
+    done.notes.iter().for_each(|note| output::warning(&output::capitalised(note)));
+    reruns.report_skipped(&spec.name, &done);
     if !quiet {
-        report(&done, &deployment.selection.left_out)?;
+        report(&done, &request.left_out)?;
     }
     if !done.networks.is_empty() && !client.is_confined().await {
         skep_terminal::swarm_warnings::warn_of_overlaps(client).await?;
@@ -201,17 +241,7 @@ async fn attempt(
     }
     let routed: Vec<&String> =
         spec.services.iter().filter(|it| announce && !it.routes.is_empty()).map(|it| &it.name).collect();
-    skep_terminal::addresses::warn_of_routes(client, &routed).await
-}
-
-async fn choose_images(
-    client: &Client,
-    deployment: &Deployment,
-    spec: &mut StackSpec,
-) -> Result<Vec<moved_tags::MovedTag>, Failure> {
-    let mut pins = images::build(client, deployment, spec).await?;
-    images::pin(client, &mut pins, spec, deployment.resolve_image).await?;
-    Box::pin(moved_tags::decide(client, deployment, &pins, spec)).await
+    addresses::warn_of_routes(client, &routed).await
 }
 
 async fn until_running(
@@ -229,45 +259,6 @@ async fn until_running(
         project_files::warn_of_older_copies(client, spec).await;
     }
     outcome
-}
-
-async fn request_for(
-    client: &Client,
-    deployment: &Deployment,
-    spec: &StackSpec,
-    ticket: StackTicket,
-    mut recreate: Vec<String>,
-) -> Result<StackDeploy, Failure> {
-    recreate.extend(deployment.selection.recreate.iter().cloned());
-    recreate.extend(project_files::with_replaced_directories(client, spec).await?);
-    let Deployment { ref release, prune, with_registry_auth, .. } = *deployment;
-    let origin = if deployment.has_home {
-        Some(StackOrigin { node_id: origin_node(client).await?, local: client.is_local() })
-    } else {
-        None
-    };
-    Ok(StackDeploy {
-        origin,
-        left_out: deployment.selection.left_out.clone(),
-        registry_logins: if with_registry_auth { images::logins(spec)? } else { BTreeMap::new() },
-        step_logins: if with_registry_auth { images::step_logins(spec)? } else { BTreeMap::new() },
-        message: release.message.clone().unwrap_or_default(),
-        if_revision: release.if_revision,
-        ticket: Some(ticket),
-        accepts_unhealthy: deployment.allows_unhealthy && spec.release.is_none(),
-        recreate,
-        ..StackDeploy::new(spec, prune)
-    })
-}
-
-/// The node that a new project is to live on. A manager that stands in for it takes that part only while it is not ready.
-async fn origin_node(client: &Client) -> Result<String, Failure> {
-    if let Some(id) = client.replaced_node_id()
-        && client.get::<Node>(&format!("/nodes/{id}")).await.is_ok_and(|node| node.status.state == "ready")
-    {
-        return Ok(id.to_owned());
-    }
-    Ok(client.get::<Info>("/info").await?.swarm.node_id)
 }
 
 fn report(done: &StackDeployed, left_out: &[String]) -> Result<(), Failure> {

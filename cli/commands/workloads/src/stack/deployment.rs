@@ -29,10 +29,8 @@ pub struct Deployment {
     pub(crate) builds: Vec<StackBuild>,
     /// The directories to create on this host.
     pub(crate) host_paths: Vec<HostPath>,
-    /// The directory of the project, if its configuration is sent with the release.
-    pub(crate) project_directory: Option<ProjectDirectory>,
-    /// Whether the services get a home.
-    pub(crate) has_home: bool,
+    /// Set for `skep up`.
+    pub(crate) project: Option<ProjectFacts>,
     pub(crate) prune: bool,
     pub(crate) detach: bool,
     /// Whether the wait ends when only first health checks fail.
@@ -45,12 +43,22 @@ pub struct Deployment {
     pub(crate) prints_addresses: bool,
     /// When to ask registries for the images' digests.
     pub(crate) resolve_image: ResolveImage,
-    /// Which services keep their images when a tag has moved. Without rules, all follow their tags.
-    pub(crate) pull_rules: Option<PullRules>,
     /// Whether to send the user's registry logins to the nodes.
     pub(crate) with_registry_auth: bool,
     pub(crate) release: ReleaseFlags,
     pub(crate) selection: Selection,
+}
+
+/// What the files of a project and the command line say beside the specs.
+#[derive(Debug)]
+pub(crate) struct ProjectFacts {
+    /// None if that would be all of the host's.
+    pub(crate) directory: Option<ProjectDirectory>,
+    pub(crate) pull_rules: PullRules,
+    /// The full names of the services that have no restart policy.
+    pub(crate) without_restart: Vec<String>,
+    /// Whether the file has some service restarted.
+    pub(crate) uses_restart: bool,
 }
 
 /// How a deployment treats single services. All names are full names.
@@ -62,4 +70,6 @@ pub(crate) struct Selection {
     pub(crate) left_out: Vec<String>,
     /// Those whose tasks are replaced even if nothing has changed.
     pub(crate) recreate: Vec<String>,
+    /// Those whose numbers of replicas are not the file's.
+    pub(crate) scaled: Vec<String>,
 }

@@ -3,39 +3,43 @@
 //! A node does not create them by itself: a task would find an empty directory there in place of its data. It fails instead, unless
 //! the managers have let it go on without that data.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use skep_client::{Client, Failure};
 use skep_compose::HostPath;
-use skep_model::{Constraint, DOCKER_SOCKETS, MountKind, NodeProperty, ServiceSpec, StackSpec};
-use skep_rest::{Info, Node};
+use skep_model::{Constraint, DOCKER_SOCKETS, MountKind, NodeProperty, ServiceSpec};
+use skep_rest::{Info, Node, StackDeploy, StackPlan};
 use skep_terminal::output;
+use skep_terminal::stack_services::stack_path;
 
 use super::deployed;
 
 /// Creates those of the paths that are missing, if the daemon runs on this host.
 pub(super) async fn create(
     client: &Client,
-    spec: &StackSpec,
+    stack: &str,
+    request: &StackDeploy,
     paths: &[HostPath],
     quiet: bool,
 ) -> Result<(), Failure> {
-    // Its data may be in the stack's volume.
-    let is_mounted = |wanted: &HostPath| spec.services.iter().any(|own| mounts(own, &wanted.path));
-    let missing: Vec<&HostPath> =
-        paths.iter().filter(|wanted| is_mounted(wanted) && is_missing(&wanted.path)).collect();
-    if missing.is_empty() || !client.is_local() {
+    if !client.is_local() || !paths.iter().any(|wanted| is_missing(&wanted.path)) {
         return Ok(());
     }
+    let deployed = deployed::specs(client, stack).await?;
+    let services = planned_specs(client, stack, request, &deployed).await?;
+    // Its data may be in the project's volume.
+    let is_mounted = |wanted: &HostPath| services.iter().any(|own| mounts(own, &wanted.path));
+    let missing: Vec<&HostPath> =
+        paths.iter().filter(|wanted| is_mounted(wanted) && is_missing(&wanted.path)).collect();
     let swarm = client.get::<Info>("/info").await?.swarm;
     if swarm.nodes <= 1 {
         return missing.iter().try_for_each(|wanted| make(&wanted.path, quiet));
     }
     let node: Node = client.get(&format!("/nodes/{}", swarm.node_id)).await?;
-    let (deployed, host) = (deployed::specs(client, &spec.name).await?, &node.description.hostname);
+    let host = &node.description.hostname;
     for HostPath { service, path } in missing {
-        let texts = spec
-            .services
+        let texts = services
             .iter()
             .filter(|own| own.name == *service)
             .flat_map(|own| &own.task.placement.constraints);
@@ -53,8 +57,7 @@ pub(super) async fn create(
             continue;
         }
         make(path, quiet)?;
-        let mut own =
-            spec.services.iter().filter(|own| own.name == *service && own.mode.replicas() == Some(1));
+        let mut own = services.iter().filter(|own| own.name == *service && own.mode.replicas() == Some(1));
         let becomes_home = deployed.is_empty() && node.spec.availability == "active";
         let starts_here =
             own.any(|own| becomes_home || own.project_node().is_some_and(|id| id.to_string() == node.id));
@@ -70,6 +73,19 @@ pub(super) async fn create(
         }
     }
     Ok(())
+}
+
+/// The specs that the managers would give the request's services.
+async fn planned_specs(
+    client: &Client,
+    stack: &str,
+    request: &StackDeploy,
+    deployed: &BTreeMap<String, ServiceSpec>,
+) -> Result<Vec<ServiceSpec>, Failure> {
+    let plan: StackPlan = client.post(&format!("{}/plan", stack_path(stack)), request).await?;
+    let changed = plan.specs.into_values().filter_map(|change| change.after?.try_into().ok());
+    let unchanged = plan.result.unchanged.iter().filter_map(|name| deployed.get(name).cloned());
+    Ok(changed.chain(unchanged).collect())
 }
 
 fn is_missing(path: &Path) -> bool {

@@ -2,7 +2,7 @@
 //! left their data behind.
 
 use skep_client::{Client, Failure, Query};
-use skep_model::{ContainerSpec, Mount, MountKind, StackSpec};
+use skep_model::{ContainerSpec, Mount, MountKind, ServiceSpec, StackSpec};
 use skep_rest::{ImageInspect, SwarmVolume};
 use skep_terminal::output;
 
@@ -12,15 +12,9 @@ use super::deployed;
 pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Result<(), Failure> {
     let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
     for (name, spec) in deployed::specs(client, stack).await? {
-        let kept = Vec::from_iter(
-            volumes.iter().filter(|it| it.service == name && it.in_use && !it.target.is_empty()),
-        );
-        if spec.keeps_anonymous_volumes() && kept.is_empty() {
-            continue;
-        }
+        let Some(path) = image_path(&spec, &volumes) else { continue };
         let container = &spec.task.container;
-        let image =
-            client.get::<ImageInspect>(&format!("/images/{}/json", Query::segment(&container.image))).await;
+        let image = client.get::<ImageInspect>(&path).await;
         let is_known = image.is_ok();
         let paths =
             anonymous(container, image.ok().and_then(|it| it.config.volumes).unwrap_or_default().into_keys());
@@ -36,7 +30,7 @@ pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Resul
                     .chain(copied.map(|file| &file.target))
                     .any(|path| is_same(path, &volume.target))
         };
-        for left in kept.iter().filter(|it| is_known && !is_mounted(it)) {
+        for left in kept(&spec, &volumes).filter(|it| is_known && !is_mounted(it)) {
             let SwarmVolume { name: volume, hostname, slot, target, .. } = left;
             let (user, effect) = match slot {
                 0 => (name.clone(), ""),
@@ -55,6 +49,25 @@ pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Resul
         }
     }
     Ok(())
+}
+
+/// The paths of the images that [`warn_of_image_volumes`] looks at.
+pub(super) async fn reads(client: &Client, stack: &str) -> Result<Vec<String>, Failure> {
+    if client.is_confined().await {
+        return Ok(Vec::new());
+    }
+    let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
+    Ok(deployed::specs(client, stack).await?.values().filter_map(|spec| image_path(spec, &volumes)).collect())
+}
+
+/// None if the volumes that its image declares can give no cause for a warning.
+fn image_path(spec: &ServiceSpec, volumes: &[SwarmVolume]) -> Option<String> {
+    let may_matter = !spec.keeps_anonymous_volumes() || kept(spec, volumes).next().is_some();
+    may_matter.then(|| format!("/images/{}/json", Query::segment(&spec.task.container.image)))
+}
+
+fn kept<'v>(spec: &'v ServiceSpec, volumes: &'v [SwarmVolume]) -> impl Iterator<Item = &'v SwarmVolume> {
+    volumes.iter().filter(|volume| volume.service == spec.name && volume.in_use && !volume.target.is_empty())
 }
 
 /// For `skep up -V`. A written volume is data, which only a command of its own deletes.

@@ -1,6 +1,6 @@
 //! Builds the images of a stack's services, resolves them to digests, and collects the logins for their registries.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use skep_client::{Client, Failure, Nothing, Query};
@@ -13,23 +13,47 @@ use skep_terminal::stack_services::stack_path;
 use super::deployed;
 use super::deployment::{Deployment, ResolveImage};
 use crate::image;
-use crate::pin::Pins;
+use crate::pin::{Pins, lookup_path, needs_lookup};
 
 /// Label in which Docker's tools keep the image's name as written in the file.
 const IMAGE_LABEL: &str = "com.docker.stack.image";
 /// How many of a plan's earlier images one of its builds can start from. They must fit into a URL.
 const BASES_MAX: usize = 200;
 
+/// The paths that resolve the tags which no build makes, and the logins for their registries.
+pub(super) fn lookups(
+    deployment: &Deployment,
+) -> Result<(Vec<String>, BTreeMap<String, AuthConfig>), Failure> {
+    let (mut paths, mut logins) = (Vec::new(), BTreeMap::new());
+    if deployment.resolve_image != ResolveImage::Always {
+        return Ok((paths, logins));
+    }
+    let built = deployment.builds.iter().flat_map(|build| &build.names).filter_map(|name| name.parse().ok());
+    let built: BTreeSet<String> = built.map(|name: ImageReference| name.canonical()).collect();
+    let mut registries = BTreeSet::new();
+    for name in deployment.spec.services.iter().flat_map(ServiceSpec::pulled_images) {
+        if let Some(image) = needs_lookup(name).filter(|image| !built.contains(&image.canonical())) {
+            paths.push(lookup_path(name));
+            registries.insert(image.domain().to_owned());
+        }
+    }
+    for registry in registries {
+        logins.extend(login_for(&registry)?.map(|login| (registry, login)));
+    }
+    Ok((paths, logins))
+}
+
 /// Builds the images. Those of a plan get no names, so its later builds are told what the names would stand for.
+/// `draft` is the request as far as it is known before that.
 pub(super) async fn build<'c>(
     client: &'c Client,
     deployment: &Deployment,
-    spec: &StackSpec,
+    draft: impl FnOnce() -> StackDeploy,
 ) -> Result<Pins<'c>, Failure> {
-    let Deployment { builds, release, quiet, .. } = deployment;
+    let Deployment { spec, builds, release, quiet, .. } = deployment;
     let mut pins = Pins::new(client);
     let mut bases = Vec::new();
-    let reuses = may_reuse_images(client, deployment, spec).await;
+    let reuses = !builds.is_empty() && may_reuse_images(client, &spec.name, draft()).await;
     for mut build in builds.iter().cloned() {
         if client.is_confined().await {
             build.labels.insert(StackAccess::IMAGE_LABEL.into(), spec.name.clone());
@@ -53,18 +77,12 @@ pub(super) async fn build<'c>(
 }
 
 /// Whether the builds may keep the images that run. An admin's file may give them more than the token had that has built them.
-async fn may_reuse_images(client: &Client, deployment: &Deployment, spec: &StackSpec) -> bool {
-    let Deployment { builds, prune, selection, .. } = deployment;
-    if builds.is_empty() {
-        return false;
-    }
+async fn may_reuse_images(client: &Client, stack: &str, request: StackDeploy) -> bool {
     if client.is_confined().await {
         return true;
     }
-    let path = format!("{}/plan", stack_path(&spec.name));
     // What is wrong with the file, the deployment itself will say.
-    let request = StackDeploy { left_out: selection.left_out.clone(), ..StackDeploy::new(spec, *prune) };
-    let plan = client.post::<StackPlan>(&path, &request).await;
+    let plan = client.post::<StackPlan>(&format!("{}/plan", stack_path(stack)), &request).await;
     plan.is_ok_and(|plan| plan.may_reuse_images)
 }
 

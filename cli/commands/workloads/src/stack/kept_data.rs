@@ -2,20 +2,16 @@
 
 use std::path::Path;
 
-use skep_client::{Client, Failure};
-use skep_model::{KEEP_DATA_LABEL, Mount, MountKind, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, StackSpec};
-use skep_rest::Info;
+use skep_model::{KEEP_DATA_LABEL, Mount, PROJECT_PATHS_LABEL, StackSpec};
 
-use super::{ComposeFile, deployed};
+use super::ComposeFile;
 
 impl ComposeFile {
     /// Labels that the file sets itself stay.
-    pub(crate) async fn keep_data(&self, client: &Client, stack: &mut StackSpec) -> Result<(), Failure> {
-        let (node, deployed) =
-            (client.get::<Info>("/info").await?.swarm.node_id, deployed::specs(client, &stack.name).await?);
+    pub(crate) fn keep_data(&self, stack: &mut StackSpec) {
         let is_in_project = |mount: &&Mount| {
             self.base.parent().is_some()
-                && matches!(&mount.kind, MountKind::Bind { source, .. } if Path::new(source).starts_with(&self.base))
+                && mount.bind_source().is_some_and(|source| Path::new(source).starts_with(&self.base))
         };
         for spec in &mut stack.services {
             let mut targets: Vec<_> =
@@ -23,13 +19,8 @@ impl ComposeFile {
             targets.sort();
             spec.labels.entry(KEEP_DATA_LABEL.into()).or_insert_with(|| "true".into());
             if !targets.is_empty() && !spec.mode.is_global() {
-                let first = deployed.get(&spec.name).and_then(|known| known.labels.get(PROJECT_NODE_LABEL));
                 spec.labels.entry(PROJECT_PATHS_LABEL.into()).or_insert_with(|| targets.join(":"));
-                spec.labels
-                    .entry(PROJECT_NODE_LABEL.into())
-                    .or_insert_with(|| first.unwrap_or(&node).clone());
             }
         }
-        Ok(())
     }
 }

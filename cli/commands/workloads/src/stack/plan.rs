@@ -6,23 +6,23 @@ use skep_client::{Client, Failure};
 use skep_rest::{StackDeploy, StackPlan};
 use skep_terminal::output;
 use skep_terminal::output::{PlanFlags, plan_counts};
+use skep_terminal::stack_services::stack_path;
 
-use super::moved_tags::MovedTag;
+use super::project_files::Reruns;
 
-/// `path` is that of the stack in the API.
 pub(super) async fn show(
     client: &Client,
-    path: &str,
+    stack: &str,
     request: &StackDeploy,
     flags: &PlanFlags,
-    left_out: &[String],
-    moved: &[MovedTag],
+    reruns: &Reruns,
 ) -> Result<(), Failure> {
-    let mut plan: StackPlan = client.post(&format!("{path}/plan"), request).await?;
+    let mut plan: StackPlan = client.post(&format!("{}/plan", stack_path(stack)), request).await?;
     plan.result.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
-    plan.steps
-        .retain(|step| step.kind != "service" || step.action != "keep" || !left_out.contains(&step.name));
-    moved.iter().for_each(|tag| tag.add_to(&mut plan.steps));
+    reruns.report_skipped(stack, &plan.result);
+    plan.steps.retain(|step| {
+        step.kind != "service" || step.action != "keep" || !request.left_out.contains(&step.name)
+    });
     flags.hide(&mut plan.steps);
     // These have the values too.
     (plan.specs, plan.changes) = (BTreeMap::new(), BTreeMap::new());

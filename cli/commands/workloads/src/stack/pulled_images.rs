@@ -32,10 +32,8 @@ impl PulledImages {
         fs::write(directory.join(service), digest)
     }
 
-    /// Whether this image, a name with a digest, is the one that was pulled for the service.
-    pub(super) fn has(&self, service: &str, image: &str) -> bool {
-        let noted = self.directory.as_ref().and_then(|it| fs::read_to_string(it.join(service)).ok());
-        noted.is_some_and(|noted| image.split_once('@').is_some_and(|(_, digest)| digest == noted))
+    pub(super) fn digest(&self, service: &str) -> Option<String> {
+        fs::read_to_string(self.directory.as_ref()?.join(service)).ok()
     }
 
     /// Forgets the pulls for these services, so that a deployment after a rollback does not repeat the upgrade.

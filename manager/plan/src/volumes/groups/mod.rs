@@ -58,6 +58,5 @@ pub(crate) use holds::{Holds, stays_for_move};
 pub(crate) use last_copy::awaits_last_copy;
 pub use members::is_single_file;
 pub use old_disk::without_tasks_on_old_disk;
-pub use planner::VolumeGroups;
-pub(crate) use planner::is_recoverable;
+pub use planner::{VolumeGroups, is_recoverable};
 pub use unsaved::unsaved_data;

@@ -99,7 +99,7 @@ fn needs_group(view: &View, record: &Volume) -> bool {
 }
 
 /// Whether the volume has a copy or a backup, which would outlast its node.
-pub(crate) fn is_recoverable(view: &View, group: &VolumeGroup, volume: &GroupVolume) -> bool {
+pub fn is_recoverable(view: &View, group: &VolumeGroup, volume: &GroupVolume) -> bool {
     let mut holders = group.copies_of(&volume.name).filter_map(|copy| view.node(copy.node));
     is_restorable(view, volume) || holders.any(|node| still_holds_data(node))
 }

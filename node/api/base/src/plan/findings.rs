@@ -1,7 +1,7 @@
 //! Shows the findings of a decision.
 
-use skep_manager::intent::Finding;
-use skep_rest::ChangeFinding;
+use skep_manager::intent::{Finding, FindingCode};
+use skep_rest::{ChangeFinding, PlanStep};
 
 pub fn shown_findings(findings: &[Finding]) -> Vec<ChangeFinding> {
     let shown = |finding: &Finding| ChangeFinding {
@@ -13,11 +13,19 @@ pub fn shown_findings(findings: &[Finding]) -> Vec<ChangeFinding> {
     findings.iter().map(shown).collect()
 }
 
-/// The findings about a service, as the dangers of its step.
-pub(super) fn dangers(findings: &[Finding], service: &str) -> Vec<String> {
-    let danger = |finding: &Finding| match finding.consent() {
-        Some(consent) => format!("Needs consent ({consent}): {}", finding.consequence),
-        None => finding.consequence.clone(),
-    };
-    findings.iter().filter(|finding| finding.subject == service).map(danger).collect()
+/// Adds the findings about its service to a step, unless it has them already.
+pub(super) fn add_to(step: &mut PlanStep, findings: &[Finding]) {
+    // A risky setting is marked among the step's changes.
+    for finding in
+        findings.iter().filter(|own| own.subject == step.name && own.code != FindingCode::RiskySetting)
+    {
+        let text = finding.consequence.clone();
+        match finding.consent() {
+            Some(consent) => step.dangers.push(format!("Needs consent ({consent}): {text}")),
+            None if step.notes.contains(&text) => {}
+            None if finding.code.is_note() => step.notes.push(text),
+            None if step.action == "keep" => {}
+            None => step.dangers.push(text),
+        }
+    }
 }

@@ -89,8 +89,6 @@ pub fn between_views(
     let waiting = unplaceable(after, &changed.iter().map(|it| it.id).collect::<Vec<ServiceId>>(), now);
     let own = [before, after].into_iter().flat_map(|view| view.stack_services(stack));
     let removed = before.services().filter(|service| after.service(service.id).is_none());
-    // For the others, the changed mount is a danger already.
-    let abandoned = super::volumes::abandoned(before, after, |record| !record.target.is_empty());
     let mut steps = Vec::new();
     for name in own.chain(changed).chain(removed).map(|it| &it.spec.name).collect::<BTreeSet<_>>() {
         let (old, new) = (before.service_named(name), after.service_named(name));
@@ -108,8 +106,7 @@ pub fn between_views(
             Some(_) => {}
             None => step.dangers.extend(old.map(|old| removal(old))),
         }
-        step.dangers.extend(abandoned.iter().filter(|it| it.0 == *name).map(|it| it.1.clone()));
-        step.dangers.extend(super::findings::dangers(findings, name));
+        super::findings::add_to(&mut step, findings);
         steps.push(step);
     }
     steps.extend(contents("secret", [before, after].map(|view| view.secrets().map(|it| &**it).collect())));
@@ -230,7 +227,7 @@ fn contents<I>(kind: &str, views: [Vec<&ContentObject<I>>; 2]) -> Vec<PlanStep> 
                 ..step("remove", kind, name)
             }),
             (Some(old), Some(new)) if old.latest() != new.latest() => {
-                let dangers = Vec::from_iter(super::warnings::undone_rotation(kind, old));
+                let dangers = Vec::from_iter(super::undone::undone_rotation(kind, old));
                 Some(PlanStep { dangers, ..with("update", "It gets new content.") })
             }
             (Some(old), Some(new)) => (old.spec != new.spec).then(|| with("update", "It gets other labels.")),

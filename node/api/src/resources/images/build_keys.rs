@@ -56,10 +56,19 @@ impl BuildKeys for SentKeys {
     }
 
     async fn login(&self, registry: &str) -> Option<AuthConfig> {
-        let is_for = |address: &str| ImageName::registry_at(address) == ImageName::registry_at(registry);
-        let (_, login) = self.logins.iter().find(|(address, _)| is_for(address))?;
-        read_request(login.to_string().as_bytes()).ok()
+        login_among(&self.logins, registry)
     }
+}
+
+/// The login that a request has for this registry.
+pub(super) fn sent_login(headers: &HeaderMap, registry: &str) -> Option<AuthConfig> {
+    login_among(&object(headers, LOGINS_HEADER)?, registry)
+}
+
+fn login_among(logins: &BTreeMap<String, Value>, registry: &str) -> Option<AuthConfig> {
+    let is_for = |address: &str| ImageName::registry_at(address) == ImageName::registry_at(registry);
+    let (_, login) = logins.iter().find(|(address, _)| is_for(address))?;
+    read_request(login.to_string().as_bytes()).ok()
 }
 
 /// A header with a JSON object in either kind of base64; none if it cannot be read.

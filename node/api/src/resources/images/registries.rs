@@ -2,8 +2,8 @@
 
 use axum::Json;
 use axum::extract::{FromRequestParts, Path};
-use axum::http::Method;
 use axum::http::request::Parts;
+use axum::http::{HeaderMap, Method};
 use axum::response::Response;
 use futures::StreamExt;
 use skep_api_base::context::uses::Uses;
@@ -14,6 +14,7 @@ use skep_api_base::http::refusal::Refusal;
 use skep_model::ImageName;
 use skep_rest::{AuthConfig, DistributionInspect, LoginAnswer};
 
+use super::build_keys::sent_login;
 use crate::resources::unsupported;
 
 /// Docker's header for the registry login.
@@ -72,14 +73,18 @@ pub(crate) async fn push(
     Ok(answer(registry_host.image_push(push).await?))
 }
 
-/// `GET /distribution/{name}/json`.
+/// `GET /distribution/{name}/json`. In a batch, the logins for all registries come in one header, as for a build.
 pub(crate) async fn distribution(
     registry_host: Uses<dyn RegistryHost>,
     Path(path): Path<String>,
     login: RegistryLogin,
+    headers: HeaderMap,
 ) -> Result<Json<DistributionInspect>, Refusal> {
     match path.rsplit_once('/') {
-        Some((name, "json")) => Ok(Json(registry_host.distribution(name, login.0).await?)),
+        Some((name, "json")) => {
+            let login = login.0.or_else(|| sent_login(&headers, ImageName::split(name).full_registry()));
+            Ok(Json(registry_host.distribution(name, login).await?))
+        }
         _ => Err(unsupported::refusal(&Method::GET, &format!("/distribution/{path}"))),
     }
 }

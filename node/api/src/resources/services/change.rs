@@ -127,7 +127,7 @@ pub(crate) async fn remove(
 ) -> Result<Response, Refusal> {
     let with = with(&params)?;
     let decision = run.of(&api.reading().await?.control, &RemoveService { reference, with }).await?;
-    if !run.is_dry && decision.findings.is_empty() {
+    if !run.is_dry && intents::warnings(&decision).is_empty() {
         return Ok(StatusCode::OK.into_response());
     }
     Ok(answer(&api, &run, &decision, Vec::new()))

@@ -6,18 +6,20 @@ use axum::Json;
 use axum::extract::Path;
 use axum::response::{IntoResponse, Response};
 use skep_api_base::context::api::Api;
+use skep_api_base::context::uses::Uses;
+use skep_api_base::host::images::ImageHost;
 use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
-use skep_api_base::plan::{between_views, deployment_warnings, differences, shown_findings};
+use skep_api_base::plan::{between_views, differences, shown_findings, side_effects};
 use skep_api_base::views::routes::{FailingRequests, REQUESTS_UNKNOWN, failing_requests};
 use skep_api_monitoring::monitoring::overview::spec_change;
 use skep_manager::access::may_reuse_images;
 use skep_manager::controlapi::Ticket;
 use skep_manager::health::{Shortfall, problems};
-use skep_manager::intent::Decision;
 use skep_manager::intent::stacks::{DeployStack, RemoveStack};
-use skep_manager::{ProjectOrigin, RevisionRequest, StackRequest, current_revision, give_homes, stack_state};
+use skep_manager::intent::{Decision, Finding, FindingCode};
+use skep_manager::{ProjectOrigin, RevisionRequest, StackRequest, current_revision, stack_state};
 use skep_model::Timestamp;
 use skep_rest::{
     ContentsDeployed, PlanStep, SettingChange, StackDeploy, StackDeployed, StackInspect, StackPlan,
@@ -26,6 +28,7 @@ use skep_rest::{
 use skep_store::View;
 
 use crate::access::prove_images;
+use crate::resources::batch::Batch;
 use crate::resources::intents::{self, Run};
 use crate::resources::published_ports::check_ports;
 use crate::resources::services::change::SpecChecks;
@@ -62,28 +65,52 @@ pub(crate) async fn ticket(api: Api, Path(name): Path<String>) -> Result<Json<St
 /// `PUT /stacks/{name}`.
 pub(crate) async fn deploy(
     checks: SpecChecks,
+    image_host: Uses<dyn ImageHost>,
     run: Run,
+    batch: Batch,
     Path(name): Path<String>,
-    JsonBody(request): JsonBody<StackDeploy>,
+    JsonBody(mut request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackDeployed>, Refusal> {
+    let paths = std::mem::take(&mut request.reads);
     let control = checks.api.managing()?.control;
-    let (intent, mut warnings) = intent(&checks, request, &name).await?;
-    let decision = run.of(&control, &intent).await?;
-    warnings.extend(deployment_warnings(&decision, &name));
-    Ok(Json(deployed(decision.outcome, warnings)))
+    let (intent, mut warnings) = intent(&checks, &*image_host, request, &name).await?;
+    let decision =
+        run.of(&control, &intent).await.map_err(|refusal| explained(refusal, &intent, &control.view()))?;
+    let reported = decision.findings.iter().filter(|finding| finding.is_reported());
+    let (notes, others): (Vec<_>, Vec<_>) = reported.partition(|finding| finding.code.is_note());
+    warnings.extend(others.into_iter().map(ToString::to_string).chain(side_effects(&decision, &name)));
+    let notes = notes.into_iter().map(ToString::to_string).collect();
+    // The deployment is made, whatever becomes of these. The caller can ask again.
+    let reads = if decision.outcome.is_unchanged() {
+        batch.read(paths).await.unwrap_or_default()
+    } else {
+        Vec::new()
+    };
+    Ok(Json(StackDeployed { notes, reads, ..deployed(&decision, warnings) }))
 }
 
 /// `POST /stacks/{name}/plan`, with the body of a deployment.
 pub(crate) async fn plan(
     checks: SpecChecks,
+    image_host: Uses<dyn ImageHost>,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackPlan>, Refusal> {
     let control = checks.api.reading().await?.control;
-    let (intent, warnings) = intent(&checks, request, &name).await?;
+    let (intent, mut warnings) = intent(&checks, &*image_host, request, &name).await?;
     // Ports, names and the room on nodes depend on all stacks. Only this one's steps are shown.
-    let decision = control.dry_run(&control.view(), &intent)?;
+    let view = control.view();
+    let decision =
+        control.dry_run(&view, &intent).map_err(|error| explained(error.into(), &intent, &view))?;
     let after = decision.after_success(&decision.outcome.removed);
+    // The steps have those about the services that change.
+    let is_lasting = |finding: &&Finding| {
+        finding.is_reported()
+            && !finding.code.is_note()
+            && decision.outcome.unchanged.contains(&finding.subject)
+    };
+    warnings.extend(decision.findings.iter().filter(is_lasting).map(ToString::to_string));
+    let result = StackDeployed { recorded: false, ..deployed(&decision, warnings) };
     let Decision { before, findings, outcome: done, .. } = decision;
     let mut steps = between_views(&before, &after, &name, &findings, control.now());
     for step in
@@ -103,8 +130,19 @@ pub(crate) async fn plan(
         steps,
         findings: shown_findings(&findings),
         may_reuse_images: may_reuse_images(&after, &name),
-        result: StackDeployed { recorded: false, ..deployed(done, warnings) },
+        result,
     }))
+}
+
+/// Says why a project mounts a path of the host, since the grant that it lacks may be for that.
+fn explained(mut refusal: Refusal, intent: &DeployStack, view: &View) -> Refusal {
+    if refusal.is_denial()
+        && let Ok((_, findings)) = intent.completed_spec(view)
+    {
+        let unsent = findings.iter().filter(|finding| finding.code == FindingCode::UnsentPath);
+        refusal.message.extend(unsent.map(|finding| format!("\n{finding}")));
+    }
+    refusal
 }
 
 /// The change of the `x-skep` at the top of the file.
@@ -145,7 +183,8 @@ fn origin(request: &StackDeploy) -> Option<ProjectOrigin> {
 /// The intent of a request, and the warnings of the checks that take I/O.
 async fn intent(
     SpecChecks { api, registries, daemon }: &SpecChecks,
-    request: StackDeploy,
+    image_host: &dyn ImageHost,
+    mut request: StackDeploy,
     name: &str,
 ) -> Result<(DeployStack, Vec<String>), Refusal> {
     let (own_logins, step_logins) = (request.registry_logins.clone(), request.step_logins.clone());
@@ -158,8 +197,10 @@ async fn intent(
         ..RevisionRequest::default()
     };
     let (accepts_unhealthy, prune, origin) = (request.accepts_unhealthy, request.prune, origin(&request));
-    let (recreate, left_out) = (request.recreate.clone(), request.left_out.clone());
-    let mut spec = request.into_spec(name)?;
+    let (recreate, left_out, scaled) =
+        (request.recreate.clone(), request.left_out.clone(), request.scaled.clone());
+    let sent_project = request.project.take();
+    let spec = request.into_spec(name)?;
     if let Some(other) = recreate.iter().find(|name| spec.services.iter().all(|it| it.name != **name)) {
         return Err(Refusal::malformed(format!("Recreate: the request has no service {other}")));
     }
@@ -168,27 +209,51 @@ async fn intent(
         let sent = step_logins.get(&service.name).into_iter().flatten().chain(own_logins.get(&service.name));
         registry_logins.insert(service.name.clone(), logins::sent_with(service, sent));
     }
-    prove_images(api, &**registries, &spec.services, |service| registry_logins.get(&service.name)).await?;
-    let mut warnings = match origin {
-        // A manager that lags behind might not know the home that the last deployment has chosen.
-        Some(origin) => give_homes(&api.reading().await?.control.view(), &mut spec, origin),
-        None => Vec::new(),
+    let project = match sent_project {
+        Some(sent) => {
+            Some(super::project::read(api, image_host, sent, &spec, origin.unwrap_or_default()).await?)
+        }
+        None => None,
     };
-    warnings.extend(check_ports(&**daemon, &api.managing()?.control.view(), &spec.services).await?);
+    let request = StackRequest {
+        spec,
+        registry_logins: registry_logins.clone(),
+        revision,
+        recreate,
+        accepts_unhealthy,
+        prune,
+        left_out,
+        scaled,
+        origin,
+        project,
+    };
+    let (intent, view) =
+        (DeployStack::new(request, &|| api.env.random().id()), api.managing()?.control.view());
+    // The write refuses an image without a proof, should it decide on other ones.
+    let (spec, _) = intent.completed_spec(&view)?;
+    prove_images(api, &**registries, &spec.services, |service| registry_logins.get(&service.name)).await?;
+    let mut warnings = check_ports(&**daemon, &view, &spec.services).await?;
     for service in &spec.services {
         if let Some(sent) = registry_logins.get(&service.name) {
             warnings.extend(logins::unused(service, sent));
         }
     }
-    let request =
-        StackRequest { spec, registry_logins, revision, recreate, accepts_unhealthy, prune, left_out };
-    Ok((DeployStack::new(request, &|| api.env.random().id())?, warnings))
+    Ok((intent, warnings))
 }
 
-fn deployed(done: skep_manager::StackDeployed, warnings: Vec<String>) -> StackDeployed {
+fn deployed(decision: &Decision<skep_manager::StackDeployed>, warnings: Vec<String>) -> StackDeployed {
+    let done = decision.outcome.clone();
+    let is_replaced = |name: &&String| {
+        let [old, new] = [&decision.before, &decision.after].map(|view| {
+            view.service_named(name)
+                .map(|service| (&service.spec.task.container, service.spec.task.force_update))
+        });
+        old != new
+    };
     StackDeployed {
         revision: done.revision,
         recorded: done.is_recorded,
+        replaced: done.updated.iter().filter(is_replaced).cloned().collect(),
         created: done.created,
         updated: done.updated,
         unchanged: done.unchanged,
@@ -198,6 +263,8 @@ fn deployed(done: skep_manager::StackDeployed, warnings: Vec<String>) -> StackDe
         secrets: contents(done.secrets),
         configs: contents(done.configs),
         warnings,
+        notes: Vec::new(),
+        reads: Vec::new(),
     }
 }
 

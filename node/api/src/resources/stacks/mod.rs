@@ -3,5 +3,6 @@
 pub(crate) mod deploy;
 pub(crate) mod history;
 pub(crate) mod paths;
+mod project;
 pub(crate) mod project_files;
 pub(crate) mod volumes;

@@ -51,8 +51,17 @@ pub(crate) async fn of_swarm(
             limits::ASKED_PATHS_MAX
         )));
     }
+    Ok(Json(on_nodes(&api, &stack, paths, params.get("volume")).await?))
+}
+
+pub(super) async fn on_nodes(
+    api: &Api,
+    stack: &str,
+    paths: Vec<String>,
+    volume: Option<&str>,
+) -> Result<Vec<StackPath>, Refusal> {
     let view = api.reading().await?.view();
-    let (access, volume) = (view.access_of(&stack), params.get("volume"));
+    let access = view.access_of(stack);
     let entry = |path: String| {
         let is_granted =
             volume.is_none() && access.allows(&Grant::new(GrantKind::Bind, &format!("{path}/:ro")));
@@ -61,14 +70,14 @@ pub(crate) async fn of_swarm(
     let mut answer: Vec<StackPath> = paths.into_iter().map(entry).collect();
     let asked: Vec<String> = answer.iter().filter(|it| it.allowed).map(|it| it.path.clone()).collect();
     if asked.is_empty() {
-        return Ok(Json(answer));
+        return Ok(answer);
     }
     let nodes = view.nodes().filter(|node| match volume {
         // One that is down cannot tell, and may well have the data.
         Some(name) => node.has_volume(name),
         None => node.status.state == NodeState::Ready,
     });
-    let asking: Vec<_> = nodes.map(|node| has_paths(&api, node, &asked, volume)).collect();
+    let asking: Vec<_> = nodes.map(|node| has_paths(api, node, &asked, volume)).collect();
     let mut reports = stream::iter(asking).buffered(NODES_AT_ONCE);
     while let Some((hostname, has)) = reports.next().await {
         let entries = answer.iter_mut().filter(|entry| entry.allowed);
@@ -77,7 +86,7 @@ pub(crate) async fn of_swarm(
             .filter(|(_, has)| *has)
             .for_each(|(entry, _)| entry.hostnames.push(hostname.clone()));
     }
-    Ok(Json(answer))
+    Ok(answer)
 }
 
 /// A node that does not answer may have them all.

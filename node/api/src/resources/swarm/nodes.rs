@@ -10,10 +10,11 @@ use skep_api_base::context::api::{Api, Managing};
 use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
-use skep_api_base::plan::{drain_steps, shown_findings};
-use skep_manager::intent::nodes::{DrainNode, RemoveNode, UpdateNode};
-use skep_model::{NodeRole, NodeState};
-use skep_rest::{ChangePlan, ManagerStatus, Node, NodeSpec, ServiceUpdated};
+use skep_api_base::plan::{node_steps, shown_findings};
+use skep_manager::intent::Decision;
+use skep_manager::intent::nodes::{DrainNode, RebootNode, RemoveNode, UpdateNode};
+use skep_model::{NodeId, NodeRole, NodeState};
+use skep_rest::{ChangeFinding, ChangePlan, ManagerStatus, Node, NodeSpec, ServiceUpdated};
 
 use crate::resources::intents::{self, Run};
 use crate::resources::services::change::version;
@@ -66,25 +67,32 @@ pub(crate) async fn update(
     Path(reference): Path<String>,
     params: Params,
     JsonBody(spec): JsonBody<NodeSpec>,
-) -> Result<StatusCode, Refusal> {
+) -> Result<Response, Refusal> {
     let managing = api.reading().await?;
     let version = version(&params, "node")?;
     let spec = skep_model::NodeSpec::try_from(spec)?;
     if spec.role == NodeRole::Worker {
         managing.control.until_managers_are_known(&reference).await;
     }
-    run.of(&managing.control, &UpdateNode { reference, version, spec }).await?;
-    Ok(StatusCode::OK)
+    Ok(answer(&run, &run.of(&managing.control, &UpdateNode { reference, version, spec }).await?))
 }
 
 /// `POST /nodes/{id}/drain`. Unlike an update of the availability, it is meant to keep all services running, with their data.
 pub(crate) async fn drain(api: Api, run: Run, Path(reference): Path<String>) -> Result<Response, Refusal> {
     let decision = run.of(&api.reading().await?.control, &DrainNode { reference }).await?;
-    if !run.is_dry {
-        return Ok(Json(ServiceUpdated { warnings: intents::warnings(&decision) }).into_response());
+    if run.is_dry {
+        return Ok(answer(&run, &decision));
     }
-    let findings = shown_findings(&decision.findings);
-    Ok(Json(ChangePlan { steps: drain_steps(&decision), findings, warnings: Vec::new() }).into_response())
+    Ok(Json(ServiceUpdated { warnings: intents::warnings(&decision) }).into_response())
+}
+
+/// `GET /nodes/{id}/reboot`: what it would cost.
+pub(crate) async fn reboot(
+    api: Api,
+    Path(reference): Path<String>,
+) -> Result<Json<Vec<ChangeFinding>>, Refusal> {
+    let control = api.reading().await?.control;
+    Ok(Json(shown_findings(&control.dry_run(&control.view(), &RebootNode { reference })?.findings)))
 }
 
 /// `DELETE /nodes/{id}?force=`.
@@ -93,9 +101,18 @@ pub(crate) async fn remove(
     run: Run,
     Path(reference): Path<String>,
     params: Params,
-) -> Result<StatusCode, Refusal> {
-    run.of(&api.reading().await?.control, &RemoveNode { reference, force: params.flag("force") }).await?;
-    Ok(StatusCode::OK)
+) -> Result<Response, Refusal> {
+    let intent = RemoveNode { reference, force: params.flag("force") };
+    Ok(answer(&run, &run.of(&api.reading().await?.control, &intent).await?))
+}
+
+/// As in Docker, a change has an empty answer.
+fn answer(run: &Run, decision: &Decision<NodeId>) -> Response {
+    if !run.is_dry {
+        return StatusCode::OK.into_response();
+    }
+    let (steps, findings) = (node_steps(decision), shown_findings(&decision.findings));
+    Json(ChangePlan { steps, findings, warnings: Vec::new() }).into_response()
 }
 
 fn shown(managing: &Managing, node: &skep_model::Node) -> Node {

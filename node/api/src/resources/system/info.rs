@@ -9,6 +9,7 @@ use skep_api_base::host::containers::ContainerHost;
 use skep_api_base::host::daemon::DaemonHost;
 use skep_api_base::host::images::ImageHost;
 use skep_api_base::host::swarm::{Member, SwarmState};
+use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
 use skep_api_base::views::warnings;
 use skep_rest::{
@@ -60,12 +61,13 @@ pub(crate) async fn version(daemon_host: Uses<dyn DaemonHost>) -> Json<EngineVer
     Json(version)
 }
 
-/// `GET /info`.
+/// `GET /info?quorum=`. With that flag, one of several managers also finds out whether it has a quorum.
 pub(crate) async fn info(
     api: Api,
     daemon_host: Uses<dyn DaemonHost>,
     container_host: Uses<dyn ContainerHost>,
     image_host: Uses<dyn ImageHost>,
+    params: Params,
 ) -> Result<Json<Info>, Refusal> {
     let facts = daemon_host.facts();
     let containers = container_host.containers();
@@ -77,6 +79,10 @@ pub(crate) async fn info(
     let mut warnings = warnings::of_limits(&facts.host, |_| true);
     if let (SwarmState::Member(member), None) = (&swarm, api.confined()) {
         warnings.extend(warnings_of(member));
+    }
+    let mut swarm = swarm_info(swarm);
+    if params.flag("quorum") && swarm.managers > 1 {
+        swarm.has_quorum = Some(api.reading().await.is_ok() && !api.has_no_quorum());
     }
     let has = |controller: &str| !facts.host.missing_controllers.iter().any(|name| name == controller);
     let security = ["name=apparmor", "name=seccomp,profile=builtin", "name=cgroupns"].map(str::to_owned);
@@ -103,7 +109,7 @@ pub(crate) async fn info(
         labels: facts.labels,
         system_time: rfc3339(facts.now),
         debug: facts.debug,
-        swarm: swarm_info(swarm),
+        swarm,
         warnings,
         plugins: DriverNames {
             volume: vec!["local".into()],

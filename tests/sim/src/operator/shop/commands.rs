@@ -118,19 +118,12 @@ impl Command {
     }
 
     async fn release(&self) -> bool {
-        let mut spec = self.world.desk().shop.spec();
-        self.request(Some(Effect::Deployment), |console| async move {
-            if spec.services.iter().any(skep_model::ServiceSpec::keeps_data) {
-                skep_manager::give_homes(
-                    &console.control.view(),
-                    &mut spec,
-                    skep_manager::ProjectOrigin::default(),
-                );
-            }
-            console.deploy(spec).await
-        })
-        .await
-        .is_some()
+        let spec = self.world.desk().shop.spec();
+        let is_project = spec.services.iter().any(skep_model::ServiceSpec::keeps_data);
+        let origin = is_project.then(skep_manager::ProjectOrigin::default);
+        self.request(Some(Effect::Deployment), |console| async move { console.deploy(spec, origin).await })
+            .await
+            .is_some()
     }
 
     /// Tells the ledger for how long the command may take effect: without an answer, a minute more.

@@ -13,7 +13,6 @@ use super::target::Target;
 use super::{access, network, steps, trials};
 use crate::doctor::Doctor;
 use crate::hosts::{Binaries, BinaryFlags, Consent, Host, Logins, refuse, scripts, together};
-use crate::node::role_constraints::services_excluding;
 
 /// Install Skep on hosts over ssh, and add them to the swarm or make one of them.
 ///
@@ -85,7 +84,7 @@ impl Add {
                 hosts.iter().take(named).any(|host| is_former_node(node, &host.facts))
             });
             swarm.former_nodes = replaced.collect();
-            let services = services_excluding(&target.manager, "manager").await?;
+            let services = services_for_workers(&target.manager).await?;
             swarm.needing_workers = services.into_iter().map(|service| service.spec.name).collect();
         }
         let request = Request {
@@ -153,4 +152,15 @@ fn all_or_none(reached: Vec<Result<Host, Failure>>) -> Result<Vec<Host>, Failure
     let problems: Vec<String> =
         reached.iter().filter_map(|host| Some(host.as_ref().err()?.to_string())).collect();
     if problems.is_empty() { reached.into_iter().collect() } else { Err(refuse(&problems)) }
+}
+
+/// The services whose constraints exclude managers.
+async fn services_for_workers(client: &Client) -> Result<Vec<skep_rest::Service>, Failure> {
+    let mut services: Vec<skep_rest::Service> =
+        client.get::<Option<_>>("/services").await?.unwrap_or_default();
+    services.retain(|service| {
+        let spec = skep_model::ServiceSpec::try_from(service.spec.clone());
+        spec.is_ok_and(|spec| spec.excludes_role(skep_model::NodeRole::Manager))
+    });
+    Ok(services)
 }

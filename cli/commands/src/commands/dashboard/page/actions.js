@@ -6,7 +6,7 @@ import { h, redraw } from './dom.js';
 import { count, imageName, sentence } from './format.js';
 import { dangers, stepList } from './plan.js';
 import { changeList } from './settings.js';
-import { connections, nodes, services, stackServices } from './swarm.js';
+import { connections, nodes, services } from './swarm.js';
 
 // A plan is asked for when the user has stopped typing for so long.
 const TYPING_MS = 400;
@@ -109,13 +109,14 @@ function rollingBackStack(name) {
 function restartingStack(name) {
   // After a failure, the next click goes on with the services that are left.
   const restarted = new Set();
-  const left = () => stackServices(name).filter(({ id, Job, Desired }) => !Job && Desired > 0 && !restarted.has(id));
   const plan = async () => {
-    const plans = await Promise.all(left().map(({ id }) => call('POST', `/plan/services/${id}`, 'Restart')));
-    return { Steps: plans.flatMap(({ Steps }) => Steps) };
+    const all = await call('GET', `/stacks/${encodeURIComponent(name)}/restarted`);
+    const ids = all.filter((id) => !restarted.has(id));
+    const plans = await Promise.all(ids.map((id) => call('POST', `/plan/services/${id}`, 'Restart')));
+    return { ids, Steps: plans.flatMap(({ Steps }) => Steps) };
   };
-  const run = async () => {
-    for (const { id } of left()) await call('POST', `/services/${id}`, 'Restart').then(() => restarted.add(id));
+  const run = async (_, { ids }) => {
+    for (const id of ids) await call('POST', `/services/${id}`, 'Restart').then(() => restarted.add(id));
   };
   return { title: `Restart the stack ${name}?`, ...planned(plan, run), done: `Restarting ${name}.` };
 }
@@ -157,18 +158,7 @@ export function backupAction({ Name, Node, Hostname }) {
   return button('admin', 'Back up', () => ({ title: `Back up ${Name}?`, ...planned(findTarget, run, { show }), done: `Backing up ${Name}.` }));
 }
 
-// What becomes of the slots whose data is on a node that is removed.
-function withData(volumes) {
-  if (!volumes) return ['The volumes on this node are not known yet.'];
-  return volumes.filter(({ Slots }) => Slots.length).map(({ Name, Slots, Protection }) => {
-    const isSaved = Protection?.Copies.some(({ Time }) => Time) || (Protection?.Backup.LastSuccess && !Protection.Backup.Dump);
-    const without = isSaved ? `what was written to volume ${Name} since its last copy or backup` : `the data in volume ${Name}`;
-    return warning(`${Slots.join(', ')} start${Slots.length > 1 ? '' : 's'} on another node without ${without}.`);
-  });
-}
-
-// `volumes` gives those on the node, once they are read.
-export function nodeActions(node, volumes) {
+export function nodeActions(node) {
   const { id, Name, Availability, State } = node;
   return [
     Availability !== 'active' && button('admin', 'Activate', {
@@ -179,10 +169,6 @@ export function nodeActions(node, volumes) {
     Availability !== 'drain' && button('admin', 'Drain', () => ({
       title: `Drain ${Name}?`, ...plannedCall('POST', `/nodes/${id}/drain`, () => ({}), () => nodes.get(id)?.State), done: `Draining ${Name}.`,
     })),
-    State === 'down' && button('admin', 'Remove', {
-      title: `Remove ${Name}?`,
-      consequences: () => [...withData(volumes()), 'The swarm forgets this node. To come back, its host must leave the swarm and join again.'],
-      run: () => call('DELETE', `/nodes/${id}`), done: `Removed ${Name}.`, next: '#/',
-    }),
+    State === 'down' && button('admin', 'Remove', () => ({ title: `Remove ${Name}?`, ...plannedCall('DELETE', `/nodes/${id}`), done: `Removed ${Name}.`, next: '#/' })),
   ];
 }

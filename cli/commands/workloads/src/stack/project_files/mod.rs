@@ -1,12 +1,11 @@
-//! Decides what the paths of a project stand for: configuration that is sent with the release ([`skep_model::ProjectFile`]),
-//! or data that stays on a node.
+//! Finds out what the paths of a project are: configuration that is sent with the release ([`skep_model::ProjectFile`]),
+//! or data, to which the managers give a place on a node.
 //!
 //! ```text
 //! project_paths.rs   the steps, in their order
 //! rule.rs            tells configuration from data
 //! send.rs            uploads the copies of configuration
-//! places.rs          where the data of a remote project is; pure
-//! relative_paths.rs  asks the swarm for that, and rewrites the mounts
+//! data.rs            says what this computer has at the other paths
 //! reruns.rs          the one-time services whose files have changed
 //! runs.rs            tells an edit of those files from what a task may have written
 //! inputs.rs          reads them
@@ -14,11 +13,10 @@
 //! fallback.rs        names the edits that a failed deployment takes back
 //! ```
 
+mod data;
 mod fallback;
 mod inputs;
-mod places;
 mod project_paths;
-mod relative_paths;
 mod replaced;
 mod reruns;
 mod rule;
@@ -28,3 +26,4 @@ mod send;
 pub(crate) use fallback::warn_of_older_copies;
 pub(crate) use project_paths::{ProjectDirectory, resolve};
 pub(crate) use replaced::with_replaced_directories;
+pub(crate) use reruns::Reruns;

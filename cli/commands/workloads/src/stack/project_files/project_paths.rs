@@ -1,15 +1,15 @@
-//! Takes the paths of a project through the steps: sending, places for the rest, and one-time services.
+//! Takes the paths of a project through the steps: sending, describing the rest, and one-time services.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use skep_client::{Client, Failure};
-use skep_model::{Mount, NodeId, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, ServiceSpec, StackSpec};
-use skep_rest::Info;
+use skep_model::{Mount, NodeId, ServiceSpec, StackSpec};
+use skep_rest::{Info, ProjectPath};
 
 use super::reruns::Reruns;
 use super::rule::ProjectMounts;
-use crate::stack::{Deployment, deployed};
+use crate::stack::{Deployment, ProjectFacts, deployed};
 
 /// Where a project's files are on the client.
 #[derive(Debug)]
@@ -22,6 +22,7 @@ pub(crate) struct ProjectDirectory {
 /// What all steps know about the project and its stack.
 pub(super) struct ProjectPaths<'a> {
     pub(super) client: &'a Client,
+    pub(super) facts: &'a ProjectFacts,
     pub(super) directory: &'a ProjectDirectory,
     pub(super) stack: &'a str,
     /// All services of the file: one that is left out now may write to a path later.
@@ -35,17 +36,19 @@ pub(super) struct ProjectPaths<'a> {
     pub(super) clock_lead: i128,
 }
 
-/// Sends the configuration, and gives the other paths their places.
+/// Sends the configuration, and describes the other paths.
 pub(crate) async fn resolve(
     client: &Client,
     deployment: &Deployment,
     stack: &mut StackSpec,
-) -> Result<Reruns, Failure> {
-    let Some(directory) = &deployment.project_directory else { return Ok(Reruns::default()) };
+) -> Result<(Vec<ProjectPath>, Reruns), Failure> {
+    let Some(facts @ ProjectFacts { directory: Some(directory), .. }) = &deployment.project else {
+        return Ok(Default::default());
+    };
     let declared = &deployment.selection.declared;
     let mut mounts = stack.services.iter().flat_map(|spec| &spec.task.container.mounts);
     if !mounts.any(|mount| directory.relative(mount).is_some()) {
-        return Ok(Reruns::default());
+        return Ok(Default::default());
     }
     let deployed = deployed::specs(client, &stack.name).await?;
     let kept = deployed.values().filter(|known| stack.services.iter().all(|spec| spec.name != known.name));
@@ -54,6 +57,7 @@ pub(crate) async fn resolve(
     let node = if client.is_local() { info.swarm.node_id.parse().ok() } else { None };
     let project = ProjectPaths {
         client,
+        facts,
         directory,
         stack: &stack.name,
         declared,
@@ -63,20 +67,24 @@ pub(crate) async fn resolve(
         now: now.as_second().unsigned_abs(),
         clock_lead: if client.is_local() { 0 } else { clock_lead(now, &info) },
     };
-    let (mut data, mut runs, mut reruns) = (Vec::new(), Vec::new(), Reruns::default());
+    let (mut data, mut reruns) = (Vec::new(), Reruns::default());
     for spec in &mut stack.services {
-        let own = project.runs_of(spec).await?;
-        data.extend(project.send_configuration(spec, own.as_ref().filter(|runs| runs.is_done())).await?);
-        runs.push(own);
-    }
-    project.place(&data, &mut stack.services).await?;
-    for (spec, runs) in stack.services.iter_mut().zip(runs) {
-        project.check_files(spec, runs.as_ref(), &mut reruns).await?;
-        if !spec.task.container.mounts.iter().any(|it| it.bind_source().is_some() && spec.is_in_project(it)) {
-            spec.labels.retain(|key, _| key != PROJECT_PATHS_LABEL && key != PROJECT_NODE_LABEL);
+        let runs = project.runs_of(spec).await?;
+        let mut elsewhere = Vec::new();
+        for path in project.send_configuration(spec, runs.as_ref().filter(|runs| runs.is_done())).await? {
+            let described = project.describe(spec, &path).await?;
+            if described.copy.is_some() || !project.stays_at_source(&path) {
+                elsewhere.push(path.mount.target);
+            }
+            data.push(described);
         }
+        // An edit on this computer means nothing to a task that has the path from elsewhere.
+        let mut seen = spec.clone();
+        seen.task.container.mounts.retain(|mount| !elsewhere.contains(&mount.target));
+        project.check_files(&mut seen, runs.as_ref(), &mut reruns).await?;
+        spec.labels = seen.labels;
     }
-    Ok(reruns)
+    Ok((data, reruns))
 }
 
 /// The answer's way to the client looks like a lead too, so one below a second counts as none.

@@ -6,14 +6,11 @@
 use std::path::{Path, PathBuf};
 
 use skep_client::{Failure, Filters, Query};
-use skep_model::{
-    ContainerSpec, DependencyCondition, Mount, MountRole, RestartCondition, ServiceSpec, StackSpec,
-};
-use skep_rest::{Service, Task};
+use skep_model::{DependencyCondition, Mount, MountRole, RestartCondition, ServiceSpec, shown_relative};
+use skep_rest::{Service, StackDeployed, Task};
 use skep_terminal::output;
 
 use super::inputs::{Input, digest_of, is_script};
-use super::places::shown;
 use super::project_paths::ProjectPaths;
 use super::runs::Runs;
 
@@ -32,18 +29,15 @@ pub(crate) struct Reruns {
 #[derive(Debug)]
 struct SkippedRun {
     service: String,
-    deployed: ContainerSpec,
     reason: String,
 }
 
 impl Reruns {
-    /// Names those that do not run again. `stack` has the final specs: a new image, for one, runs a service anyway.
-    pub(crate) fn report_skipped(&self, stack: &StackSpec, recreated: &[String]) {
-        for SkippedRun { service, deployed, reason } in &self.skipped {
-            let is_same =
-                stack.services.iter().any(|spec| spec.name == *service && spec.task.container == *deployed);
-            if is_same && !recreated.contains(service) {
-                let key = service.strip_prefix(&format!("{}_", stack.name)).unwrap_or(service);
+    /// Names those that do not run again. A new image, for one, runs a service anyway.
+    pub(crate) fn report_skipped(&self, stack: &str, done: &StackDeployed) {
+        for SkippedRun { service, reason } in &self.skipped {
+            if !done.replaced.contains(service) {
+                let key = service.strip_prefix(&format!("{stack}_")).unwrap_or(service);
                 output::warning(&format!(
                     "Service {service} does not run again: {reason}. If it should: skep up --force-recreate {key}"
                 ));
@@ -56,7 +50,7 @@ impl ProjectPaths<'_> {
     /// None unless the service is known to be a one-time service: it has completed, or it runs and is awaited.
     pub(super) async fn runs_of(&self, spec: &ServiceSpec) -> Result<Option<Runs>, Failure> {
         if self.own_paths(spec).next().is_none()
-            || !may_run_once(spec)
+            || !self.may_run_once(spec)
             || !self.deployed.contains_key(&spec.name)
         {
             return Ok(None);
@@ -109,18 +103,14 @@ impl ProjectPaths<'_> {
             }
             (_, None) => return Ok(()),
         };
-        reruns.skipped.push(SkippedRun {
-            service: spec.name.clone(),
-            deployed: known.task.container.clone(),
-            reason,
-        });
+        reruns.skipped.push(SkippedRun { service: spec.name.clone(), reason });
         Ok(())
     }
 
     async fn note_first_digest(&self, spec: &mut ServiceSpec) -> Result<(), Failure> {
         let is_server =
             !spec.endpoint.ports.is_empty() || spec.is_proxied() || spec.task.container.health.is_some();
-        if may_run_once(spec) && !is_server {
+        if self.may_run_once(spec) && !is_server {
             let inputs = self.unsent_inputs(spec).await?;
             if !inputs.is_empty() {
                 spec.labels.insert(DIGEST_LABEL.into(), digest_of(&inputs));
@@ -187,7 +177,7 @@ impl ProjectPaths<'_> {
     }
 
     fn name_of(&self, path: &Path) -> String {
-        path.strip_prefix(&self.directory.path).map_or_else(|_| path.display().to_string(), shown)
+        path.strip_prefix(&self.directory.path).map_or_else(|_| path.display().to_string(), shown_relative)
     }
 
     /// Whether another service waits for this one to complete.
@@ -196,10 +186,12 @@ impl ProjectPaths<'_> {
         dependencies
             .any(|it| it.service == service && it.condition == DependencyCondition::CompletedSuccessfully)
     }
-}
 
-fn may_run_once(spec: &ServiceSpec) -> bool {
-    spec.mode.replicas().is_some()
-        && !spec.mode.is_job()
-        && spec.task.restart.condition != RestartCondition::Any
+    /// The managers give a service without a restart policy the one that it has had, or one that suits its file.
+    fn may_run_once(&self, spec: &ServiceSpec) -> bool {
+        let can_end = |spec: &ServiceSpec| spec.task.restart.condition != RestartCondition::Any;
+        let by_default = self.facts.without_restart.contains(&spec.name)
+            && self.deployed.get(&spec.name).map_or(self.facts.uses_restart, can_end);
+        spec.mode.replicas().is_some() && !spec.mode.is_job() && (can_end(spec) || by_default)
+    }
 }

@@ -7,13 +7,11 @@ use std::path::{Path, PathBuf};
 use http_body_util::BodyExt;
 use skep_archive::ProjectArchive;
 use skep_client::{Failure, body_from};
-use skep_model::{MountKind, ProjectFile, Propagation, ServiceSpec};
+use skep_model::{DataPath, MountKind, ProjectFile, Propagation, ServiceSpec};
 use skep_terminal::output;
 use skep_terminal::stack_services::stack_path;
 
-use super::places::{DataPath, shown};
 use super::project_paths::ProjectPaths;
-use super::relative_paths::has_other_kind;
 use super::rule::may_be_rewritten;
 use super::runs::Runs;
 
@@ -37,8 +35,7 @@ impl ProjectPaths<'_> {
         for mount in spec.task.container.mounts.clone() {
             let Some(relative) = self.directory.relative(&mount) else { continue };
             let path = DataPath { service: spec.name.clone(), mount, relative };
-            let may_send =
-                !path.relative.starts_with("..") && requested.unwrap_or_else(|| !self.stays_data(&path));
+            let may_send = !path.is_outside() && requested.unwrap_or_else(|| !self.stays_data(&path));
             match if may_send { self.send(&path, runs).await? } else { Outcome::Data } {
                 Outcome::Sent(file) => {
                     if runs.is_none() || !self.keep_other_clients(spec, &path, &file).await {
@@ -55,32 +52,32 @@ impl ProjectPaths<'_> {
     /// Whether the path is kept from being sent, even if it looks like configuration: it is deployed as data, or a program on
     /// this node may rewrite it.
     fn stays_data(&self, path: &DataPath) -> bool {
-        let is_deployed_data = match self.known_places().deployed_mount(path) {
+        let is_deployed_data = match self.deployed_paths().mount_of(path) {
             Some(mount) if mount.bind_source().is_some() => *mount == path.mount,
             // It may only have lacked `:ro`, or have been a missing file. What had `:ro` before is another service's data.
-            Some(mount) => (mount.read_only || !path.mount.read_only) && !has_other_kind(&mount.kind, path),
+            Some(mount) => {
+                (mount.read_only || !path.mount.read_only)
+                    && !(mount.creates_directory() && path.source().is_file())
+            }
             None => false,
         };
         is_deployed_data || (self.node.is_some() && may_be_rewritten(&path.mount))
     }
 
     /// Sends the files of an awaited service that no other mounts, such as migrations: without them it would succeed in doing
-    /// nothing. Returns whether it has.
+    /// nothing. None for any other path.
     pub(super) async fn send_as_input(
         &self,
-        spec: &mut ServiceSpec,
+        spec: &ServiceSpec,
         path: &DataPath,
-    ) -> Result<bool, Failure> {
-        let real = self.real_path(path).ok().filter(|_| self.node.is_none() && self.is_input(path));
-        let Some(real) = real.filter(|_| requested(spec).is_ok_and(|asked| asked != Some(false))) else {
-            return Ok(false);
-        };
-        let Outcome::Sent(file) = self.upload(path, &real).await? else { return Ok(false) };
-        self.add_file(spec, file);
-        Ok(true)
+    ) -> Result<Option<ProjectFile>, Failure> {
+        let is_wanted = self.node.is_none() && self.is_input(path) && requested(spec)? != Some(false);
+        let (true, Ok(real)) = (is_wanted, self.real_path(path)) else { return Ok(None) };
+        let Outcome::Sent(file) = self.upload(path, &real).await? else { return Ok(None) };
+        Ok(Some(file))
     }
 
-    pub(super) fn is_input(&self, path: &DataPath) -> bool {
+    fn is_input(&self, path: &DataPath) -> bool {
         self.is_awaited(&path.service)
             && self.mounts.users(path.source()).all(|user| user.name == path.service)
     }
@@ -169,13 +166,12 @@ impl ProjectPaths<'_> {
                     "service {}: {} is not sent with the release: {error}.\nCopy it into the image, keep it in a named volume, \
                      or put it on the nodes and mount that path. Nothing was changed.",
                     path.service,
-                    shown(&path.relative)
+                    path.shown()
                 )));
             }
         };
         let image = self.upload_archive(bytes).await?;
-        let source =
-            if self.node.is_some() { path.source().display().to_string() } else { shown(&path.relative) };
+        let source = if self.node.is_some() { path.source().display().to_string() } else { path.shown() };
         // A copy that an older client has sent stays as it is until its next edit, so that no task restarts for the upgrade.
         let is_older =
             before.is_some_and(|it| it.node.is_none() && it.writable.is_none() && it.digest == digest);
@@ -210,7 +206,7 @@ fn not_sent(path: &DataPath, reason: &str) -> Outcome {
     output::warning(&format!(
         "WARNING: service {}: {} is not sent with the release, so its node must have {}: {reason}.",
         path.service,
-        shown(&path.relative),
+        path.shown(),
         path.source().display()
     ));
     Outcome::AsWritten

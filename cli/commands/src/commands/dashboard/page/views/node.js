@@ -31,7 +31,7 @@ export default function node(id, life) {
     const capacity = { word: 'capacity', CPUs: own.Cpus, Memory: own.Memory, 'Disk space': used?.DiskSize };
     const copies = volumes();
     return [
-      heading(own.Name, nodeBadge(nodeState(own)), nodeActions(own, volumes)),
+      heading(own.Name, nodeBadge(nodeState(own)), nodeActions(own)),
       problem(own.Problem),
       facts({
         Role: sentence(own.Role),

@@ -1,4 +1,4 @@
-//! What a deployment says of its plan without being asked: the dangerous steps, and the changes by hand that it undoes.
+//! Names what a deployment undoes or reaches beyond its file: changes by hand, rotations, and services that it leaves out.
 
 use std::collections::BTreeSet;
 
@@ -8,19 +8,12 @@ use skep_model::ContentObject;
 use skep_store::View;
 
 use super::steps::{StackServices, by_hand, service, with_names};
-use super::volumes::{abandoned, missing_targets};
 
-pub fn deployment_warnings(decision: &Decision<StackDeployed>, stack: &str) -> Vec<String> {
-    let Decision { before, after, outcome: done, findings, .. } = decision;
+pub fn side_effects(decision: &Decision<StackDeployed>, stack: &str) -> Vec<String> {
+    let Decision { before, after, outcome: done, .. } = decision;
     let last = before.stack_revisions(stack).rfind(|record| record.cause.sets_whole_stack());
     let deployed = last.map_or_else(StackServices::none, |record| StackServices::of(before, record));
-    let unsaved = after.stack_services(stack).into_iter().flat_map(|service| missing_targets(after, service));
-    let mut warnings = Vec::from_iter(BTreeSet::from_iter(unsaved));
-    let is_named = |name: &String| {
-        [&done.created, &done.updated, &done.removed].iter().any(|names| names.contains(name))
-    };
-    let left = abandoned(before, after, |_| true).into_iter();
-    warnings.extend(left.filter(|(service, _)| is_named(service)).map(|(_, text)| text));
+    let mut warnings = Vec::new();
     for name in &done.updated {
         let Some((old, new)) = before.service_named(name).zip(after.service_named(name)) else { continue };
         let old_spec = with_names(before, &old.spec);
@@ -35,20 +28,9 @@ pub fn deployment_warnings(decision: &Decision<StackDeployed>, stack: &str) -> V
             });
         }
         if !undone.is_empty() {
-            step.dangers
-                .push(format!("This undoes a change made by hand: {}.", Vec::from_iter(undone).join(", ")));
+            let undone = Vec::from_iter(undone).join(", ");
+            warnings.push(format!("service {name}: This undoes a change made by hand: {undone}."));
         }
-        warnings.extend(step.all_dangers().map(|danger| format!("service {name}: {danger}")));
-    }
-    warnings.extend(findings.iter().map(ToString::to_string));
-    // What the file does not show about its data.
-    for service in done.created.iter().chain(&done.updated).filter_map(|name| after.service_named(name)) {
-        let mut notes = super::volumes::written_anonymous(after, service);
-        notes.extend(super::volumes::needed_for_failover(service));
-        if service.spec.conventions().expects_shared_volumes && after.node_count() > 1 {
-            notes.extend(super::volumes::separate(after, service));
-        }
-        warnings.extend(notes.iter().map(|note| format!("service {}: {note}", service.spec.name)));
     }
     warnings.extend(updated_for_contents(before, after, done));
     for name in &done.secrets.updated {

@@ -1,0 +1,65 @@
+//! Finds the directories in which a project has had data: before `skep down`, or in another service.
+
+use std::path::Path;
+
+use skep_model::{DataPath, Volume};
+use skep_plan::{is_host_path, user_of};
+
+use super::places::Place;
+use super::request::ProjectState;
+use super::stored_data::records;
+
+/// The directory in which the stack has had this path. `taken` are the places of the project's other paths.
+pub(super) fn recorded_directory<'s>(
+    state: &'s ProjectState<'_>,
+    path: &'s DataPath,
+    taken: &'s [Option<Place>],
+) -> Option<&'s str> {
+    let (view, relative) = (state.view, path.shown());
+    let is_own_path = |record: &Volume| Path::new(&record.directory) == path.source();
+    let is_exact = |record: &&Volume| {
+        (record.stack == state.stack && record.path_in_file == relative)
+            || (record.service == path.service && is_own_path(record))
+    };
+    let is_used = |record: &Volume| user_of(view, record).is_some() || is_host_path(view, record);
+    // On a node, every checkout has directories of its own, so there may be several.
+    let exact = records(view).filter(is_exact).max_by_key(|record| (is_used(record), is_own_path(record)));
+    let found = exact.or_else(|| {
+        similar_directories(state, path, taken)
+            .find(|record| record.service == path.service && record.path_in_file.is_empty())
+    });
+    found.map(|record| &*record.directory)
+}
+
+/// The directories that end like this path, are not known to be another relative one, and would be left without a service.
+pub(super) fn similar_directories<'s>(
+    state: &'s ProjectState<'_>,
+    path: &'s DataPath,
+    taken: &'s [Option<Place>],
+) -> impl Iterator<Item = &'s Volume> {
+    let deployed = state.deployed_paths();
+    let depth = |path: &DataPath| path.way_down().components().count();
+    records(state.view).filter(move |record| {
+        let directory = Path::new(&record.directory);
+        // `/shop/db/data` is `./db/data` rather than `./data`.
+        let fits_better =
+            |other: &DataPath| depth(other) > depth(path) && deployed.looks_like(directory, other);
+        (record.service == path.service || is_of_former_service(state, record))
+            && !record.path_in_file.starts_with('.')
+            && depth(path) > 0
+            && deployed.looks_like(directory, path)
+            && !state.project.paths.iter().any(|other| fits_better(&other.path))
+            && !taken.contains(&Some(Place::Host(directory.to_owned())))
+    })
+}
+
+/// The records of version 0.5 name no stack, and the service `shop_x_db` may belong to `shop` or to `shop_x`.
+fn is_of_former_service(state: &ProjectState<'_>, record: &Volume) -> bool {
+    let name = &record.service;
+    let mut stacks = name.rmatch_indices('_').filter_map(|(at, _)| name.get(..at));
+    let is_of_stack = match record.stack.as_str() {
+        "" => stacks.find(|stack| *stack == state.stack || state.view.has_stack(stack)) == Some(&state.stack),
+        stack => stack == state.stack,
+    };
+    is_of_stack && state.project.declared.iter().all(|spec| spec.name != *name)
+}

@@ -1,0 +1,134 @@
+//! What a service's spec does not show about its data. A deployment warns of it, and every plan mentions it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use skep_model::{
+    BindingRule, DOCKER_SOCKETS, KEEP_DATA_LABEL, MountKind, MountRole, Service, UpdateOrder, Volume,
+};
+use skep_plan::{data_prevents_overlap, fit_together, user_of};
+use skep_store::View;
+
+use crate::{Finding, FindingCode};
+
+/// The named volumes that its first slot writes.
+pub fn written_volumes(service: &Service) -> BTreeSet<String> {
+    let all = service.spec.slot_volumes(service.id, 1).into_iter();
+    all.filter(|own| own.binds && own.writes && !service.spec.mode.is_global()).map(|own| own.name).collect()
+}
+
+/// The backups that have nowhere to go.
+pub fn missing_targets(view: &View, service: &Service) -> Vec<Finding> {
+    let spec = &service.spec;
+    let of_volumes = written_volumes(service).into_iter().map(|name| {
+        let policy = spec.volume_policy(service.id, 1, &name);
+        (format!("Volume {name}"), policy)
+    });
+    let all = of_volumes.chain([("It".to_owned(), spec.policy_for_all_data())]);
+    let findings = all.filter_map(|(what, policy)| {
+        view.backup_target(&policy?.backup.as_ref()?.target).is_none().then(|| {
+            let text =
+                format!("{what} gets no backups until its target exists: see \"skep backup target add\".");
+            Finding::new(FindingCode::UnprotectedData, &spec.name, text)
+        })
+    });
+    findings.collect()
+}
+
+/// What follows from the anonymous volumes that the service has written, which may come from its image.
+pub fn written_anonymous(view: &View, service: &Service) -> Vec<Finding> {
+    let (spec, mut findings) = (&service.spec, Vec::new());
+    let mut add = |code, text: String| findings.push(Finding::new(code, &spec.name, text));
+    let records =
+        view.anonymous_volumes_of_service(&spec.name).filter(|record| user_of(view, record).is_some());
+    let by_target: BTreeMap<&String, &Arc<Volume>> = records.map(|record| (&record.target, record)).collect();
+    let asks_for_overlap = spec.update.is_some_and(|update| update.order == UpdateOrder::StartFirst);
+    for (target, record) in by_target {
+        let Volume { name, hostname, node, .. } = &**record;
+        if spec
+            .task
+            .container
+            .project_files
+            .iter()
+            .any(|file| file.target == *target && file.node != Some(*node))
+        {
+            let text = format!(
+                "It has written to its copy at {target}, and keeps those changes. Where the project has changed the same file, \
+                 the task's goes to set-aside/ in volume {name} on {hostname}."
+            );
+            add(FindingCode::DataPlace, text);
+        }
+        if asks_for_overlap && data_prevents_overlap(view, service) {
+            let text = format!(
+                "It has data at {target}, so an old task stops before the new one starts. To say so, set order: stop-first. \
+                 If that is only a cache, set {KEEP_DATA_LABEL}: \"false\" in deploy.labels."
+            );
+            add(FindingCode::IgnoredSetting, text);
+        } else if asks_for_overlap && spec.keeps_anonymous_volumes() {
+            let text =
+                format!("Its canary and the old task write to the volume at {target} at the same time.");
+            add(FindingCode::SharedData, text);
+        }
+    }
+    findings
+}
+
+/// The paths of the host that a service with automatic failover needs on other nodes too.
+pub fn needed_for_failover(service: &Service) -> Vec<Finding> {
+    let spec = &service.spec;
+    if !spec.is_leased() {
+        return Vec::new();
+    }
+    let mounts =
+        spec.task.container.mounts.iter().filter(|mount| spec.role_of(mount) != MountRole::Configuration);
+    let paths = mounts.filter_map(|mount| match &mount.kind {
+        MountKind::Bind { source, .. } if !DOCKER_SOCKETS.contains(&source.as_str()) => Some(source),
+        MountKind::Volume(volume) if volume.is_directory() => volume.options.get("device"),
+        _ => None,
+    });
+    let finding = |path| {
+        let text = format!(
+            "A failover does not take {path} along. Make sure that the other nodes have that path, or use a volume."
+        );
+        Finding::new(FindingCode::UnprotectedData, &spec.name, text)
+    };
+    paths.map(finding).collect()
+}
+
+/// The volumes and paths of which several with the same name will exist.
+pub fn separate(view: &View, service: &Service) -> Vec<Finding> {
+    let mounts = |service: &Service, slot| service.spec.data_mounts(service.id, slot, &service.spec);
+    let (spec, second, mut texts) = (&service.spec, mounts(service, 2), Vec::new());
+    if spec.mode.replicas() > Some(1) {
+        let paths = |slot, role| spec.writable_paths(service.id, slot, spec, role);
+        for role in [MountRole::ProjectPath, MountRole::HostPath] {
+            let shared = paths(1, role).into_iter().filter(|path| paths(2, role).contains(path));
+            texts.extend(shared.map(|path| {
+                format!(
+                    "Replicas on different nodes do not share {path}, unless it is on a shared file system."
+                )
+            }));
+        }
+    }
+    for mount in mounts(service, 1) {
+        if mount.binding != BindingRule::Always || spec.mode.is_global() {
+            continue;
+        }
+        let name = &mount.name;
+        if spec.mode.replicas() > Some(1) && second.contains(&mount) {
+            texts.push(format!(
+                "Replicas on different nodes each get their own volume {name}: they do not share its files."
+            ));
+        }
+        let stack = view.stack_services(spec.stack().unwrap_or_default());
+        let mut others =
+            stack.iter().filter(|other| other.id != service.id && mounts(other, 1).contains(&mount));
+        if let Some(apart) = others.find(|other| !fit_together(view, &[spec, &other.spec])) {
+            texts.push(format!(
+                "No node can run it beside {}, so each gets its own volume {name}.",
+                apart.spec.name
+            ));
+        }
+    }
+    texts.into_iter().map(|text| Finding::new(FindingCode::SplitData, &spec.name, text)).collect()
+}
