@@ -97,7 +97,7 @@ fn running(arguments: &Arguments, sides: &Sides, outcome: &mut Outcome) -> Resul
         outcome.rows.extend(measure::rebuild(sides, arguments)?);
     }
     if arguments.asks_for("unchanged") {
-        outcome.rows.push(measure::unchanged(sides, arguments)?);
+        outcome.rows.extend(measure::unchanged(sides, arguments)?);
     }
     Ok(())
 }

@@ -17,7 +17,7 @@ use crate::workload::until_no_container;
 
 const SERVICES: u32 = 20;
 
-pub(crate) fn unchanged(sides: &Sides, arguments: &Arguments) -> Result<Row> {
+pub(crate) fn unchanged(sides: &Sides, arguments: &Arguments) -> Result<[Row; 2]> {
     let project = tempfile::Builder::new().prefix("skep-bench-project-").tempdir()?;
     let mut file = "name: unchanged\nservices:\n".to_owned();
     for number in 0..arguments.size(SERVICES) {
@@ -34,26 +34,38 @@ pub(crate) fn unchanged(sides: &Sides, arguments: &Arguments) -> Result<Row> {
         output(&mut command(daemon, &["up", "--wait"]))?;
     }
     let rounds = arguments.long_rounds();
-    let mut measured = Measured::default();
+    let (mut with_login, mut repeated) = (Measured::default(), Measured::default());
     for round in 1..=rounds {
-        sides.round(&format!("unchanged {round}/{rounds}"), Unit::Seconds, &mut measured, |daemon| {
+        sides.round(&format!("unchanged {round}/{rounds}"), Unit::Seconds, &mut with_login, |daemon| {
             // A new one, so that no side finds a connection of the last round.
             let server = DistantServer::start(daemon)?;
-            timed(server.redirect(&mut command(daemon, &["up", "--detach"])))
+            let up = || timed(server.redirect(&mut command(daemon, &["up", "--detach"])));
+            let first = up()?;
+            repeated.take(&format!("unchanged {round}/{rounds}, again"), daemon.name(), Unit::Seconds, up)?;
+            Ok(first)
         })?;
     }
     for daemon in sides.daemons() {
         output(&mut command(daemon, &["down"]))?;
         until_no_container(daemon.api())?;
     }
-    Ok(Row {
+    let first = Row {
         name: "unchanged",
         title: "`up` of 20 unchanged services over ssh",
         unit: Unit::Seconds,
-        measured,
-        bounds: &[Bound::Part(DOCKER, 1.0, 3.0)],
+        measured: with_login,
+        bounds: &[Bound::Part(DOCKER, 4.0, 5.0)],
         method: "`up --detach` of Skep and of Docker Compose, with round trips of 100 ms and the login included",
-    })
+    };
+    let second = Row {
+        name: "unchanged",
+        title: "the same command again",
+        unit: Unit::Seconds,
+        measured: repeated,
+        bounds: &[Bound::Part(DOCKER, 1.0, 3.0)],
+        method: "right after the first. Skep's login is still open, and Compose logs in anew",
+    };
+    Ok([first, second])
 }
 
 fn compose_client(daemon: &Daemon) -> Command {
