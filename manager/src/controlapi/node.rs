@@ -1,7 +1,7 @@
 //! What requests about nodes need apart from their intents.
 
 use skep_intent::nodes::quorum_guard;
-use skep_model::{NodeId, deadlines};
+use skep_model::{NodeId, NodeState, deadlines};
 
 use super::ControlApi;
 
@@ -17,6 +17,19 @@ impl ControlApi {
         };
         if self.env.timeout(deadlines::MANAGERS_CONNECTED, known).await.is_err() {
             tracing::info!("some managers have not connected to the new leader; they count as lost");
+        }
+    }
+
+    /// Waits a while if this node has not connected to the new leader yet.
+    pub async fn until_node_is_known(&self, reference: &str) {
+        let known = async {
+            let mut seen = 0;
+            while self.view().find_node(reference).is_ok_and(|node| node.status.state == NodeState::Unknown) {
+                seen = self.store().version().changed(seen).await.0;
+            }
+        };
+        if self.env.timeout(deadlines::MANAGERS_CONNECTED, known).await.is_err() {
+            tracing::info!(node = reference, "the node has not connected to the new leader");
         }
     }
 

@@ -76,6 +76,11 @@ mod tests {
         until_spread(manager, "web_web", &[("host0", 3), ("host1", 3)]);
         Census::until_as_wanted(&cluster, 0, 6);
         until_reported(manager, "web_web", "its node host2 does not meet node.labels.old != yes");
+
+        manager.skep(&["node", "update", "--label-add", "old=yes", "host1"]).ok();
+        until_spread(manager, "web_web", &[("host0", 6)]);
+        let last = manager.skep(&["node", "update", "--label-add", "old=yes", "host0"]);
+        assert!(last.code == 8 && last.err.contains("stranded:web_web"), "{last:?}");
     }
 
     #[test]

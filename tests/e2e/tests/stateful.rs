@@ -48,7 +48,7 @@ mod tests {
         skep(manager, "node update --availability pause host0").ok();
         let drained = skep(manager, "node update --availability drain host1");
         assert!(
-            drained.err.contains("if no other node can take it, the task stops and waits"),
+            drained.err.contains("down until host1 is active again: no other node can take volume records"),
             "{drained:?}"
         );
         let why = || skep(manager, "why db").out;

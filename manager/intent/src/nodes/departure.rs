@@ -1,10 +1,11 @@
-//! What becomes of the data on a node that is drained or removed.
+//! What becomes of the services and the data on a node that is drained or removed.
 
 use skep_model::{Node, NodeState, Timestamp, Volume, is_scratch_path};
 use skep_plan::groups::{is_recoverable, protection};
 use skep_plan::{is_host_path, is_kept, user_of};
 use skep_store::View;
 
+use super::stranded;
 use crate::{Finding, FindingCode};
 
 /// A change after which a node runs no tasks.
@@ -26,7 +27,26 @@ impl Departure<'_> {
             };
             found.map(|(code, text)| Finding::new(code, &record.service, text))
         };
-        self.before.data_records().filter_map(|record| of_record(record)).collect()
+        let mut findings = Vec::from_iter(self.before.data_records().filter_map(|record| of_record(record)));
+        let until = match self.after.node(self.node.id) {
+            Some(node) => format!(" until {} is active again", node.description.hostname),
+            None => String::new(),
+        };
+        for (name, why) in stranded::by_departure(self.before, self.node, self.now) {
+            // Its volumes do not move then.
+            findings.retain(|finding| finding.subject != name || finding.code != FindingCode::DataPlace);
+            if !findings
+                .iter()
+                .any(|finding| finding.subject == name && finding.code == FindingCode::Stranded)
+            {
+                findings.push(Finding::new(
+                    FindingCode::Stranded,
+                    name,
+                    format!("It would be down{until}: {why}."),
+                ));
+            }
+        }
+        findings
     }
 
     /// Whether the swarm no longer waits for the node's data.
@@ -57,10 +77,11 @@ impl Departure<'_> {
         } else if self.is_given_up() {
             let (code, outcome) = self.recovery(record);
             (code, format!("Volume {name} is on {host}, so {task} {outcome}.{}", self.way_out(record)))
-        } else if self.node.status.state == NodeState::Down {
+        } else if self.node.status.state != NodeState::Ready {
+            let state = if self.node.status.state == NodeState::Down { "is down" } else { "does not answer" };
             let way_out = self.way_out(record);
             let text = format!(
-                "{host} is down, so volume {name} cannot be moved: {task} stays down until that node returns."
+                "{host} {state}, so volume {name} cannot be moved: {task} stays down until that node returns."
             );
             (FindingCode::Stranded, text + &way_out)
         } else if directory.is_empty() {

@@ -5,6 +5,7 @@ mod drain;
 pub mod quorum_guard;
 mod reboot;
 mod remove;
+mod stranded;
 mod update;
 
 pub use drain::DrainNode;

@@ -1,13 +1,11 @@
 //! Changes a node's labels, availability and role.
 
-use std::collections::BTreeSet;
-
 use skep_model::{Availability, Change, Node, NodeId, NodeRole, NodeSpec, NodeState, NodeStatus, Timestamp};
 use skep_store::View;
 
 use super::departure::Departure;
-use super::quorum_guard;
-use crate::{Context, ControlError, Decision, Finding, FindingCode, Intent};
+use super::{quorum_guard, stranded};
+use crate::{Context, ControlError, Decision, Finding, Intent};
 
 /// Replaces a node's spec, as Docker does: a drain stops the tasks that no other node can take. A new role takes effect a little
 /// later, once the node has a new certificate and the Raft members have changed.
@@ -34,32 +32,25 @@ impl Intent for UpdateNode {
     }
 
     fn asks_for(&self, finding: &Finding) -> bool {
-        finding.code.needs_consent()
+        self.spec.availability == Availability::Drain && finding.code.needs_consent()
     }
 
     fn findings(&self, decided: &Decision<NodeId>, now: Timestamp) -> Vec<Finding> {
         let Decision { before, after, outcome: id, .. } = decided;
         let Some(node) = before.node(*id) else { return Vec::new() };
-        let mut findings = Vec::new();
-        if node.spec.availability != Availability::Drain && self.spec.availability == Availability::Drain {
-            findings = Departure { before, after, node, now }.findings();
+        match (node.spec.availability, self.spec.availability) {
+            (Availability::Drain, _) => Vec::new(),
+            (_, Availability::Drain) => Departure { before, after, node, now }.findings(),
+            _ => {
+                let role = if self.spec.role == node.spec.role { node.role } else { self.spec.role };
+                stranded::by_constraints(
+                    before,
+                    node,
+                    &Node { spec: self.spec.clone(), role, ..Node::clone(node) },
+                )
+            }
         }
-        if node.spec.role != self.spec.role {
-            findings.extend(excluded_by_role(before, node, self.spec.role));
-        }
-        findings
     }
-}
-
-fn excluded_by_role(view: &View, node: &Node, role: NodeRole) -> Vec<Finding> {
-    let ids = BTreeSet::from_iter(view.node_wanted(node.id).map(|task| task.service));
-    let services = ids.into_iter().filter_map(|id| view.service(id));
-    let host = &node.description.hostname;
-    let text = format!(
-        "It cannot run on a {role}. Its tasks on {host} stop, and stay down if their data is there or no other node fits."
-    );
-    let excluded = services.filter(|service| service.spec.excludes_role(role));
-    excluded.map(|service| Finding::new(FindingCode::Stranded, &service.spec.name, &text)).collect()
 }
 
 /// The change that gives a node this spec.

@@ -1,8 +1,8 @@
 //! Tests which changes need consent, through each intent that can express them.
 
 use skep_model::{
-    Availability, Change, GroupVolume, MountKind, Node, NodeId, NodeSpec, NodeState, ReleaseState,
-    STOPPED_LABEL, Service, VolumeGroup, VolumeGroupId, VolumeMount, VolumePolicy,
+    Availability, Change, GroupVolume, MountKind, Node, NodeId, NodeRole, NodeSpec, NodeState, ReleaseState,
+    STOPPED_LABEL, Service, Task, TaskId, VolumeGroup, VolumeGroupId, VolumeMount, VolumePolicy,
 };
 
 use crate::fixture::{NONE, NOW, Swarm, changed, db, node, record, routed, scaled, service};
@@ -90,6 +90,9 @@ fn a_second_replica_on_a_volume_needs_consent_once_unless_a_file_names_it() {
         swarm.needs_for(&scaled(service("shop_db", "postgres:16", &["rows{{.Task.Slot}}"]), 2)),
         [NONE; 2]
     );
+    let mut removed = Swarm::with(&[]);
+    removed.apply([record(1)]);
+    assert_eq!(removed.needs_for(&scaled(db(), 2)), [vec![], vec!["shared-volume:shop_db"]]);
     swarm.apply([record(2)]);
     assert_eq!(swarm.needs_for(&scaled(db(), 2)), [NONE; 2]);
 }
@@ -147,6 +150,8 @@ fn a_drain_needs_consent_for_the_data_of_a_dead_node_and_for_no_other() {
     let mut swarm = Swarm::with(&[db()]);
     swarm.apply([record(1)]);
     assert_eq!(swarm.needs(&drain("a")), NONE);
+    swarm.apply([node(1, "a", NodeState::Unknown)]);
+    assert_eq!(swarm.needs(&drain("a")), ["stranded:shop_db"]);
     swarm.apply([node(1, "a", NodeState::Down)]);
     assert_eq!(swarm.needs(&drain("a")), ["lost-data:shop_db"]);
     assert!(swarm.decide(&drain("a")).findings[0].consequence.contains("WITHOUT this data"));
@@ -248,4 +253,44 @@ fn a_reboot_is_refused_for_data_that_would_fail_over_or_wait_on_a_paused_node() 
     group.volumes.push(GroupVolume { name: "rows".into(), slot: 1, ..GroupVolume::default() });
     swarm.apply([record(1), Change::Create(group.into())]);
     assert_eq!(swarm.needs(&reboot), ["lost-data:shop_db"]);
+}
+
+#[test]
+fn a_service_that_only_one_node_can_run_is_named_whenever_that_node_leaves_even_while_it_has_no_task() {
+    let pinned = |spec| changed(spec, |spec| spec.task.placement.constraints.push("node.hostname==a".into()));
+    let stopped = changed(scaled(db(), 0), |spec| drop(spec.labels.insert(STOPPED_LABEL.into(), "1".into())));
+    let mut swarm = Swarm::with(&[pinned(stopped), pinned(scaled(service("shop_tool", "app", &[]), 0))]);
+    swarm.apply([record(1)]);
+    assert_eq!(swarm.needs(&DrainNode { reference: "a".into() }), ["stranded:shop_db"]);
+    assert_eq!(swarm.needs(&DrainNode { reference: "b".into() }), NONE);
+    let spec = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
+    let drain = UpdateNode { reference: "a".into(), version: 0, spec };
+    assert_eq!((swarm.reported(&drain), swarm.needs(&drain)), (vec!["stranded:shop_db".into()], vec![]));
+}
+
+#[test]
+fn other_labels_or_another_role_need_consent_if_a_task_stops_and_cannot_leave() {
+    let labelled = NodeSpec { labels: [("old".into(), "yes".into())].into(), ..NodeSpec::default() };
+    let promoted = NodeSpec { role: NodeRole::Manager, ..NodeSpec::default() };
+    for (constraint, spec) in [("node.labels.old!=yes", labelled), ("node.role==worker", promoted)] {
+        let update = |name: &str| UpdateNode { reference: name.into(), version: 0, spec: spec.clone() };
+        let running = || {
+            let mut swarm =
+                Swarm::with(&[changed(db(), |spec| spec.task.placement.constraints.push(constraint.into()))]);
+            let task = Task::new(TaskId::new(1), swarm.view.service_named("shop_db").unwrap().id, 1, 1);
+            swarm.apply([Change::Create(Task { node: Some(NodeId::new(1)), ..task }.into())]);
+            swarm
+        };
+        let mut swarm = running();
+        assert_eq!([swarm.needs(&update("a")), swarm.needs(&update("b"))], [NONE; 2]);
+        swarm.apply([record(1)]);
+        assert_eq!(swarm.needs(&update("a")), ["stranded:shop_db"]);
+        swarm.apply([node(1, "a", NodeState::Down)]);
+        assert_eq!(swarm.needs(&update("a")), NONE);
+
+        let mut swarm = running();
+        let other = Node::clone(swarm.view.node(NodeId::new(2)).unwrap());
+        swarm.apply([Change::Update(Node { spec: spec.clone(), role: spec.role, ..other }.into())]);
+        assert_eq!(swarm.needs(&update("a")), ["stranded:shop_db"]);
+    }
 }

@@ -155,7 +155,7 @@ fn replicas(spec: &ServiceSpec) -> u64 {
 /// A volume or a written path that only the first slot has ever had, and that a second one is about to mount.
 fn further_replicas(change: ServiceChange<'_>, new: &Service) -> Option<Finding> {
     let spec = &new.spec;
-    if spec.mode.is_job() || replicas(spec) < 2 || replicas(&change.old?.spec) > 1 {
+    if spec.mode.is_job() || replicas(spec) < 2 || change.old.is_some_and(|old| replicas(&old.spec) > 1) {
         return None;
     }
     let has_had = |slot: u32, volume: &str| change.before.slot_volume(&spec.name, slot, volume).is_some();

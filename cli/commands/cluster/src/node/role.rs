@@ -6,8 +6,7 @@ use skep_terminal::output;
 use skep_terminal::{each, swarm_warnings};
 
 use super::change;
-use super::change::{find, plan};
-use super::foreseen::warn_of;
+use super::change::find;
 
 // The nodes whose role is changed. Their help is that of the command.
 #[derive(Debug, Args)]
@@ -38,7 +37,6 @@ impl Nodes {
     }
 
     async fn become_role(self, client: &Client, role: &str, done: &str) -> Result<(), Failure> {
-        warn_of_role(client, &self.nodes, role).await;
         each(&self.nodes, async |name| {
             let node = find(client, name).await?;
             if node.spec.role == role {
@@ -54,16 +52,4 @@ impl Nodes {
         .await?;
         swarm_warnings::warn(client).await
     }
-}
-
-/// Names the services that these nodes can no longer run with the role.
-pub(super) async fn warn_of_role(client: &Client, nodes: &[String], role: &str) {
-    let mut findings = Vec::new();
-    for name in nodes {
-        // The change itself says why it fails, and an earlier one of this command may make it possible.
-        if let Ok(plan) = plan(client, name, |spec| role.clone_into(&mut spec.role)).await {
-            findings.extend(plan.findings);
-        }
-    }
-    warn_of(&findings, Some("stranded")).await;
 }

@@ -52,8 +52,6 @@ impl Update {
             let is_down = find(client, &self.node).await?.status.state == "down";
             has_data = !is_down && findings.iter().any(|finding| finding.code == "data-place");
             warn_of(&findings, is_down.then_some("lost-data")).await;
-        } else if let Some(role) = &self.role {
-            super::role::warn_of_role(client, std::slice::from_ref(&self.node), role).await;
         }
         change(client, &self.node, apply).await?;
         output::line(&self.node)?;

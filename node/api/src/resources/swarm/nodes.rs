@@ -79,7 +79,9 @@ pub(crate) async fn update(
 
 /// `POST /nodes/{id}/drain`. Unlike an update of the availability, it is meant to keep all services running, with their data.
 pub(crate) async fn drain(api: Api, run: Run, Path(reference): Path<String>) -> Result<Response, Refusal> {
-    let decision = run.of(&api.reading().await?.control, &DrainNode { reference }).await?;
+    let managing = api.reading().await?;
+    managing.control.until_node_is_known(&reference).await;
+    let decision = run.of(&managing.control, &DrainNode { reference }).await?;
     if run.is_dry {
         return Ok(answer(&run, &decision));
     }
