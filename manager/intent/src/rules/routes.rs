@@ -28,8 +28,9 @@ pub(super) fn findings(change: ServiceChange<'_>) -> Vec<Finding> {
         }
     }
     if let Some(old) = old {
-        findings
-            .extend(unguarded_alias(old, new).map(|text| Finding::new(FindingCode::OpenedRoute, name, text)));
+        findings.extend(
+            unguarded_aliases(old, new).into_iter().max_by_key(|finding| finding.code.needs_consent()),
+        );
         loosened.extend(unguarded_port(old, new));
     }
     findings.extend(loosened.into_iter().map(|text| Finding::new(FindingCode::LoosenedRoute, name, text)));
@@ -103,9 +104,10 @@ fn unguarded_port(old: &Service, new: &Service) -> Option<String> {
     })
 }
 
-/// A restriction belongs to one host name, so a further name leads past it. A route for the very path asks for that.
-fn unguarded_alias(old: &Service, new: &Service) -> Option<String> {
-    let routes = &new.spec.routes;
+/// A restriction belongs to one host name, so a further name leads past it. A route for the very path asks for that. If
+/// the restricted route is new too, nothing is exposed that was guarded.
+fn unguarded_aliases(old: &Service, new: &Service) -> Vec<Finding> {
+    let (routes, mut findings) = (&new.spec.routes, Vec::new());
     for alias in routes.iter().filter(|route| old.routes().all(|known| known.host != route.host)) {
         for guarded in
             routes.iter().filter(|route| route.is_restricted() && route.path.len() > alias.path.len())
@@ -118,15 +120,18 @@ fn unguarded_alias(old: &Service, new: &Service) -> Option<String> {
                     && taken.path != guarded.path
             };
             if same_page.covering(routes).is_some_and(is_open) {
-                return Some(format!(
-                    "{} would be open, although {} is restricted. Give it a route of its own.",
-                    same_page.url(),
-                    guarded.url()
-                ));
+                let was_guarded =
+                    old.routes().any(|known| known.has_same_name(guarded) && known.is_restricted());
+                let code = if was_guarded { FindingCode::OpenedRoute } else { FindingCode::LoosenedRoute };
+                let (open, restricted) = (same_page.url(), guarded.url());
+                let text = format!(
+                    "{open} would be open, although {restricted} is restricted. Give it a route of its own."
+                );
+                findings.push(Finding::new(code, &new.spec.name, text));
             }
         }
     }
-    None
+    findings
 }
 
 #[cfg(test)]

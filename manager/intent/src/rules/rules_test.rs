@@ -206,6 +206,7 @@ fn a_new_host_name_does_not_lead_past_a_restriction_unless_it_names_that_path() 
         (&["new.test", "shop.test/admin!"][..], &["opened-route:shop_web"][..]),
         (&["shop.test", "new.test", "shop.test/admin!"], &["opened-route:shop_web"]),
         (&["new.test", "new.test/admin!"], &[]),
+        (&["new.test", "new.test/admin!", "other.test"], &[]),
         (&["shop.test", "new.test", "shop.test/admin!", "new.test/admin"], &[]),
     ] {
         assert_eq!(swarm.needs_for(&routed("shop_web", "app", urls)), [needed; 2], "{urls:?}");
