@@ -23,7 +23,11 @@ pub(super) fn by_departure<'v>(view: &'v View, node: &Node, now: Timestamp) -> B
             && NodeMatcher::new(&service.spec.task.placement).node(node)
             && !fits_elsewhere(view, &service.spec, node)
     };
-    let why = if view.node_count() == 1 { "the swarm has no other node" } else { NO_OTHER_NODE };
+    let why = if view.node_count() == 1 {
+        "the swarm has no other node"
+    } else {
+        "no other node meets its constraints"
+    };
     let pinned = with_data.chain(scheduled).filter(|service| is_pinned(service));
     let running = stranded_by_drain(view, node, now).into_iter();
     pinned
@@ -33,7 +37,10 @@ pub(super) fn by_departure<'v>(view: &'v View, node: &Node, now: Timestamp) -> B
         .collect()
 }
 
-const NO_OTHER_NODE: &str = "no other node meets its constraints";
+/// One that is still connecting to a new leader counts.
+fn takes_tasks(node: &Node) -> bool {
+    node.spec.availability == Availability::Active && node.status.state != NodeState::Down
+}
 
 /// For a node that gets other labels or another role. A global service is meant to follow those.
 pub(super) fn by_constraints(view: &View, node: &Node, changed: &Node) -> Vec<Finding> {
@@ -52,8 +59,8 @@ pub(super) fn by_constraints(view: &View, node: &Node, changed: &Node) -> Vec<Fi
         let mut others = view.nodes().filter(|other| other.id != node.id && matcher.node(other));
         let why = if records.any(|record| user_of(view, record).is_some() || is_host_path(view, record)) {
             "its data is there"
-        } else if !others.any(|other| other.spec.availability != Availability::Drain) {
-            NO_OTHER_NODE
+        } else if !others.any(|other| takes_tasks(other)) {
+            "no other node can take them"
         } else {
             return None;
         };

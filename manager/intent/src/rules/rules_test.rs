@@ -291,7 +291,14 @@ fn other_labels_or_another_role_need_consent_if_a_task_stops_and_cannot_leave() 
 
         let mut swarm = running();
         let other = Node::clone(swarm.view.node(NodeId::new(2)).unwrap());
-        swarm.apply([Change::Update(Node { spec: spec.clone(), role: spec.role, ..other }.into())]);
-        assert_eq!(swarm.needs(&update("a")), ["stranded:shop_db"]);
+        let paused = NodeSpec { availability: Availability::Pause, ..NodeSpec::default() };
+        for useless in [
+            Change::Update(Node { spec: spec.clone(), role: spec.role, ..other.clone() }.into()),
+            Change::Update(Node { spec: paused, ..other }.into()),
+            node(2, "b", NodeState::Down),
+        ] {
+            swarm.apply([useless]);
+            assert_eq!(swarm.needs(&update("a")), ["stranded:shop_db"]);
+        }
     }
 }
