@@ -65,7 +65,7 @@ pub use skep_log::{Key as LogKey, Keys as LogKeys};
 pub use skep_plan::{
     Delays, PreStartSteps, ProjectOrigin, Refusal, RollbackOptions, StackState, Staleness, Verdict,
     begins_with_canary, copied_files, current_revision, current_run, data_prevents_overlap, depends_on,
-    explain, fit_together, fits_elsewhere, gave_up, groups, health, is_host_path, is_kept, recorded_spec,
+    explain, fit_together, fits_elsewhere, gave_up, groups, health, is_host_path, recorded_spec,
     rollback_advice, rollback_target, runs_once, serving_release, stack_state, stranded_by_drain,
     unfinished_tasks, unplaceable, user_of, way_back,
 };

@@ -37,8 +37,6 @@ pub struct Outline {
     pub relative_sources: Vec<String>,
     /// The full names of the services that have neither `restart` nor `deploy.restart_policy`.
     pub without_restart: Vec<String>,
-    /// Whether some service is restarted because its `restart` says so.
-    pub uses_restart: bool,
     /// The `pull_policy` of the services that have one, by their full names. A spec cannot tell `missing` from none.
     pub pull_policies: BTreeMap<String, PullPolicy>,
     /// The profiles of each service, by its key.
@@ -108,9 +106,6 @@ pub fn outline(sources: &[Source<'_>], caller: Caller<'_>) -> Outline {
                 .filter(|(_, own)| !has_policy(own))
                 .map(|(key, _)| caller.full_name(&key))
                 .collect(),
-            uses_restart: each()
-                .filter_map(|(_, own)| own.text_at("restart"))
-                .any(|it| !matches!(it, "no" | "false" | "")),
         }
     });
     found.0

@@ -1,14 +1,11 @@
 //! Asks the user to confirm a command that removes things, or does other harm.
 
-use std::io::{BufRead, IsTerminal, stderr, stdin};
-use std::time::Duration;
+use std::io::{BufRead, IsTerminal, stdin};
 
 use skep_client::{Ask, Failure};
 use skep_rest::ChangeFinding;
 
 use crate::output;
-
-const TIME_TO_CANCEL: Duration = Duration::from_secs(20);
 
 /// Prints a warning and asks whether to continue.
 pub fn confirmed(warning: &str) -> Result<bool, Failure> {
@@ -31,21 +28,21 @@ pub fn consent_question() -> Option<Ask> {
         }
         agrees("Go ahead anyway?").unwrap_or(false)
     }
-    (stdin().is_terminal() && output::stdout_is_terminal()).then_some(ask)
+    can_ask().then_some(ask)
+}
+
+/// Whether a user sits at a terminal.
+pub fn can_ask() -> bool {
+    stdin().is_terminal() && output::stdout_is_terminal()
+}
+
+/// Prints the findings of a dry run.
+pub fn warn_of(findings: &[ChangeFinding]) {
+    warn(&Vec::from_iter(findings.iter().map(ToString::to_string)));
 }
 
 pub fn warn(warnings: &[String]) {
     for warning in warnings {
         output::warning(&format!("WARNING: {warning}"));
-    }
-}
-
-/// Warns, and gives a user at a terminal time to cancel. This is for commands that Docker has too: a question would block their
-/// scripts, which also run in terminals. Call it before the first change.
-pub async fn warn_and_pause(warnings: &[String]) {
-    warn(warnings);
-    if !warnings.is_empty() && stderr().is_terminal() {
-        output::warning(&format!("Continuing in {} s. Press Ctrl-C to cancel.", TIME_TO_CANCEL.as_secs()));
-        tokio::time::sleep(TIME_TO_CANCEL).await;
     }
 }

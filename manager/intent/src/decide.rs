@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, Object, ObjectKey, Role, Service, ServiceId, Timestamp};
+use skep_model::{Change, Object, ObjectKey, Role, Service, ServiceId, Timestamp, Volume};
 use skep_store::{Scratch, View};
 
 use crate::services::removal;
@@ -32,6 +32,11 @@ pub trait Intent: Send + Sync {
     /// The names of the services in its file. None if it has no file.
     fn declared(&self) -> Option<Vec<&str>> {
         None
+    }
+
+    /// Whether its client has seen that the directory of this record is now reached by another path.
+    fn has_followed(&self, _record: &Volume) -> bool {
+        false
     }
 
     /// The findings that follow from its purpose, and not from its changes alone.
@@ -79,7 +84,9 @@ pub fn decide<I: Intent>(
     let mut scratch = Scratch::new(view.clone());
     scratch.apply(changes.clone());
     let after = scratch.view();
-    let findings = rules::findings(view, &after, &changed_services(&changes), intent.declared().as_deref());
+    let (changed, declared) = (changed_services(&changes), intent.declared());
+    let findings =
+        rules::findings(view, &after, &changed, declared.as_deref(), &|record| intent.has_followed(record));
     let mut decision = Decision { changes, findings, outcome, before: view.clone(), after };
     decision.findings.extend(intent.findings(&decision, context.now));
     let Decision { findings, after, .. } = &mut decision;

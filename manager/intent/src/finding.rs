@@ -21,6 +21,10 @@ pub enum FindingCode {
     Stranded,
     /// A service would go on without data that it has written.
     LostData,
+    /// An external volume does not exist, so its service would start on an empty one.
+    MissingVolume,
+    /// A `backup` would leave out a mount, and the file does not say so.
+    UnsavedData,
     /// A service writes where another one does, but they are not the same program on the same data.
     SharedData,
     /// Data stays where it is, but no task has it any more.
@@ -31,8 +35,6 @@ pub enum FindingCode {
     UnprotectedData,
     /// Files that the client has do not reach the task.
     UnsentPath,
-    /// A service with data follows a tag that has moved.
-    NewerImage,
     /// A setting closes, stops or opens something, as it says.
     RiskySetting,
     IgnoredSetting,
@@ -47,8 +49,8 @@ pub enum FindingCode {
     DataPlace,
     /// Says which image a service gets.
     MovedTag,
-    /// Says what becomes of a service that has no restart policy.
-    DefaultRestart,
+    /// Says that another service takes over a restricted route.
+    KeptRoute,
 }
 
 impl FindingCode {
@@ -56,13 +58,19 @@ impl FindingCode {
     pub fn needs_consent(self) -> bool {
         matches!(
             self,
-            Self::SecondWriter | Self::SharedVolume | Self::OpenedRoute | Self::Stranded | Self::LostData
+            Self::SecondWriter
+                | Self::SharedVolume
+                | Self::OpenedRoute
+                | Self::Stranded
+                | Self::LostData
+                | Self::MissingVolume
+                | Self::UnsavedData
         )
     }
 
     /// Whether it describes no harm, but a choice that was made for the user.
     pub fn is_note(self) -> bool {
-        matches!(self, Self::DataPlace | Self::MovedTag | Self::DefaultRestart)
+        matches!(self, Self::DataPlace | Self::MovedTag | Self::KeptRoute)
     }
 
     pub fn word(self) -> &'static str {
@@ -72,12 +80,13 @@ impl FindingCode {
             Self::OpenedRoute => "opened-route",
             Self::Stranded => "stranded",
             Self::LostData => "lost-data",
+            Self::MissingVolume => "missing-volume",
+            Self::UnsavedData => "unsaved-data",
             Self::SharedData => "shared-data",
             Self::LeftData => "left-data",
             Self::SplitData => "split-data",
             Self::UnprotectedData => "unprotected-data",
             Self::UnsentPath => "unsent-path",
-            Self::NewerImage => "newer-image",
             Self::RiskySetting => "risky-setting",
             Self::IgnoredSetting => "ignored-setting",
             Self::LoosenedRoute => "loosened-route",
@@ -87,7 +96,7 @@ impl FindingCode {
             Self::UnawaitedMigration => "unawaited-migration",
             Self::DataPlace => "data-place",
             Self::MovedTag => "moved-tag",
-            Self::DefaultRestart => "default-restart",
+            Self::KeptRoute => "kept-route",
         }
     }
 

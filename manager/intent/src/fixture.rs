@@ -2,8 +2,8 @@
 
 use skep_model::{
     Change, DataId, Meta, Mount, MountKind, Node, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState,
-    NodeStatus, Route, STACK_LABEL, ServiceMode, ServiceSpec, StackSpec, TaskId, Timestamp, Volume,
-    VolumeMount,
+    NodeStatus, ReleaseState, Route, STACK_LABEL, Service, ServiceMode, ServiceSpec, StackSpec, TaskId,
+    Timestamp, Volume, VolumeMount,
 };
 use skep_store::{Scratch, Store, View};
 
@@ -34,6 +34,13 @@ impl Swarm {
         let mut scratch = Scratch::new(self.view.clone());
         scratch.apply(changes);
         self.view = scratch.view();
+    }
+
+    /// Lets the first release of this service succeed.
+    pub(crate) fn prove(&mut self, name: &str) {
+        let mut service = Service::clone(self.view.service_named(name).unwrap());
+        (service.proven, service.releases.wanted.state) = (1, ReleaseState::Proven);
+        self.apply([Change::Update(service.into())]);
     }
 
     pub(crate) fn id(&self) -> u128 {

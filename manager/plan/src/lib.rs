@@ -90,6 +90,6 @@ pub use upkeep::reaper::Reaper;
 pub use upkeep::removed_services::RemovedServices;
 pub use upkeep::root_rotation::RootRotations;
 pub use volumes::{
-    VolumeRecords, copied_files, fit_together, fits_elsewhere, groups, is_host_path, is_kept, task_data,
-    user_of,
+    VolumeRecords, copied_files, fit_together, fits_elsewhere, groups, is_host_path, split_volumes,
+    task_data, user_of, why_directory_stays,
 };

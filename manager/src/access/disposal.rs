@@ -86,7 +86,7 @@ impl Disposal<'_> {
             self.names.iter().any(|name| overlap(&pattern(&spec, name), &record.name))
         };
         let mut places = BTreeSet::new();
-        for record in view.volumes().filter(|it| self.has_service(view, &it.service)) {
+        for record in view.volumes().filter(|it| self.has_service(view, &it.service) && !it.is_given_up()) {
             if !record.target.is_empty() || is_named(record) {
                 places.insert((
                     &record.name,
@@ -104,6 +104,7 @@ impl Disposal<'_> {
                 places.extend(owner.map(|owner| (&volume.name, node.id, Some(&owner.service))));
             }
         }
+        places.retain(|(name, node, owner)| !is_left_behind(view, name, *node, owner.is_some()));
         // An anonymous volume that a user has renamed is meant to stay.
         let is_generated = |name: &str| name.len() == 64 && name.bytes().all(|byte| byte.is_ascii_hexdigit());
         places.retain(|(name, _, owner)| owner.is_none() || is_generated(name));
@@ -119,4 +120,15 @@ impl Disposal<'_> {
         let is_own = || starts().any(|it| it == self.stack) && !starts().any(is_rival);
         self.services.contains(service) && (!self.is_confined || is_own())
     }
+}
+
+/// Whether the volume has data that its service went on without: an anonymous one that a mount has come to hide, or a named one on a
+/// host that has come back after its data was given up.
+fn is_left_behind(view: &View, name: &str, node: NodeId, is_anonymous: bool) -> bool {
+    let mut records = view.data_records().filter(|record| record.name == name);
+    if is_anonymous {
+        return records.any(|record| record.is_left_behind());
+    }
+    let nodes = Vec::from_iter(records.map(|record| record.node));
+    !nodes.is_empty() && !nodes.contains(&node)
 }

@@ -53,18 +53,19 @@ async fn no_update_or_deployment_drops_the_rules_for_data_by_leaving_them_out() 
     let plain = kept.clone();
     kept.labels.insert(KEEP_DATA_LABEL.into(), "true".into());
     let api = swarm_with(kept).await;
-    let keeps_data = || api.view().service_named("shop_db").unwrap().spec.keeps_data();
+    let is_labelled =
+        || api.view().service_named("shop_db").unwrap().spec.labels.contains_key(KEEP_DATA_LABEL);
 
     api.update_service("shop_db", None, plain.clone()).await.unwrap();
-    assert!(keeps_data());
+    assert!(is_labelled());
     let file =
         skep_model::StackSpec { name: "shop".into(), services: vec![plain.clone()], ..Default::default() };
     api.deploy_stack(file, false).await.unwrap();
-    assert!(keeps_data());
+    assert!(is_labelled());
     let mut emptied = plain;
     emptied.labels.insert(KEEP_DATA_LABEL.into(), String::new());
     api.update_service("shop_db", None, emptied).await.unwrap();
-    assert!(!keeps_data());
+    assert!(!is_labelled());
 }
 
 fn member(name: &str) -> ServiceSpec {

@@ -2,6 +2,7 @@
 
 use skep_intent::nodes::quorum_guard;
 use skep_model::{NodeId, NodeState, deadlines};
+use skep_store::View;
 
 use super::ControlApi;
 
@@ -9,28 +10,29 @@ impl ControlApi {
     /// After a change of leader, waits until the other managers have connected to the new one. Until then
     /// nobody knows whether this manager can be spared, so a demotion calls it first.
     pub async fn until_managers_are_known(&self, reference: &str) {
-        let known = async {
-            let mut seen = 0;
-            while quorum_guard::is_unsettled(&self.view(), reference) {
-                seen = self.store().version().changed(seen).await.0;
-            }
-        };
-        if self.env.timeout(deadlines::MANAGERS_CONNECTED, known).await.is_err() {
+        if !self.until_connected(|view| !quorum_guard::is_unsettled(view, reference)).await {
             tracing::info!("some managers have not connected to the new leader; they count as lost");
         }
     }
 
     /// Waits a while if this node has not connected to the new leader yet.
     pub async fn until_node_is_known(&self, reference: &str) {
-        let known = async {
+        let is_unknown =
+            |view: &View| view.find_node(reference).is_ok_and(|node| node.status.state == NodeState::Unknown);
+        if !self.until_connected(|view| !is_unknown(view)).await {
+            tracing::info!(node = reference, "the node has not connected to the new leader");
+        }
+    }
+
+    /// Waits for a state for as long as nodes take to connect, and returns whether it has come.
+    async fn until_connected(&self, is_there: impl Fn(&View) -> bool) -> bool {
+        let reached = async {
             let mut seen = 0;
-            while self.view().find_node(reference).is_ok_and(|node| node.status.state == NodeState::Unknown) {
+            while !is_there(&self.view()) {
                 seen = self.store().version().changed(seen).await.0;
             }
         };
-        if self.env.timeout(deadlines::MANAGERS_CONNECTED, known).await.is_err() {
-            tracing::info!(node = reference, "the node has not connected to the new leader");
-        }
+        self.env.timeout(deadlines::MANAGERS_CONNECTED, reached).await.is_ok()
     }
 
     /// A warning about what happens to the swarm if this node leaves; none if the node is not a manager.

@@ -25,7 +25,7 @@ impl ControlApi {
         self.writer
             .change(|view| {
                 // The volume may have moved since the caller looked.
-                if view.volumes_named(name, None).next().is_some()
+                if view.volumes_named(name, None).any(|record| !record.is_given_up())
                     && view.volumes_named(name, Some(node)).next().is_none()
                     && !matches!(request, Request::GiveUp | Request::Cancel)
                 {
@@ -127,8 +127,11 @@ pub fn find_volume(
 /// The nodes on which a service uses a volume of this name. If there are none, those on which a service has
 /// used one; failing that, those that report one.
 fn nodes_with_volume(view: &View, name: &str, slot: Option<u32>, on: Option<NodeId>) -> BTreeSet<NodeId> {
-    let records =
-        || view.volumes_named(name, on).filter(|record| slot.is_none_or(|slot| record.slot == slot));
+    let records = || {
+        view.volumes_named(name, on)
+            .filter(|record| !record.is_given_up())
+            .filter(|record| slot.is_none_or(|slot| record.slot == slot))
+    };
     let used = records().filter(|record| skep_plan::user_of(view, record).is_some());
     let reported = view
         .nodes()

@@ -3,7 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use skep_model::{NodeId, Object, ServiceSpec, Task, TaskId, TaskState};
+use skep_model::{
+    BACKUP_INCLUDE_LABEL, KEEP_DATA_LABEL, NodeId, Object, ServiceSpec, Task, TaskId, TaskState,
+};
 use skep_store::Event;
 
 /// What a session has to look at.
@@ -82,16 +84,17 @@ impl AffectedNodes {
             self.tell_everybody();
         }
         // These change what counts as the data of running tasks.
-        let data_rules = |spec: &ServiceSpec| (spec.keeps_data(), spec.policy_for_all_data().is_some());
+        let data_rules = |spec: &ServiceSpec| {
+            let labels = [KEEP_DATA_LABEL, BACKUP_INCLUDE_LABEL].map(|key| spec.labels.get(key).cloned());
+            (labels, spec.policy_for_all_data().is_some())
+        };
         if let [Some(Object::Service(old)), Some(Object::Service(new))] = both
             && data_rules(&old.spec) != data_rules(&new.spec)
         {
             self.tell_everybody();
         }
         let [was, is] = both.map(|object| match object {
-            Some(Object::Node(node)) => {
-                Some((node.status.state, node.status.given_up, &node.description.data))
-            }
+            Some(Object::Node(node)) => Some((node.status.state, &node.description.data)),
             _ => None,
         });
         self.data_changed |= was != is;

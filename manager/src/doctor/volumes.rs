@@ -13,8 +13,10 @@ pub(super) fn findings(view: &View, now: Timestamp) -> Vec<Finding> {
     let volumes = view.volume_groups().flat_map(|group| {
         group.volumes.iter().flat_map(move |volume| protection(view, now, group, volume).problems)
     });
-    let volumes =
-        volumes.chain(unsaved_data(view)).chain(view.nodes().flat_map(|node| copies_set_aside(node)));
+    let volumes = volumes
+        .chain(unsaved_data(view))
+        .chain(skep_plan::split_volumes(view))
+        .chain(view.nodes().flat_map(|node| copies_set_aside(node)));
     let volumes =
         volumes.chain(view.volume_groups().filter_map(|group| automatic_failover(view, group, now)));
     volumes.chain(view.backup_targets().filter_map(|own| target(own))).chain(leases(view)).collect()

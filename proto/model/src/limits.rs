@@ -269,9 +269,6 @@ pub const REBALANCE_READY: Duration = Duration::from_secs(30);
 pub const REBALANCE_WINDOW: Duration = Duration::from_secs(300);
 /// How long after a task's last change its node may still report a volume that the task created.
 pub const VOLUME_REPORT_WAIT: Duration = Duration::from_secs(60);
-/// How long a task waits for a node that is down, if all its data there is in paths outside its project. A large server takes
-/// several minutes to reboot.
-pub const HOST_PATH_WAIT: Duration = Duration::from_secs(600);
 /// Paths about which one call can ask the nodes.
 pub const ASKED_PATHS_MAX: usize = 256;
 /// Mounts of relative paths with data, in one deployment of a project.

@@ -35,7 +35,7 @@ pub(crate) mod tests {
         let services = r#"
   db:
     <<: *quick
-    command: [sh, -c, "sleep 4; echo rows >/index.html; exec busybox httpd -f -h /"]
+    command: [sh, -c, "busybox rm -f /index.html; sleep 4; echo rows >/index.html; exec busybox httpd -f -h /"]
     healthcheck: {test: [CMD, cat, /index.html], interval: 200ms, start_period: 1m, start_interval: 200ms}
     restart: always
   web:
@@ -74,7 +74,7 @@ pub(crate) mod tests {
     fn a_server_that_has_exited_and_workers_that_are_killed_show_in_every_view() {
         let host = host_with_busybox();
         let services = r#"
-  web: {<<: *quick, command: [sh, -c, "busybox httpd; until [ -e /end ]; do sleep 0.2; done"], ports: ["8080:80"], restart: on-failure}
+  web: {<<: *quick, command: [sh, -c, "busybox httpd; until busybox rm /end; do sleep 0.2; done"], ports: ["8080:80"], restart: on-failure}
   pool: {<<: *quick, command: [sleep, "600"], mem_limit: 16m, memswap_limit: 16m, restart: always}
   report: {<<: *quick, command: [sh, -c, "until [ -e /end ]; do sleep 0.2; done; echo no orders; exit 3"], restart: "no", deploy: {mode: replicated-job}, x-skep: {schedule: "@yearly"}}
 "#;
@@ -299,24 +299,22 @@ configs: {settings: {content: fast}}
         let plan = skep(&host, "up --dry-run").ok();
         assert!(plan.contains("It has data at /rows, so an old task stops"), "{plan}");
         change("volumes: ['rows:/rows']");
-        let said = skep(&host, "up");
-        assert!(said.err.contains("No task will see the data that shop_db has in /rows"), "{said:?}");
+        let (said, loss) =
+            (skep(&host, "up"), "without the data that shop_db has in its anonymous volume at /rows");
+        assert!(said.code == 8 && said.err.contains(loss), "{said:?}");
         skep(&host, "container prune -f").ok();
         skep(&host, "volume prune -f").ok();
-        assert_eq!(skep(&host, "volume ls -q").ok().lines().count(), 2);
+        assert_eq!(skep(&host, "volume ls -q").ok().lines().count(), 1);
         skep(&host, "down").ok();
         for (keys, is_left) in
             [("", false), ("deploy: {mode: replicated}", true), ("volumes: ['rows:/rows']", true)]
         {
             change(keys);
             let plan = skep(&host, "up --dry-run").ok();
-            assert_eq!(
-                plan.contains("No task will see the data that shop_db has in /rows"),
-                is_left,
-                "{plan}"
-            );
+            assert_eq!(plan.contains(loss), is_left, "{plan}");
         }
-        assert!(skep(&host, "up").err.contains("No task will see"));
+        change("");
+        skep(&host, "up").ok();
         skep(&host, "down --volumes --yes").ok();
         assert_eq!(skep(&host, "volume ls -q").ok().trim(), "");
     }

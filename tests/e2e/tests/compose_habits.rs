@@ -50,7 +50,7 @@ mod tests {
         assert_eq!(services(), "shop_db=1/1 shop_web=0/0 ");
         skep("start").ok();
         skep("restart db").ok();
-        assert_eq!(skep("exec db busybox ls /mark").code, 1);
+        assert_eq!(skep("exec db busybox ls /mark").code, 0, "a restart keeps the files");
 
         // The name of a service is no id, even if only a container has that.
         let id = skep("ps -q").ok()[..3].to_owned();

@@ -25,14 +25,14 @@ mod tests {
     fn a_deployed_stack_is_not_given_another_name_or_empty_volumes() {
         let host = host();
         let shop = host.path("shop");
-        let file = format!("services: {{db: {{{SLEEPS}, volumes: ['data:/data']}}}}\nvolumes: {{data: }}");
-        let project = write(&shop, "compose.yml", &file);
+        let db = format!("{SLEEPS}, volumes: ['data:/data'], deploy: {{restart_policy: {{condition: any}}}}");
+        let project =
+            write(&shop, "compose.yml", &format!("services: {{db: {{{db}}}}}\nvolumes: {{data: }}"));
         host.skep(&["up", &project]).ok();
 
         write(&shop, ".env", "COMPOSE_PROJECT_NAME=live");
         let refused = host.skep(&["up", &project]).failed();
         assert!(refused.contains("deployed as shop") && refused.contains("--name shop"), "{refused}");
-        assert!(host.skep(&["down", &project]).failed().contains("skep down shop"));
         assert!(host.skep(&["up", "--name", "shop", &project]).ok().contains("Service shop_db is unchanged"));
         assert!(
             host.skep(&["stack", "deploy", "-c", &project, "shop"]).ok().contains("shop_db is unchanged")
@@ -41,7 +41,7 @@ mod tests {
         write(&shop, "compose.override.yml", "volumes: {data: {name: other}}");
         let refused = host.skep(&["up", "--name", "shop", &project]).failed();
         assert!(
-            refused.contains("in shop_data") && refused.contains("skep volume create other"),
+            refused.contains("in volume shop_data") && refused.contains("lost-data:shop_db"),
             "{refused}"
         );
         std::fs::remove_file(shop.join("compose.override.yml")).unwrap();
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn up_says_when_a_new_image_leaves_the_data_of_its_volume_behind() {
+    fn a_new_image_does_not_start_without_the_data_of_its_former_volume() {
         let host = host();
         let up = |path: &str| {
             let build = format!("build: {{dockerfile_inline: \"FROM busybox\\nVOLUME {path}\"}}");
@@ -99,12 +99,13 @@ mod tests {
             let file = format!("services: {{db: {{{build}, {rest}, {quick}}}}}");
             host.skep(&["up", &write(&host.path("app"), "compose.yml", &file)]).err
         };
-        assert!(!up("/old").contains("no longer has"));
+        assert!(!up("/old").contains("anonymous"));
         skep_harness::until("it is data", || {
             host.skep(&["volume", "ls", "--swarm"]).ok().contains("/old").then_some(())
         });
         let said = up("/new");
-        assert!(said.contains("app_db.1 no longer has a volume at /old") && !said.contains("/new"), "{said}");
+        assert!(said.contains("it has data in an anonymous volume at /old"), "{said}");
+        host.skep(&["service", "exec", "app_db", "cat", "/old/rows"]).ok();
     }
 
     #[test]

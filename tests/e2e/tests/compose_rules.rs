@@ -89,22 +89,48 @@ mod tests {
     }
 
     #[test]
-    fn a_script_runs_once_or_its_loop_is_pointed_out() {
+    fn without_a_policy_a_script_runs_once_and_a_failed_first_import_is_not_passed_over() {
         let host = host();
-        let script = |name: &str| format!("{name}: {{image: busybox, command: ['true']}}");
-        let looping = up(&host, &[], &format!("services: {{{}}}", script("loop")));
-        assert!(looping.code == 0 && looping.err.contains("app_loop exits with code 0"), "{looping:?}");
-        until("the reason", || {
-            host.skep(&["why", "app_loop"]).out.contains("exits with code 0").then_some(())
-        });
-        let file = format!("services: {{{}, web: {{image: skep/whoami, restart: always}}}}", script("seed"));
-        let seeded = up(&host, &[], &file);
-        assert!(seeded.code == 0 && seeded.err.contains("app_seed: It has no restart policy"), "{seeded:?}");
-        until("it is done", || {
-            host.skep(&["why", "app_seed"]).out.contains("1 of 1 tasks are complete").then_some(())
-        });
-        up(&host, &[], &file).ok();
+        let seed = "services: {seed: {image: busybox, command: ['true']}}";
+        for _ in 0..2 {
+            let seeded = up(&host, &[], seed);
+            assert!(seeded.code == 0 && seeded.err.is_empty(), "{seeded:?}");
+            until("it is done", || {
+                host.skep(&["why", "app_seed"]).out.contains("1 of 1 tasks are complete").then_some(())
+            });
+        }
         assert_eq!(host.skep(&["service", "ps", "-q", "app_seed"]).ok().lines().count(), 1);
+
+        // As PostgreSQL's image does, it skips its import if it finds files.
+        let import = "test -e /rows/schema && exec sleep 600; sleep 0.1; echo half > /rows/schema; exit 3";
+        let file = format!(
+            "services: {{db: {{image: busybox, command: [sh, -c, '{import}'], volumes: [rows:/rows]}}}}\nvolumes: {{rows: }}"
+        );
+        let failed = up(&host, &[], &file);
+        assert!(failed.code == 3 && failed.err.contains("half filled"), "{failed:?}");
+        assert_eq!(host.skep(&["service", "ps", "-q", "app_db"]).ok().lines().count(), 1);
+    }
+
+    #[test]
+    fn a_crash_and_a_reboot_keep_the_files_of_a_container_and_a_new_release_does_not() {
+        let mut host = host();
+        let file = "services: {cache: {image: busybox, command: [sh, -c, 'printf x >> /starts; until busybox rm /crash; do sleep 0.1; \
+                    done; exit 1'], stop_signal: KILL, deploy: {restart_policy: {delay: 100ms}, update_config: {monitor: 1ms}}}}";
+        let until_started = |host: &Host, starts: &str| {
+            until(starts, || {
+                (host.skep(&["service", "exec", "app_cache", "cat", "/starts"]).out == starts).then_some(())
+            });
+        };
+        up(&host, &[], file).ok();
+        host.skep(&["service", "exec", "app_cache", "busybox", "touch", "/crash"]);
+        until_started(&host, "xx");
+        host.kill_everything();
+        host.start();
+        until_started(&host, "xxx");
+        host.skep(&["restart", "app_cache"]).ok();
+        until_started(&host, "xxxx");
+        up(&host, &["--force-recreate"], file).ok();
+        until_started(&host, "x");
     }
 
     #[test]

@@ -59,8 +59,6 @@ mod tests {
             ("up --consent second-writer:shop_db", "second-writer:shop_pg"),
             ("service scale shop_db=2", "shared-volume:shop_db"),
             ("service update --replicas 2 shop_db", "shared-volume:shop_db"),
-            ("service rm shop_admin", "opened-route:shop_admin"),
-            ("down admin", "opened-route:shop_admin"),
             ("node drain self", "stranded:shop_admin,stranded:shop_db,stranded:shop_web"),
         ] {
             let refused = skep(&host, line);
@@ -70,28 +68,29 @@ mod tests {
             );
         }
         assert_eq!(services(&host), before);
-        skep(&host, "service rm --consent opened-route:shop_admin shop_admin").ok();
+        skep(&host, "service rm shop_admin").ok();
         skep(&host, "--consent shared-volume:shop_db service scale shop_db=2").ok();
         assert_eq!(services(&host), "shop_db=2/2\nshop_web=1/1\n");
     }
 
     #[test]
-    fn a_refused_removal_stops_nothing_and_routes_that_go_together_need_no_consent() {
+    fn a_restricted_route_stays_closed_when_its_service_is_removed_alone() {
         let host = host_with_busybox();
-        let worker = "\n  worker: {<<: *quick, command: [sleep, '600'], depends_on: [admin]}";
-        up(&host, &format!("{SITE}{worker}"));
-        let (file, before) = (host.path("shop/compose.yml"), services(&host));
-        let whole = fs::read_to_string(&file).unwrap();
+        let routes = || skep(&host, "route ls").ok();
+        up(&host, SITE);
+        let whole = fs::read_to_string(host.path("shop/compose.yml")).unwrap();
+        let removed = skep(&host, "down admin");
+        assert!(removed.code == 0 && removed.err.contains("with the same restriction"), "{removed:?}");
+        assert!(
+            routes().lines().any(|line| line.contains("shop.test/admin") && line.contains("shop_web")),
+            "{}",
+            routes()
+        );
 
-        // A service that the file does not have stays, and would get the requests for /admin.
-        edit(&host, "  web:", "  renamed:");
-        let refused = skep(&host, "down");
-        assert!(refused.code == 8 && refused.err.contains("opened-route:shop_admin"), "{refused:?}");
-        assert_eq!(services(&host), before);
-
-        fs::write(&file, whole.replace(worker, "")).unwrap();
+        fs::write(host.path("shop/compose.yml"), whole.split("\n  admin:").next().unwrap()).unwrap();
+        assert!(skep(&host, "up").failed().contains("--consent opened-route:shop_web"));
         skep(&host, "down").ok();
-        assert_eq!(services(&host), "shop_worker=1/1\n");
+        assert_eq!(services(&host), "");
     }
 
     #[test]
@@ -121,25 +120,25 @@ mod tests {
         let host = host_with_busybox();
         up(&host, &format!("{SITE}{DATABASE}"));
         let before = services(&host);
-        for line in ["service scale -d shop_db=2", "service rm shop_admin"] {
-            let text = skep(&host, line).err;
-            assert!(docker(&host, line).failed().contains(text.trim()), "{line}");
-        }
+        let line = "service scale -d shop_db=2";
+        assert!(docker(&host, line).failed().contains(skep(&host, line).err.trim()));
         assert!(python(&host, "client.services.get('shop_db').scale(2)").contains("shared-volume:shop_db"));
-        assert!(
-            python(&host, "client.services.get('shop_admin').remove()").contains("opened-route:shop_admin")
-        );
         edit(&host, "db:", "pg:");
         let deploy = "stack deploy --detach=true --resolve-image never -c compose.yml shop";
         assert!(docker(&host, deploy).failed().contains("second-writer:shop_pg"));
         until("the other services have their tasks", || (services(&host) == before).then_some(()));
 
-        docker(
-            &host,
-            "service update -d --no-resolve-image --label-add skep.consent=opened-route shop_admin",
-        )
-        .ok();
-        docker(&host, "service rm shop_admin").ok();
+        docker(&host, "service update -d --no-resolve-image --label-add skep.consent=shared-volume shop_db")
+            .ok();
+        docker(&host, line).ok();
+
+        // The restricted route of the pruned service stays closed, and does not keep the stack from being removed.
+        edit(&host, "pg:", "db:");
+        edit(&host, "  admin:", "  other:");
+        let pruned = docker(&host, &deploy.replace("deploy", "deploy --prune"));
+        assert!(pruned.code == 0 && !pruned.err.contains("opened-route"), "{pruned:?}");
+        assert!(skep(&host, "route ls").ok().contains("shop.test/admin"));
+        docker(&host, "stack rm shop").ok();
     }
 
     #[test]

@@ -19,4 +19,6 @@ mod moves;
 mod names;
 #[cfg(test)]
 mod places;
+#[cfg(test)]
+mod projects;
 mod under_load;

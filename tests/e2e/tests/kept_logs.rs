@@ -132,7 +132,7 @@ mod tests {
 
         skep(manager, "service rm count").ok();
         counts_to(&skep(manager, "service logs --raw count").ok(), 2009).unwrap();
-        create(manager, "--name count", "echo 0; exec sleep 1000");
+        create(manager, "--name count --consent lost-data:count", "echo 0; exec sleep 1000");
         eventually(|| counts_to(&skep(manager, "service logs --raw count").ok(), 1));
     }
 

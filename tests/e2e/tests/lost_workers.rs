@@ -43,11 +43,15 @@ mod tests {
         manager.import_busybox("busybox");
         std::fs::create_dir(&project).unwrap();
         let file = "services: {script: {image: busybox, command: [sleep, '600'], init: true, restart: 'no'}, \
+                    next: {image: busybox, scale: 0, depends_on: {script: {condition: service_completed_successfully}}}, \
                     web: {image: busybox, command: [sleep, '600'], init: true, restart: always, \
                     deploy: {placement: {constraints: [node.role==worker]}, update_config: {monitor: 1ms}}}}";
         std::fs::write(project.join("compose.yml"), file).unwrap();
         skep("node update --availability pause host0").ok();
-        skep("up -d").ok();
+        skep("stack deploy -d --resolve-image always -c compose.yml shop").ok();
+        until("both run", || {
+            (skep("service ps shop_script shop_web").out.matches("Running").count() == 4).then_some(())
+        });
         skep("node update --availability active host0").ok();
         let running = |service: &str| {
             let tasks = skep(&format!(

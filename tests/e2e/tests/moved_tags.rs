@@ -55,47 +55,38 @@ mod tests {
     }
 
     #[test]
-    fn a_database_keeps_its_image_until_somebody_asks() {
-        let shop = Shop::new(&[
-            ("db", "volumes: [rows:/rows]"),
-            ("web", "depends_on: [db]"),
-            ("wiki", "volumes: [files:/files]"),
-            ("tool", "pull_policy: missing, volumes: [./tool:/tool]"),
-            ("worker", "volumes: [./tool/queue:/queue]"),
-        ]);
-        let versions = || shop.versions(&["db", "web", "wiki", "tool"]);
+    fn the_services_of_a_tag_keep_their_image_until_somebody_asks_if_one_has_data() {
+        let shop = Shop::new(&[("wiki", "volumes: [files:/files]"), ("worker", "init: false")]);
+        let versions = || shop.versions(&["wiki", "worker"]);
         shop.publish(1);
         shop.skep("up").ok();
         shop.publish(2);
-        let plan = shop.skep("up --dry-run").ok();
-        assert!(
-            plan.contains("! It gets the newer image") && plan.contains("2 to update, 1 dangerous"),
-            "{plan}"
-        );
-        assert_eq!(shop.skep("up --pull missing").ok().matches("is unchanged").count(), 5);
-
+        assert!(shop.skep("up --dry-run").ok().contains("No changes"));
         let said = shop.skep("up");
-        assert_eq!(versions(), "1221", "{said:?}");
-        assert_eq!(
-            shop.versions(&["worker"]),
-            "1",
-            "it writes to the data of a service that keeps its image"
-        );
-        assert!(said.err.contains("WARNING: service shop_wiki: It gets the newer image"), "{said:?}");
-        assert!(said.err.contains("To take that: skep up --pull always db"), "{said:?}");
-        // The node has the newer image by now, but nobody has asked for it.
-        shop.skep("up --pull always web").ok();
-        assert_eq!(versions(), "1221");
-        shop.skep("up --pull always db").ok();
-        assert_eq!(versions(), "2221");
+        assert!(said.err.ends_with("To take that: skep up --pull always wiki worker\n"), "{said:?}");
+        assert_eq!(versions(), "11", "{said:?}");
+        shop.skep("up --pull always wiki").ok();
+        shop.skep("up").ok();
+        assert_eq!(versions(), "22");
 
         shop.publish(3);
-        shop.skep("pull db").ok();
-        shop.skep("up db tool").ok();
-        assert_eq!(versions(), "3221");
-        shop.skep("service rollback shop_db").ok();
-        shop.skep("up db").ok();
-        assert_eq!(versions(), "2221", "the pull has been used up");
+        shop.skep("pull wiki").ok();
+        shop.skep("up").ok();
+        assert_eq!(versions(), "33");
+        shop.skep("service rollback shop_wiki").ok();
+        shop.skep("up wiki").ok();
+        assert_eq!(versions(), "23", "the pull has been used up");
+    }
+
+    #[test]
+    fn a_tag_without_data_is_followed_unless_a_flag_says_otherwise() {
+        let shop = Shop::new(&[("web", "volumes: [files:/files], x-skep: {disposable: [/files]}")]);
+        shop.publish(1);
+        shop.skep("up").ok();
+        shop.publish(2);
+        assert!(shop.skep("up --pull missing").ok().contains("is unchanged"));
+        let said = shop.skep("up");
+        assert!(said.err.contains("It gets the newer image") && shop.versions(&["web"]) == "2", "{said:?}");
     }
 
     #[test]

@@ -42,8 +42,8 @@ volumes: {{files: }}
             nodes.join(" ")
         };
         let first = up(1);
-        assert!(first.code == 0 && first.err.contains("each get their own volume shop_files"), "{first:?}");
-        assert_eq!(nodes("shop_uploads"), "host0 host1 host2");
+        assert!(first.code == 0 && !first.err.contains("shop_files"), "{first:?}");
+        assert_eq!(nodes("shop_uploads"), "host0 host0 host0");
         assert!(skep("up --dry-run").ok().contains("No changes"));
         skep("exec -T db busybox touch /rows/first").ok();
 
@@ -97,10 +97,10 @@ volumes: {{files: }}
 
         assert!(skep("node drain host0").failed().contains("rows.db"));
         skep("service rm shop_file shop_site").ok();
-        assert_eq!(skep("node drain host0").code, 8);
-        let drain = skep("node drain --consent lost-data:shop_logs host0");
-        assert!(drain.code == 0 && drain.err.contains("logs stays on host0"), "{drain:?}");
-        until("why says so", || skep("why shop_logs").out.contains("logs stays on host0").then_some(()));
+        let refused = skep("node drain host0");
+        assert!(refused.code == 8 && refused.err.contains("--consent stranded:shop_logs."), "{refused:?}");
+        skep("service update -d --label-add skep.disposable=/logs shop_logs").ok();
+        skep("node drain host0").ok();
     }
 
     #[test]

@@ -113,9 +113,11 @@ mod tests {
         assert_eq!(log(worker), "start ");
         cut_off();
         let drained = skep(manager, "node update --availability drain host1");
-        assert!(drained.err.contains("db.1 starts on another node WITHOUT this data"), "{drained:?}");
+        assert!(drained.code == 0 && drained.err.contains("The task waits for it"), "{drained:?}");
+        let give_up = "volume rm --force --node host1 records";
+        assert!(skep(manager, "why db").out.contains(give_up) && log(manager).is_empty());
+        skep(manager, give_up).ok();
         until("it starts empty", || (log(manager) == "start ").then_some(()));
-        assert!(skep(manager, "why db").out.contains("db.1 started on host0 with an empty volume records"));
         cluster.set_cut(1, false);
         // The copy that was left behind can be removed, although the ended task is still listed.
         let ended = || Some(skep(worker, "ps -aq -f status=exited").ok()).filter(|id| !id.is_empty());

@@ -94,7 +94,7 @@ mod tests {
         let host = host();
         // The image's directory `/bin` contains busybox.
         let own = json!([{ "Type": "volume", "Target": "/own" }]);
-        serve(&host, "own", "echo x > /own/x; sleep 1000", own);
+        serve(&host, "own", "sleep 1000", own);
         in_state(&host, "own", "running");
         let shown = host.skep(&["volume", "ls", "--format", "{{.Labels}}"]).ok();
         assert_eq!(shown, "com.docker.volume.anonymous=\n");

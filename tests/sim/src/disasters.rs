@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use skep_executor::fake::FakeExecutor;
 use skep_executor::fake_volumes::{FakeData, FakeDiskImage};
-use skep_manager::groups::Request;
+use skep_manager::groups::{Request, is_recoverable};
 use skep_model::{
     BackupPolicy, BackupTarget, Change, NodeId, NodeRole, ServiceMode, TaskError, TaskState, Transaction,
     VolumePolicy,
@@ -255,6 +255,12 @@ impl Survivor {
             (Some(TaskError::VolumeMissing { .. }), _) => {
                 ask(if has_copy { Request::Failover { to: None, force: true } } else { Request::GiveUp })
                     .await;
+            }
+            (Some(TaskError::VolumeNodeRemoved { .. }), _) => {
+                let is_recoverable = group.is_some_and(|group| {
+                    group.volume(DATABASE).is_some_and(|it| is_recoverable(&view, group, it))
+                });
+                ask(if is_recoverable { Request::Recover } else { Request::GiveUp }).await;
             }
             (Some(TaskError::VolumeSetAside { name, .. }), Some(host)) => {
                 self.world.events.note(format_args!("disaster: the operator renames {name} back"));

@@ -56,7 +56,7 @@ pub(crate) async fn run(shared: &TaskContext, manager: Arc<dyn Manager>, tasks: 
                 error = lease.keep_renewing() => error,
                 error = shared.contact.keep_asking(&*manager, session.id, &shared.outbox) => error,
                 error = volume_orders::send_reports(shared, &*manager) => error,
-                error = send_reports(&shared.env, &*manager, session.id, &shared.outbox) => error,
+                error = send_reports(shared, &*manager, session.id) => error,
                 error = tell_clock(&*manager, session.id, shared.env.now()) => error,
                 error = diagnose(shared, &*manager, session.id, last_checkup) => error,
                 error = report_ranges(shared, &*manager, session.id, ranges) => error,
@@ -225,9 +225,16 @@ fn refusal(shared: &TaskContext, assignment: &TaskAssignment, error: &StorageErr
     })
 }
 
-async fn send_reports(env: &Env, manager: &dyn Manager, session: SessionId, outbox: &Outbox) -> SessionError {
+async fn send_reports(shared: &TaskContext, manager: &dyn Manager, session: SessionId) -> SessionError {
+    let outbox = &shared.outbox;
     loop {
-        let batch = outbox.next(env).await;
+        let batch = outbox.next(&shared.env).await;
+        // Managers must know what a task has written before they hear of its end, and start its successor elsewhere.
+        if batch.reports.iter().any(|report| report.status.state.is_ended())
+            && shared.executor.has_undescribed_data()
+        {
+            return SessionError::DescriptionChanged;
+        }
         match manager.report(session, batch.endpoints_version, &batch.reports).await {
             Ok(()) => outbox.acknowledged(&batch),
             Err(error) => return error,

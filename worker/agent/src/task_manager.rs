@@ -340,6 +340,8 @@ impl TaskManager {
             Some(TaskError::OutOfMemory { code })
         } else if container.killed_with_host {
             Some(TaskError::KilledWithHost)
+        } else if code != 0 && container.fills_new_data {
+            Some(TaskError::FirstImportFailed { code })
         } else if code != 0 {
             Some(TaskError::NonZeroExit { code })
         } else {

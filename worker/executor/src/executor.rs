@@ -23,6 +23,11 @@ pub trait Executor: Send + Sync {
         0
     }
 
+    /// Whether a task has first written to a place since the last description.
+    fn has_undescribed_data(&self) -> bool {
+        false
+    }
+
     /// Waits until the last description is outdated in a way that managers must learn about soon.
     async fn description_changed(&self) {
         std::future::pending().await

@@ -231,7 +231,8 @@ impl Disk {
 
     pub(crate) fn install(&mut self, order: &VolumeOrder, mut data: BTreeMap<String, FakeData>) {
         if !self.installed.contains(&order.operation) {
-            for BoundVolume { name, id, .. } in &order.data {
+            for BoundVolume { name, id, directory, .. } in &order.data {
+                self.directories.extend((!directory.is_empty()).then(|| (id.history, directory.clone())));
                 self.set_aside(order, name);
                 self.volumes.extend(data.remove(name).map(|data| (name.clone(), (*id, data))));
             }

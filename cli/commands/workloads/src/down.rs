@@ -22,9 +22,12 @@ pub struct Down {
     /// Maximum time to wait for the tasks to end. Services stop before those that they depend on.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "2m")]
     timeout: Duration,
-    /// Also delete the stack's named and anonymous volumes, on all nodes. External volumes and backups stay.
+    /// Also delete the stack's named and anonymous volumes, on all nodes. External volumes and backups stay. A terminal asks first.
     #[arg(short, long)]
     volumes: bool,
+    /// Delete volumes that have backups without making a last one.
+    #[arg(long, requires = "volumes")]
+    no_backup: bool,
     /// Also remove services of the stack that are not in the file.
     #[arg(long)]
     remove_orphans: bool,
@@ -32,7 +35,7 @@ pub struct Down {
     #[arg(long, value_name = "unix://PATH", num_args = 0..=1, require_equals = true, default_missing_value = DOCKER_SOCKET, conflicts_with = "volumes")]
     to_docker: Option<String>,
     /// Do not ask.
-    #[arg(short, long, requires = "to_docker")]
+    #[arg(short, long)]
     yes: bool,
     #[command(flatten)]
     project: ProjectFlags,
@@ -63,7 +66,6 @@ impl Down {
             return Box::pin(self.named(client, name)).await;
         }
         let project = self.project.open(self.stack.as_deref().map(Path::new))?;
-        project.check_removal(client).await?;
         let name = &project.name;
         let outline = project.file.outline(name);
         if let Some(socket) = &self.to_docker {
@@ -135,7 +137,13 @@ impl Down {
         if !self.volumes {
             return removal.await;
         }
-        down_volumes::check(client, name, volumes).await?;
+        let doomed = down_volumes::plan(client, name, volumes).await?;
+        if !self.yes {
+            down_volumes::ask(client, &doomed)?;
+        }
+        if !self.no_backup {
+            Box::pin(down_volumes::save(client, &doomed)).await?;
+        }
         removal.await.inspect_err(|_| output::warning("No volume was deleted."))?;
         down_volumes::delete(client, name, volumes).await
     }

@@ -1,10 +1,11 @@
 //! `skep down --volumes`.
 
 use skep_client::{Client, Failure};
+use skep_cluster_commands::backup::save_scheduled;
 use skep_model::{STACK_LABEL, ServiceSpec, StackSpec};
 use skep_rest::{Service, StackVolumes, SwarmVolume};
-use skep_terminal::output;
 use skep_terminal::stack_services::stack_path;
+use skep_terminal::{confirm, output};
 
 /// The volumes of deployed services, except the external ones.
 pub(super) fn of_services(stack: &str, services: &[Service]) -> StackVolumes {
@@ -35,9 +36,42 @@ pub(super) fn spare_inactive(
         .try_for_each(|name| output::line(format!("Keeping volume {name}: no active profile uses it")))
 }
 
-/// Fails if they could not be deleted after the removal of their services.
-pub(super) async fn check(client: &Client, stack: &str, volumes: &StackVolumes) -> Result<(), Failure> {
-    client.post::<Vec<SwarmVolume>>(&format!("{}/volumes/plan", stack_path(stack)), volumes).await.map(drop)
+/// Those that would be deleted. Fails if that would not be possible after the removal of their services.
+pub(super) async fn plan(
+    client: &Client,
+    stack: &str,
+    volumes: &StackVolumes,
+) -> Result<Vec<SwarmVolume>, Failure> {
+    let mut all: Vec<SwarmVolume> =
+        client.post(&format!("{}/volumes/plan", stack_path(stack)), volumes).await?;
+    all.retain(|volume| volume.warning.is_empty());
+    Ok(all)
+}
+
+/// A habit from a laptop must not reach production unnoticed, so the question names the swarm.
+pub(super) fn ask(client: &Client, doomed: &[SwarmVolume]) -> Result<(), Failure> {
+    if doomed.is_empty() || !confirm::can_ask() {
+        return Ok(());
+    }
+    let list =
+        String::from_iter(doomed.iter().map(|volume| format!("\n  {} on {}", volume.name, volume.hostname)));
+    let swarm = if client.is_local() { "of this host".to_owned() } else { format!("at {}", client.host()) };
+    match confirm::confirmed(&format!("This deletes these volumes of the swarm {swarm}:{list}"))? {
+        true => Ok(()),
+        false => Err(Failure::Invalid("Nothing was changed.".into())),
+    }
+}
+
+/// Gives those that have backups a last one. A deploy token deletes only what an admin has declared disposable.
+pub(super) async fn save(client: &Client, doomed: &[SwarmVolume]) -> Result<(), Failure> {
+    if doomed.is_empty() || client.is_confined().await {
+        return Ok(());
+    }
+    save_scheduled(client, doomed).await.map_err(|failure| {
+        Failure::Invalid(format!(
+            "{failure}\nNothing was removed. To delete the volumes without a last backup, add --no-backup."
+        ))
+    })
 }
 
 /// Deletes them, and lists them.

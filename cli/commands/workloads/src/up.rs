@@ -17,8 +17,8 @@ use super::first_swarm::ensure_swarm;
 use super::migration::{self, DOCKER_SOCKET};
 use super::project_names::label_container_names;
 use super::stack::{
-    CleanExits, Deployment, Project, ProjectFacts, ProjectFlags, PullRules, ReleaseFlags, ResolveImage,
-    Selection, deploy, read_ahead, refuse_written_volumes, warn_of_image_volumes, with_dependencies,
+    Deployment, Project, ProjectFacts, ProjectFlags, PullRules, ReleaseFlags, ResolveImage, Selection,
+    deploy, read_ahead, refuse_written_volumes, warn_of_image_volumes, with_dependencies,
 };
 
 /// Deploy a compose file and wait until it runs; starts a daemon and a swarm if needed.
@@ -149,7 +149,6 @@ impl Up {
         let (mut spec, outline) = (file.spec(name)?, file.outline(name));
         scale(&mut spec, &self.scale)?;
         let builds = if self.no_build { Vec::new() } else { file.builds(name)? };
-        let whole = spec.clone();
         file.keep_data(&mut spec);
         label_container_names(&mut spec, &outline);
         let (quiet, timeout) = (self.quiet, self.timeout());
@@ -176,11 +175,9 @@ impl Up {
         if !dry_run {
             self.reach_swarm(preparing, &deployment).await?;
         }
-        project.check_data(preparing, &whole).await?;
         if self.renew_anon_volumes {
             refuse_written_volumes(preparing, &deployment.spec, &outline.shared_anonymous_volumes).await?;
         }
-        let clean_exits = CleanExits::of(&deployment.spec, &outline);
         if self.from_docker.is_none() {
             Box::pin(migration::refuse_second_writer(preparing, &deployment.spec)).await?;
         }
@@ -198,7 +195,6 @@ impl Up {
         if self.from_docker.is_some() {
             print_addresses(client, name).await?;
         }
-        clean_exits.warn(preparing).await;
         let next = format!("Next: skep stack ps {name}, skep logs {name}, skep down {name}");
         tell(quiet || !output::stdout_is_terminal(), &next)
     }
@@ -225,7 +221,7 @@ impl Up {
             directory: project.file.directory(outline),
             pull_rules: PullRules { flag, named: chosen.to_vec(), in_file },
             without_restart: outline.without_restart.clone(),
-            uses_restart: outline.uses_restart,
+            default_stack: project.default_name.clone(),
         }
     }
 

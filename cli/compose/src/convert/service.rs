@@ -19,8 +19,9 @@ use super::restart::restart;
 use super::route::routes;
 use super::static_address::static_addresses;
 use super::tmpfs::tmpfs;
-use super::volume::volumes;
+use super::volume::{marked_paths, volumes};
 use crate::caller::{Caller, Dialect};
+use crate::keys::EXTENSION;
 use crate::reader::{Diagnostics, Field};
 
 /// Label in which Docker's tools keep the image's name as written in the file.
@@ -73,6 +74,9 @@ pub(super) fn service(
     }
     release(&entries, &mut spec, caller, out);
     routes(&entries, &mut spec, declared, caller.dialect, out);
+    if let Some(entry) = find(EXTENSION) {
+        marked_paths(entry, &mut spec, out);
+    }
     spec.volume_policies = declared.volumes.policies_of(&spec);
     if spec.task.container.image.is_empty() && find("build").is_some_and(|entry| !entry.node.is_null()) {
         spec.task.container.image = image_name(caller, field.key);

@@ -1,7 +1,10 @@
 //! Converts `volumes` of a service.
 
 use skep_model::units::parse_bytes;
-use skep_model::{Labels, Mount, MountKind, Propagation, Recursion, VolumeMount};
+use skep_model::{
+    BACKUP_EXCLUDE_LABEL, BACKUP_INCLUDE_LABEL, DISPOSABLE_LABEL, Labels, Mount, MountKind, Propagation,
+    Recursion, ServiceSpec, VolumeMount,
+};
 
 use super::content::mode;
 use super::environment::labels;
@@ -18,6 +21,29 @@ pub(super) fn volumes(
     let items = field.items(out);
     items.iter().for_each(|item| warn_of_difference(item, dialect, out));
     items.iter().filter_map(|item| volume(item, names, out)).collect()
+}
+
+/// Reads the keys below a service's `x-skep` that list paths in its containers.
+pub(super) fn marked_paths(extension: &Field<'_>, spec: &mut ServiceSpec, out: &mut Diagnostics) {
+    // Whoever reads the other keys reports what is wrong with the mapping.
+    for entry in extension.entries(&mut Diagnostics::default()) {
+        let label = match entry.key {
+            "disposable" => DISPOSABLE_LABEL,
+            "backup_include" => BACKUP_INCLUDE_LABEL,
+            "backup_exclude" => BACKUP_EXCLUDE_LABEL,
+            _ => continue,
+        };
+        let in_container = |path: &str| match path.starts_with('/') && !path.contains(':') {
+            true => Ok(path.to_owned()),
+            false => Err(format!(
+                "'{path}' is not a path in the container: use the mount's target, such as /var/cache/app"
+            )),
+        };
+        let paths = Vec::from_iter(entry.items(out).iter().filter_map(|item| item.parsed(out, in_container)));
+        if !paths.is_empty() {
+            spec.labels.insert(label.into(), paths.join(":"));
+        }
+    }
 }
 
 /// Warns where a mount does less than it would with Compose.

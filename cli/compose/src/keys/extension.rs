@@ -27,6 +27,12 @@ pub(super) const OF_SERVICE: &[Key] = &[
         "The backups of all its data, written as for a volume; `none` turns off those of the stack",
     )
     .of(ValueType::Keys(BACKUP)),
+    honoured(
+        "backup_include",
+        "The paths in the container that `backup` covers although they are outside the project",
+    ),
+    honoured("backup_exclude", "The paths in the container that `backup` leaves out"),
+    honoured("disposable", "The paths in the container whose files are no data, such as caches and logs"),
 ];
 
 pub(super) const OF_VOLUME: &[Key] = &[

@@ -91,9 +91,6 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
             format!("scheduled: {} {}", schedule.cron, schedule.zone).trim_end().into(),
         );
     }
-    if ended.is_none() && !is_under_way && steps.is_none() && is_script_loop(service, &mine) {
-        return scheduled(service, "exits with code 0 and is started again".into());
-    }
     let stopping = if count.wanted == 0 { mine.iter().filter(|task| may_write(task)).count() } else { 0 };
     let is_full = count.is_full(service) && !left_over(service, &mine) && stopping == 0;
     let converged = ended.is_none() && !is_under_way && is_full && steps.is_none();
@@ -169,17 +166,6 @@ fn proven(service: &Service, mine: &[&Task]) -> Option<(Service, Vec<Task>)> {
         Service { pre_start_status: None, update_status: None, proven_spec: None, ..service.clone() };
     proven.spec.task_template.clone_from(template);
     Some((proven, tasks.collect()))
-}
-
-/// Whether a service of `skep up` that offers nothing keeps ending well. Its tasks would never be stable.
-fn is_script_loop(service: &Service, mine: &[&Task]) -> bool {
-    let waits = mine.iter().any(|task| task.desired_state == "ready") && !left_over(service, mine);
-    let last = mine.iter().filter(|task| has_ended(task)).max_by_key(|task| &task.created_at);
-    waits
-        && last.is_some_and(|task| task.status.known_state() == "complete" && is_current(service, task))
-        && skep_model::ServiceSpec::try_from(service.spec.clone()).is_ok_and(|spec| {
-            spec.conventions().may_be_script && spec.endpoint.ports.is_empty() && spec.routes.is_empty()
-        })
 }
 
 /// A service that runs from time to time is as requested whatever its runs do.

@@ -1,8 +1,8 @@
 //! What becomes of the services and the data on a node that is drained or removed.
 
-use skep_model::{Node, NodeState, Timestamp, Volume, is_scratch_path};
-use skep_plan::groups::{is_recoverable, protection};
-use skep_plan::{is_host_path, is_kept, user_of};
+use skep_model::{Node, NodeState, Timestamp, Volume};
+use skep_plan::groups::{is_recoverable, protection, usable_copies};
+use skep_plan::{user_of, why_directory_stays};
 use skep_store::View;
 
 use super::stranded;
@@ -49,52 +49,50 @@ impl Departure<'_> {
         findings
     }
 
-    /// Whether the swarm no longer waits for the node's data.
-    fn is_given_up(&self) -> bool {
-        self.after
-            .node(self.node.id)
-            .is_none_or(|node| node.status.state == NodeState::Down && node.status.given_up)
+    fn is_removal(&self) -> bool {
+        self.after.node(self.node.id).is_none()
     }
 
     fn of_own_data(&self, record: &Volume) -> Option<(FindingCode, String)> {
         let (view, host) = (self.after, &self.node.description.hostname);
-        let (name, task, directory) = (&record.name, record.user_name(), &directory_of(view, record));
-        let is_host_path = is_host_path(view, record);
-        Some(if record.is_global() {
-            let is_lost = self.is_given_up() && self.node.has_volume(name) && user_of(view, record).is_some();
-            is_lost.then(|| {
-                (FindingCode::LeftData, format!("What it has in volume {name} on {host} stays there."))
-            })?
-        } else if is_host_path {
-            let code =
-                if is_scratch_path(directory) { FindingCode::DataPlace } else { FindingCode::LostData };
-            let text = format!(
-                "What {task} has written to {directory} stays on {host}. On another node, it has that node's {directory}."
-            );
-            (code, text)
-        } else if user_of(view, record).is_none() {
-            (FindingCode::LeftData, self.of_unused_data(record)?)
-        } else if self.is_given_up() {
-            let (code, outcome) = self.recovery(record);
-            (code, format!("Volume {name} is on {host}, so {task} {outcome}.{}", self.way_out(record)))
-        } else if self.node.status.state != NodeState::Ready {
-            let state = if self.node.status.state == NodeState::Down { "is down" } else { "does not answer" };
-            let way_out = self.way_out(record);
-            let text = format!(
-                "{host} {state}, so volume {name} cannot be moved: {task} stays down until that node returns."
-            );
-            (FindingCode::Stranded, text + &way_out)
-        } else if directory.is_empty() {
-            let text = format!(
-                "{task} restarts, and volume {name} moves with it. The data from before stays on {host}, set aside."
-            );
-            (FindingCode::DataPlace, text)
-        } else {
-            let text = format!(
-                "{task} keeps data in the directory {directory} of {host}, and would be down until that node is active again. \
-                 Skep does not move those: see \"Directories of the host\" in docs/volumes.md."
-            );
-            (FindingCode::Stranded, text)
+        let (name, task, directory) = (&record.name, record.user_name(), directory_of(view, record));
+        let place = if directory.is_empty() { format!("volume {name}") } else { directory.clone() };
+        if record.is_global() {
+            let is_lost = self.is_removal() && self.node.has_volume(name) && user_of(view, record).is_some();
+            return is_lost
+                .then(|| (FindingCode::LeftData, format!("What it has in {place} on {host} stays there.")));
+        }
+        if user_of(view, record).is_none() {
+            return Some((FindingCode::LeftData, self.of_unused_data(record)?));
+        }
+        let obstacle = match self.node.status.state {
+            _ if self.is_removal() => {
+                let text = format!(
+                    "{task} has data in {place} on {host}, and waits for it.{}",
+                    self.way_out(record)
+                );
+                return Some((FindingCode::Stranded, text));
+            }
+            NodeState::Ready => {
+                (!directory.is_empty()).then(|| why_directory_stays(view, record, &directory)).flatten()
+            }
+            NodeState::Down => Some(format!("{host} is down")),
+            _ => Some(format!("{host} does not answer")),
+        };
+        Some(match obstacle {
+            Some(why) => {
+                let way_out = self.way_out(record);
+                let text = format!(
+                    "{task} has data in {place}, which cannot leave {host}: {why}. The task waits for it.{way_out}"
+                );
+                (FindingCode::Stranded, text)
+            }
+            None => {
+                let text = format!(
+                    "{task} restarts, and {place} moves with it. The data from before stays on {host}, set aside."
+                );
+                (FindingCode::DataPlace, text)
+            }
         })
     }
 
@@ -105,11 +103,8 @@ impl Departure<'_> {
         if others.any(|other| user_of(view, other).is_some()) {
             return None;
         }
-        let outcome = match (self.is_given_up(), record.directory.as_str()) {
-            (true, _) if has_copy_or_backup(view, record) => {
-                "Only its copies and backups are left.".to_owned()
-            }
-            (true, _) => "A service that mounts it again starts WITHOUT this data.".to_owned(),
+        let outcome = match (self.is_removal(), record.directory.as_str()) {
+            (true, _) => format!("A service that mounts it again waits for it.{}", self.way_out(record)),
             (false, "") => format!("It stays there. To move it: skep volume move --from {host} {name}"),
             (false, directory) => format!("It stays there, in {directory}."),
         };
@@ -124,76 +119,47 @@ impl Departure<'_> {
             return None;
         }
         let (name, own, host) = (&record.name, &record.hostname, &self.node.description.hostname);
-        let text = if is_kept(self.after, record) {
-            format!(
-                "This gives up the last copy of volume {name} of {own}, which is down. Its data is LOST unless one of those hosts returns."
-            )
-        } else {
-            format!(
-                "Volume {name} has its last copy on {host}, so {} {}.",
-                record.user_name(),
-                self.recovery(record).1
-            )
-        };
-        let advice = match self.node.status.state {
-            NodeState::Ready => {
-                format!(" To keep it, first run \"skep volume failover {name}\", and then drain {host}.")
-            }
-            _ => String::new(),
-        };
-        Some((FindingCode::LostData, text + &advice))
+        let text = format!(
+            "Volume {name} of {own} has its last copy on {host}, so {} waits until one of those hosts returns.",
+            record.user_name()
+        );
+        Some((FindingCode::Stranded, text))
     }
 
-    /// What the task starts from once its data is given up.
-    fn recovery(&self, record: &Volume) -> (FindingCode, String) {
+    /// Further sentences about data that does not move.
+    fn way_out(&self, record: &Volume) -> String {
         let (view, name) = (self.after, &record.name);
         let group = view.group_of(record.node, name);
         let saved = group.and_then(|group| Some((group, group.volume(name)?)));
-        let Some((group, volume)) = saved.filter(|(group, volume)| is_recoverable(view, group, volume))
-        else {
-            return (FindingCode::LostData, "starts on another node WITHOUT this data".into());
-        };
-        let judged = protection(view, self.now, group, volume);
-        let copies = Vec::from_iter(
-            group.copies_of(name).filter_map(|copy| Some((copy.taken_at, view.node(copy.node)?))),
-        );
-        let outcome = match copies.iter().max_by_key(|(taken_at, _)| *taken_at) {
-            Some((taken_at, holder))
-                if copies.iter().all(|(_, node)| node.status.state == NodeState::Down)
-                    && (volume.backup.is_dump || judged.recovery_point <= *taken_at) =>
-            {
-                let holder = &holder.description.hostname;
-                return (FindingCode::Stranded, format!("waits for its copy on {holder}, which is down"));
-            }
-            Some(_) => "starts from its newest copy or backup, WITHOUT the writes since",
-            None if volume.backup.intact_at.is_some() => {
-                return (FindingCode::Stranded, "waits, because its last backup is damaged".into());
-            }
-            None if judged.recovery_point != judged.backed_up_at => {
-                "may start from an earlier backup, WITHOUT the writes since: another of its volumes has no later one"
-            }
-            None => "starts from its last backup, WITHOUT the writes since",
-        };
-        (FindingCode::LostData, outcome.into())
-    }
-
-    /// Further sentences about data that is out of reach.
-    fn way_out(&self, record: &Volume) -> String {
-        let name = &record.name;
-        let group = self.after.group_of(record.node, name);
-        let backup = group.and_then(|group| group.volume(name)).map(|volume| &volume.backup);
-        let has_copy = group.is_some_and(|group| group.copies_of(name).next().is_some());
-        match backup.filter(|backup| backup.succeeded_at != Timestamp::NEVER) {
-            _ if has_copy && self.is_given_up() => String::new(),
-            _ if has_copy => format!(" Bring the node back, or run \"skep volume failover {name}\"."),
-            Some(backup) if backup.is_dump => " It has only dumps, which \"skep backup cat\" prints.".to_owned(),
-            Some(_) if self.is_given_up() => String::new(),
-            Some(_) => format!(" Bring the node back, or run \"skep volume restore {name}\"."),
-            None if self.is_given_up() => {
-                " It has neither a copy nor a backup. If the other node has an older volume of the same name, the task gets that.".to_owned()
-            }
-            None => " It has neither a copy nor a backup.".to_owned(),
+        let backup =
+            saved.map(|(_, volume)| &volume.backup).filter(|backup| backup.succeeded_at != Timestamp::NEVER);
+        let give_up = record.command_to_give_up();
+        if self.node.status.state == NodeState::Ready && !self.is_removal() {
+            return " If those files are only a cache or logs, list their path under x-skep.disposable. Otherwise see \"Directories \
+                    of the host\" in docs/volumes.md."
+                .to_owned();
         }
+        let copies = group.into_iter().flat_map(|group| usable_copies(view, group, name));
+        let holders = Vec::from_iter(copies.filter_map(|copy| view.node(copy.node)));
+        let recovery = match (saved, backup) {
+            _ if let Some(holder) = holders.first()
+                && holders.iter().all(|node| !node.may_be_up()) =>
+            {
+                format!("Its copy is on {}, which is down", holder.description.hostname)
+            }
+            (Some((group, volume)), _) if !holders.is_empty() => {
+                match protection(view, self.now, group, volume).auto_failover {
+                    true => "It fails over to its newest copy, unless that is older than max_loss".to_owned(),
+                    false => format!("To start it from its newest copy, run \"skep volume failover {name}\""),
+                }
+            }
+            (_, Some(backup)) if backup.is_dump => {
+                "It has only dumps, which \"skep backup cat\" prints".to_owned()
+            }
+            (_, Some(_)) => format!("To start it from its last backup, run \"skep volume restore {name}\""),
+            (_, None) => "It has neither a copy nor a backup".to_owned(),
+        };
+        format!(" {recovery}. To start without the data, run \"{give_up}\".")
     }
 }
 

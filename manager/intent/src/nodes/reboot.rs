@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use skep_model::{Availability, Change, Node, NodeId, ServiceSpec, Timestamp};
 use skep_plan::groups::protection;
-use skep_plan::{is_host_path, stranded_by_drain, user_of};
+use skep_plan::{stranded_by_drain, user_of};
 use skep_store::View;
 
 use crate::{Context, ControlError, Decision, Finding, FindingCode, Intent};
@@ -42,7 +42,7 @@ fn outages(view: &View, node: &Node, now: Timestamp) -> Vec<Finding> {
         return down.into_iter().map(finding).collect();
     }
     let records = view.data_records().filter(|record| record.node == node.id);
-    let with_data = records.filter(|record| user_of(view, record).is_some() || is_host_path(view, record));
+    let with_data = records.filter(|record| user_of(view, record).is_some());
     let services = view.node_wanted(node.id).filter_map(|task| view.service(task.service));
     let tied = services.filter(|service| is_tied_to_host(&service.spec)).map(|service| &*service.spec.name);
     down.extend(with_data.map(|record| &*record.service).chain(tied).map(|name| (name, String::new())));

@@ -43,7 +43,7 @@ impl Intent for RemoveNode {
         Ok((vec![Change::Remove { key: ObjectKey::Node(node.id), version: node.meta.version }], node.id))
     }
 
-    /// As in Docker, the tasks go on without the node and all that it has.
+    /// Nothing is lost by it: a task that has data there waits.
     fn asks_for(&self, finding: &Finding) -> bool {
         finding.code.needs_consent()
     }

@@ -1,11 +1,11 @@
 //! Changes a node's labels, availability and role.
 
-use skep_model::{Availability, Change, Node, NodeId, NodeRole, NodeSpec, NodeState, NodeStatus, Timestamp};
+use skep_model::{Availability, Change, Node, NodeId, NodeRole, NodeSpec, Timestamp};
 use skep_store::View;
 
 use super::departure::Departure;
 use super::{quorum_guard, stranded};
-use crate::{Context, ControlError, Decision, Finding, Intent};
+use crate::{Context, ControlError, Decision, Finding, FindingCode, Intent};
 
 /// Replaces a node's spec, as Docker does: a drain stops the tasks that no other node can take. A new role takes effect a little
 /// later, once the node has a new certificate and the Raft members have changed.
@@ -40,7 +40,16 @@ impl Intent for UpdateNode {
         let Some(node) = before.node(*id) else { return Vec::new() };
         match (node.spec.availability, self.spec.availability) {
             (Availability::Drain, _) => Vec::new(),
-            (_, Availability::Drain) => Departure { before, after, node, now }.findings(),
+            (_, Availability::Drain) => {
+                let (mut findings, host) =
+                    (Departure { before, after, node, now }.findings(), &node.description.hostname);
+                for moving in findings.iter_mut().filter(|finding| finding.code == FindingCode::DataPlace) {
+                    moving.consequence += &format!(
+                        " That takes time: keep {host} running until \"skep node drain {host}\" returns."
+                    );
+                }
+                findings
+            }
             _ => {
                 let role = if self.spec.role == node.spec.role { node.role } else { self.spec.role };
                 stranded::by_constraints(
@@ -59,27 +68,5 @@ pub(super) fn with_spec(node: &Node, spec: NodeSpec) -> Change {
     if next.spec.role != node.spec.role {
         next.spec.labels.remove(Node::PROMOTABLE_LABEL);
     }
-    next.status.given_up = drains_down_node(&node.status, &node.spec, &next.spec);
     Change::Update(next.into())
-}
-
-/// Whether this spec drains a node that is down, or an earlier one did. Repeating the spec of a node that was
-/// drained while it was up does not count, because tools such as Ansible do that during maintenance.
-fn drains_down_node(status: &NodeStatus, before: &NodeSpec, spec: &NodeSpec) -> bool {
-    let is_deliberate = status.given_up || before.availability != Availability::Drain;
-    is_deliberate && spec.availability == Availability::Drain && status.state == NodeState::Down
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_the_drain_of_a_node_that_is_down_gives_up_its_volumes() {
-        let drain = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
-        let (active, is) = (NodeSpec::default(), |state| NodeStatus { state, ..NodeStatus::default() });
-        assert!(drains_down_node(&is(NodeState::Down), &active, &drain));
-        assert!(!drains_down_node(&is(NodeState::Ready), &active, &drain));
-        assert!(!drains_down_node(&is(NodeState::Down), &drain, &drain));
-    }
 }

@@ -1,6 +1,9 @@
 //! Makes the new services of a project follow Compose's rules. Those that are deployed keep the rules that they have.
 
-use skep_model::{ADDRESSES_LABEL, COMPOSE_LABEL, Conventions, RestartCondition, ServiceMode, ServiceSpec};
+use skep_model::{
+    ADDRESSES_LABEL, COMPOSE_LABEL, Conventions, DEFAULT_RESTART_LABEL, RestartCondition, ServiceMode,
+    ServiceSpec,
+};
 
 use super::request::ProjectState;
 use crate::{Finding, FindingCode};
@@ -16,7 +19,7 @@ pub(super) fn follow_compose(
             spec.labels.entry(COMPOSE_LABEL.into()).or_insert_with(|| "true".into());
         }
         if spec.conventions().static_addresses {
-            findings.extend(default_restart(state, spec, deployed));
+            give_default_restart(state, spec, deployed);
         } else if spec.labels.remove(ADDRESSES_LABEL).is_some() {
             let text = format!(
                 "ipv4_address has no effect, because it follows Swarm's rules: set {COMPOSE_LABEL}: \"true\" in its deploy.labels."
@@ -26,28 +29,18 @@ pub(super) fn follow_compose(
     }
 }
 
-/// A service without a restart policy runs once if the file has others restarted. Returns the note for a new service.
-fn default_restart(
-    state: &ProjectState<'_>,
-    spec: &mut ServiceSpec,
-    deployed: Option<&ServiceSpec>,
-) -> Option<Finding> {
-    let project = state.project;
-    if spec.task.restart.condition != RestartCondition::Any || !project.without_restart.contains(&spec.name) {
-        return None;
+/// Without a restart policy, a program is restarted unless it has ended well. A deployed service keeps the policy that it has.
+fn give_default_restart(state: &ProjectState<'_>, spec: &mut ServiceSpec, deployed: Option<&ServiceSpec>) {
+    if spec.task.restart.condition != RestartCondition::Any
+        || !state.project.without_restart.contains(&spec.name)
+    {
+        return;
     }
-    let runs_once =
-        deployed.map_or(project.uses_restart, |known| known.task.restart.condition == RestartCondition::None);
-    if runs_once {
-        spec.task.restart.condition = RestartCondition::None;
-    }
-    let text = match (deployed, runs_once) {
-        (Some(_), _) => return None,
-        (None, true) => "It has no restart policy, so it is never restarted.",
-        (None, false) => {
-            "It has no restart policy. Unlike in Compose it is restarted; restart: \"no\" runs it once."
+    match deployed.filter(|known| !known.has_default_restart()) {
+        Some(known) => spec.task.restart.condition = known.task.restart.condition,
+        None => {
+            spec.task.restart.condition = RestartCondition::OnFailure;
+            spec.labels.insert(DEFAULT_RESTART_LABEL.into(), "true".into());
         }
-    };
-    // The usual case is mentioned only in a plan.
-    Some(Finding { is_asked_for: !runs_once, ..Finding::new(FindingCode::DefaultRestart, &spec.name, text) })
+    }
 }

@@ -3,32 +3,31 @@
 use std::path::Path;
 
 use skep_model::{DataPath, Volume};
-use skep_plan::{is_host_path, user_of};
+use skep_plan::user_of;
 
 use super::places::Place;
 use super::request::ProjectState;
 use super::stored_data::records;
 
-/// The directory in which the stack has had this path. `taken` are the places of the project's other paths.
+/// The record of the directory in which the stack has had this path. `taken` are the places of the project's other paths.
 pub(super) fn recorded_directory<'s>(
     state: &'s ProjectState<'_>,
     path: &'s DataPath,
     taken: &'s [Option<Place>],
-) -> Option<&'s str> {
+) -> Option<&'s Volume> {
     let (view, relative) = (state.view, path.shown());
     let is_own_path = |record: &Volume| Path::new(&record.directory) == path.source();
     let is_exact = |record: &&Volume| {
         (record.stack == state.stack && record.path_in_file == relative)
             || (record.service == path.service && is_own_path(record))
     };
-    let is_used = |record: &Volume| user_of(view, record).is_some() || is_host_path(view, record);
+    let is_used = |record: &Volume| user_of(view, record).is_some();
     // On a node, every checkout has directories of its own, so there may be several.
     let exact = records(view).filter(is_exact).max_by_key(|record| (is_used(record), is_own_path(record)));
-    let found = exact.or_else(|| {
+    exact.or_else(|| {
         similar_directories(state, path, taken)
             .find(|record| record.service == path.service && record.path_in_file.is_empty())
-    });
-    found.map(|record| &*record.directory)
+    })
 }
 
 /// The directories that end like this path, are not known to be another relative one, and would be left without a service.

@@ -12,6 +12,7 @@ mod conventions;
 mod earlier_data;
 mod mounts;
 mod moved_tags;
+mod names;
 mod places;
 #[cfg(test)]
 mod project_test;

@@ -74,22 +74,25 @@ fn deployed_places(state: &ProjectState<'_>) -> Vec<Option<Place>> {
 fn find_in_directories(state: &ProjectState<'_>, places: &mut [Option<Place>], findings: &mut Vec<Finding>) {
     let (paths, taken) = (&state.project.paths, places.to_vec());
     for (ProjectPath { path, .. }, place) in open(paths, places) {
-        let unused = match earlier_data::recorded_directory(state, path, &taken) {
-            Some(there) if !state.origin.is_local || Path::new(there) == path.source() => {
-                *place = Some(Place::Host(there.into()));
+        let (code, unused) = match earlier_data::recorded_directory(state, path, &taken) {
+            Some(there) if !state.origin.is_local || Path::new(&there.directory) == path.source() => {
+                *place = Some(Place::Host(there.directory.clone().into()));
                 continue;
             }
-            Some(there) => vec![there],
-            None => earlier_data::similar_directories(state, path, &taken)
-                .map(|record| &*record.directory)
-                .collect(),
+            Some(there) => (FindingCode::LostData, vec![there]),
+            None => (FindingCode::LeftData, earlier_data::similar_directories(state, path, &taken).collect()),
         };
-        findings.extend(unused.into_iter().map(|directory| {
+        // The rule for changed mounts finds a service's own data.
+        let of_others = unused.into_iter().filter(|record| {
+            !record.is_left_behind() && (record.service != path.service || code == FindingCode::LeftData)
+        });
+        findings.extend(of_others.map(|record| {
             let text = format!(
-                "{} does not get the earlier data in {directory}, unless you have moved it. If it should, mount that path instead.",
-                path.shown()
+                "{} does not get the earlier data in {}, unless you have moved it. If it should, mount that path instead.",
+                path.shown(),
+                record.directory
             );
-            Finding::new(FindingCode::LeftData, &path.service, text)
+            Finding::new(code, &path.service, text)
         }));
     }
     follow_nested(paths, places);

@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use skep_model::{
-    Change, Conventions, DataPath, Dependency, DependencyCondition, MountKind, NewSubpath, NodeId,
-    ProjectFile, PullPolicy, RestartCondition, ServiceSpec, Volume,
+    COMPOSE_LABEL, Change, Conventions, DataPath, MountKind, NewSubpath, NodeId, ProjectFile, PullPolicy,
+    RestartCondition, ServiceSpec, Volume,
 };
 use skep_plan::ProjectOrigin;
 
 use super::{HostAnswer, Project, ProjectPath, ServiceTags};
-use crate::fixture::{NONE, NOW, Swarm, changed, db, service, volume};
+use crate::fixture::{NONE, NOW, Swarm, changed, db, record, service, volume};
 use crate::stacks::DeployStack;
 use crate::{Context, ControlError, decide};
 
@@ -25,7 +25,14 @@ fn up(swarm: &Swarm, services: &[ServiceSpec], change: impl FnOnce(&mut Project)
             let relative = Path::new(source).strip_prefix(CHECKOUT).unwrap().to_owned();
             let path = DataPath { service: spec.name.clone(), mount: mount.clone(), relative };
             let empty = NewSubpath::DIRECTORY;
-            project.paths.push(ProjectPath { path, has_content: false, has_writer: true, empty, copy: None });
+            project.paths.push(ProjectPath {
+                path,
+                has_content: false,
+                has_writer: true,
+                former_source: None,
+                empty,
+                copy: None,
+            });
             project.nodes.on_hosts.insert(source.into(), HostAnswer { is_allowed: true, exists: false });
         }
     }
@@ -52,27 +59,46 @@ fn place(spec: &ServiceSpec) -> &str {
 
 #[test]
 fn a_service_keeps_the_rules_with_which_it_was_created() {
-    let seed = [service("shop_seed", "app", &[])];
-    let without_policy = |swarm: &Swarm, uses_restart| {
-        up(swarm, &seed, |project| {
-            (project.without_restart, project.uses_restart) = (vec!["shop_seed".into()], uses_restart);
-        })
-    };
-    for (uses_restart, condition) in [(true, RestartCondition::None), (false, RestartCondition::Any)] {
-        let mut swarm = Swarm::with(&[]);
-        let first = without_policy(&swarm, uses_restart);
-        assert_eq!(swarm.reported(&first).len(), usize::from(uses_restart));
-        let new = deployed(&swarm, &first, "shop_seed");
-        assert_eq!((new.conventions(), new.task.restart.condition), (Conventions::COMPOSE, condition));
-        swarm.view = swarm.decide(&first).after;
-        assert_eq!(deployed(&swarm, &without_policy(&swarm, !uses_restart), "shop_seed"), new);
+    let seed = service("shop_seed", "app", &[]);
+    let of_older_version =
+        changed(seed.clone(), |spec| drop(spec.labels.insert(COMPOSE_LABEL.into(), "true".into())));
+    for (before, conventions, condition) in [
+        (vec![], Conventions::COMPOSE, RestartCondition::OnFailure),
+        (vec![of_older_version], Conventions::COMPOSE, RestartCondition::Any),
+        (vec![seed.clone()], Conventions::default(), RestartCondition::Any),
+    ] {
+        let mut swarm = Swarm::with(&before);
+        for _ in 0..2 {
+            let intent = up(&swarm, std::slice::from_ref(&seed), |project| {
+                project.without_restart.push("shop_seed".into())
+            });
+            let new = deployed(&swarm, &intent, "shop_seed");
+            assert_eq!((new.conventions(), new.task.restart.condition), (conventions, condition));
+            assert_eq!(new.has_default_restart(), before.is_empty());
+            swarm.view = swarm.decide(&intent).after;
+        }
     }
-    let swarm = Swarm::with(&seed);
-    let earlier = deployed(&swarm, &without_policy(&swarm, true), "shop_seed");
+}
+
+#[test]
+fn an_external_volume_must_exist() {
+    let mut swarm = Swarm::with(&[]);
+    assert_eq!(swarm.needs(&up(&swarm, &[db()], |_| {})), ["missing-volume:shop_db"]);
+    assert_eq!(swarm.needs(&swarm.file(&[db()], |_| {})), NONE);
+    swarm.apply([record(1)]);
+    assert_eq!(swarm.needs(&up(&swarm, &[db()], |_| {})), NONE);
+}
+
+#[test]
+fn a_project_that_gets_a_name_does_not_start_without_its_data() {
+    let mut swarm = Swarm::with(&[db()]);
+    swarm.apply([record(1)]);
+    let renamed = [service("store_db", "postgres:16", &[])];
     assert_eq!(
-        (earlier.conventions(), earlier.task.restart.condition),
-        (Conventions::default(), RestartCondition::Any)
+        swarm.needs(&up(&swarm, &renamed, |it| it.default_stack = Some("shop".into()))),
+        ["lost-data:store_db"]
     );
+    assert_eq!(swarm.needs(&up(&swarm, &renamed, |_| {})), NONE, "it is named by a flag");
 }
 
 #[test]
@@ -160,26 +186,29 @@ fn a_migration_gets_the_copy_of_its_files_unless_a_node_has_them() {
 }
 
 #[test]
-fn a_database_and_its_partner_keep_their_image_until_somebody_asks_for_the_newer_one() {
-    let pinned = |digit: &str| format!("postgres:16@sha256:{}", digit.repeat(64));
-    let file = |digit: &str| {
-        let needs_db = |spec: &mut ServiceSpec| {
-            let condition = DependencyCondition::Started;
-            spec.depends_on.push(Dependency { service: "shop_db".into(), condition, required: true });
-        };
-        [
-            changed(db(), |spec| spec.task.container.image = pinned(digit)),
-            changed(service("shop_vacuum", &pinned(digit), &["rows"]), needs_db),
-            changed(service("shop_client", &pinned(digit), &[]), needs_db),
-        ]
+fn one_tag_is_one_version_and_waits_for_a_pull_if_one_of_its_services_has_data() {
+    let pinned = |digit: char| format!("app:1@sha256:{}", digit.to_string().repeat(64));
+    let file = |digit: char, places: &[&str]| {
+        [("shop_db", places), ("shop_worker", &[]), ("shop_new", &[])]
+            .map(|(name, places)| service(name, &pinned(digit), places))
     };
-    for (policy, expected) in [(None, ["1", "1", "2"]), (Some(PullPolicy::Always), ["2"; 3])] {
-        let swarm = Swarm::with(&file("1"));
-        let intent = up(&swarm, &file("2"), |project| {
-            let tags = ServiceTags { image: "postgres:16".into(), policy, ..ServiceTags::default() };
-            project.tags = file("2").map(|spec| (spec.name, tags.clone())).into();
+    for (places, policy, expected) in [
+        (&["rows"][..], None, '1'),
+        (&["rows"], Some(PullPolicy::Always), '2'),
+        (&[], None, '2'),
+        (&[], Some(PullPolicy::Missing), '1'),
+    ] {
+        let swarm = Swarm::with(&file('1', places)[..2]);
+        let intent = up(&swarm, &file('2', places), |project| {
+            for spec in file('2', places) {
+                let policy = policy.filter(|_| spec.name == "shop_worker");
+                project.tags.insert(
+                    spec.name,
+                    ServiceTags { image: "app:1".into(), policy, ..ServiceTags::default() },
+                );
+            }
         });
-        let images = file("2").map(|spec| deployed(&swarm, &intent, &spec.name).task.container.image);
-        assert_eq!(images, expected.map(pinned));
+        let images = file('2', places).map(|spec| deployed(&swarm, &intent, &spec.name).task.container.image);
+        assert_eq!(images, [expected; 3].map(pinned), "{places:?} {policy:?}");
     }
 }

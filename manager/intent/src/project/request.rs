@@ -10,7 +10,7 @@ use skep_model::{
 use skep_plan::ProjectOrigin;
 use skep_store::View;
 
-use super::{conventions, mounts, moved_tags, places};
+use super::{conventions, mounts, moved_tags, names, places};
 use crate::{ControlError, Finding};
 
 /// What comes with the deployment of a project. All names are full names.
@@ -23,8 +23,8 @@ pub struct Project {
     pub declared: Vec<ServiceSpec>,
     /// The services for which the file has no restart policy.
     pub without_restart: Vec<String>,
-    /// Whether the file has some service restarted.
-    pub uses_restart: bool,
+    /// The stack that its directory would name, if the files or variables name another one.
+    pub default_stack: Option<String>,
     pub tags: BTreeMap<String, ServiceTags>,
     /// Whether an image is refused unless its service has had it, or the node has it.
     pub refuses_new_images: bool,
@@ -38,6 +38,8 @@ pub struct ProjectPath {
     pub has_content: bool,
     /// Whether some service may write there.
     pub has_writer: bool,
+    /// The deployed directory, if the client has seen that this path leads to the same one, or that it has been moved here.
+    pub former_source: Option<String>,
     /// An empty one like the client's, since a program may have been given just that owner and mode.
     pub empty: NewSubpath,
     /// For the input of a migration: its copy, or why there is none.
@@ -106,6 +108,11 @@ impl Project {
         places::open_paths(&self.on(view, stack, origin))
     }
 
+    /// Whether the stack mounts an external volume that no node has reported.
+    pub fn lacks_volume(view: &View, stack: &StackSpec) -> bool {
+        !names::missing_volumes(view, stack).is_empty()
+    }
+
     /// Gives the services their conventions, the places of their data and their images. Returns what there is to say about that.
     pub(crate) fn complete(
         &self,
@@ -115,8 +122,10 @@ impl Project {
     ) -> Result<Vec<Finding>, ControlError> {
         let (state, mut findings) = (self.on(view, &stack.name, origin), Vec::new());
         conventions::follow_compose(&state, &mut stack.services, &mut findings);
+        findings.extend(names::missing_volumes(view, stack));
         let places = places::find(&state, &mut findings)?;
         mounts::give_places(&state, places, &mut stack.services, &mut findings)?;
+        findings.extend(names::renamed_stack(&state, &stack.services));
         findings.extend(moved_tags::choose_images(&state, &mut stack.services)?);
         Ok(findings)
     }

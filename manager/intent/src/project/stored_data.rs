@@ -3,23 +3,24 @@
 use std::path::PathBuf;
 
 use skep_model::{ImageReference, Mount, NodeId, ServiceSpec, Volume};
-use skep_plan::{is_host_path, user_of};
+use skep_plan::user_of;
 use skep_store::View;
 
 /// The data that the swarm knows of, also of services that have been removed. That of a global service goes with its node.
 pub(super) fn records(view: &View) -> impl Iterator<Item = &Volume> {
     let exists = |record: &&Volume| {
-        !record.is_global() || view.node(record.node).is_some_and(|node| node.has_volume(&record.name))
+        let is_on_node = || view.node(record.node).is_some_and(|node| node.has_volume(&record.name));
+        !record.is_given_up() && (!record.is_global() || is_on_node())
     };
     view.data_records().map(AsRef::as_ref).filter(exists)
 }
 
 pub(super) fn has_data(view: &View, spec: &ServiceSpec) -> bool {
     // The swarm records anonymous volumes and all other paths as soon as they are written.
-    let is_unnamed = |record: &Volume| match record.is_global() {
-        _ if !record.target.is_empty() => true,
-        true => user_of(view, record).is_some() && !record.path_in_file.is_empty(),
-        false => is_host_path(view, record),
+    let is_unnamed = |record: &Volume| {
+        !record.is_left_behind()
+            && (!record.target.is_empty()
+                || (!record.directory.is_empty() && user_of(view, record).is_some()))
     };
     written_places(spec).next().is_some()
         || records(view).any(|record| record.service == spec.name && is_unnamed(record))
@@ -48,12 +49,6 @@ pub(super) fn is_recorded(view: &View, spec: &ServiceSpec) -> bool {
 /// Whether another node has the service's data. This node's image may then be older than the one that has written it.
 pub(super) fn is_elsewhere(view: &View, spec: &ServiceSpec, node: Option<NodeId>) -> bool {
     records(view).any(|record| record.service == spec.name && Some(record.node) != node)
-}
-
-/// Whether both may write to one place, or one of them inside a place of the other.
-pub(super) fn share_data(one: &ServiceSpec, other: &ServiceSpec) -> bool {
-    written_places(one)
-        .any(|own| written_places(other).any(|theirs| own.starts_with(&theirs) || theirs.starts_with(&own)))
 }
 
 /// A global service's paths count too, although they need not hold its tasks to their nodes.
@@ -101,12 +96,5 @@ mod tests {
         assert!(has_data(&Store::default().view(), &spec));
         spec.labels.insert(KEEP_DATA_LABEL.into(), "false".into());
         assert!(!has_data(&Store::default().view(), &spec));
-    }
-
-    #[test]
-    fn a_directory_inside_another_is_shared() {
-        let at = |path: &str| mounting(MountKind::bind(path), false);
-        assert!(share_data(&at("/srv/cloud"), &at("/srv/cloud/data")));
-        assert!(!share_data(&at("/srv/cloud"), &at("/srv/cloud2")));
     }
 }

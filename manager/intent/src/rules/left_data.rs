@@ -1,77 +1,153 @@
-//! Finds the data that a change takes from its tasks. It stays on its node.
+//! Finds the changes after which a service would start without data that it has written. The data itself stays on its node.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-use skep_model::{Mount, Service, Volume};
-use skep_plan::{is_host_path, user_of};
+use skep_model::{ImageName, Mount, Service, ServiceSpec, Volume};
+use skep_plan::{serving_release, user_of};
 use skep_store::View;
 
-use super::change::ServiceChange;
+use super::change::{ServiceChange, is_lasting, runs_same_command};
 use crate::{Finding, FindingCode};
 
-/// The name of the service, if the change can take data from it.
-pub(super) fn concerned(change: ServiceChange<'_>) -> Option<&str> {
-    let has_same_data = |(old, new): (&Service, &Service)| {
-        let (old, new) = (&old.spec, &new.spec);
-        old.task.container.mounts == new.task.container.mounts
-            && old.labels == new.labels
-            && old.mode.word() == new.mode.word()
-    };
-    if change.old.zip(change.new).is_some_and(has_same_data) {
-        return None;
+/// The data that each service has, or had until it was removed.
+pub(super) struct Records<'v>(BTreeMap<&'v str, Vec<&'v Volume>>);
+
+impl<'v> Records<'v> {
+    pub(super) fn of(view: &'v View, has_followed: &dyn Fn(&Volume) -> bool) -> Self {
+        let mut by_service = BTreeMap::<_, Vec<&Volume>>::new();
+        let counts =
+            |record: &Volume| !record.is_left_behind() && !record.is_given_up() && !has_followed(record);
+        for record in view.data_records().filter(|record| counts(record)) {
+            by_service.entry(record.service.as_str()).or_default().push(record);
+        }
+        Self(by_service)
     }
-    let specs = || change.old.into_iter().chain(change.new).map(|service| &service.spec);
-    let may_have_data = specs().any(|spec| spec.keeps_data() || !spec.task.container.mounts.is_empty());
-    may_have_data.then_some(&specs().next()?.name)
-}
 
-pub(super) fn findings(before: &View, after: &View, services: &BTreeSet<&str>) -> Vec<Finding> {
-    if services.is_empty() {
-        return Vec::new();
+    fn of_service(&self, name: &str) -> impl Iterator<Item = &'v Volume> {
+        self.0.get(name).into_iter().flatten().copied()
     }
-    let records = before.data_records().filter(|record| services.contains(record.service.as_str()));
-    records.filter(|record| is_left(before, after, record)).map(|record| finding(record)).collect()
 }
 
-/// A named volume needs no word if its service is removed or scaled down: the name leads back to it.
-fn is_left(before: &View, after: &View, record: &Volume) -> bool {
-    let service = after.service_named(&record.service);
-    let is_anonymous = !record.target.is_empty();
-    let is_mounted = || {
-        let mut mounts =
-            after.services().flat_map(|own| own.spec.data_mounts(own.id, record.slot, &own.spec));
-        mounts.any(|mount| mount.name == record.name)
+/// `records` reads all of them, so it is not called for a change that leaves the mounts alone.
+pub(super) fn findings<'r>(
+    change: ServiceChange<'_>,
+    records: impl FnOnce() -> &'r Records<'r>,
+) -> Vec<Finding> {
+    let has_same_mounts =
+        |old: &ServiceSpec, new: &ServiceSpec| old.task.container.mounts == new.task.container.mounts;
+    let mut findings: Vec<Finding> = match (change.old, change.new) {
+        (Some(old), Some(new)) if !has_same_mounts(&old.spec, &new.spec) => {
+            let left =
+                records().of_service(&old.spec.name).filter(|record| is_dropped(change, old, new, record));
+            left.map(|record| lost(new, record)).collect()
+        }
+        (None, Some(new)) => of_new_service(change, new, records()),
+        (Some(old), None) => {
+            let anonymous = records().of_service(&old.spec.name).filter(|record| !record.target.is_empty());
+            anonymous.map(left).collect()
+        }
+        _ => Vec::new(),
     };
-    // After `skep down`, an anonymous volume waits for its service, which may come back with another mount or mode.
-    let is_awaited = || {
-        let is_created = before.service_named(&record.service).is_none() && service.is_some();
-        is_anonymous && record.data.is_known() && is_created && !is_mounted()
-    };
-    let volumes = service
-        .into_iter()
-        .flat_map(|own| &own.spec.task.container.mounts)
-        .filter(|mount| mount.bind_source().is_none());
-    let is_declared_as_volume = volumes.filter_map(Mount::host_path).any(|path| path == record.directory);
-    !is_declared_as_volume
-        && (user_of(before, record).is_some() || is_host_path(before, record) || is_awaited())
-        && !is_host_path(after, record)
-        && user_of(after, record).is_none_or(|user| user.pruned.is_some())
-        && (is_anonymous || (service.is_some_and(|own| own.pruned.is_none()) && !is_mounted()))
+    findings.dedup();
+    findings
 }
 
-fn finding(record: &Volume) -> Finding {
-    let Volume { service, name, hostname, directory, target, .. } = record;
-    let (place, advice) = match (target.is_empty(), directory.is_empty()) {
-        (false, _) => (
-            target.clone(),
-            format!("; to use it, give it a name with \"skep volume rename {name} NAME\", and mount that"),
+/// What only a release has had that has not worked does not count, so that it can be corrected or rolled back.
+fn is_dropped(change: ServiceChange<'_>, old: &Service, new: &Service, record: &Volume) -> bool {
+    let has_served =
+        serving_release(change.before, old).is_none_or(|release| release.spec.shows(old.id, record));
+    if !has_served || user_of(change.before, record).is_none() {
+        return false;
+    }
+    let Some(shown) = old.spec.mount_of(old.id, record) else { return !new.spec.shows(new.id, record) };
+    // Each subpath of a volume is a place of its own.
+    let whole = |mount: &Mount| mount.place().map(|place| place.split('/').next().map(str::to_owned));
+    let is_of_record =
+        |mount: &&Mount| *mount == shown || (shown.host_path().is_none() && whole(mount) == whole(shown));
+    let written = old.spec.task.container.mounts.iter().filter(|mount| !mount.read_only);
+    written.filter(is_of_record).any(|mount| is_missed(change.after, mount, new))
+}
+
+/// Whether the new spec lacks the place of this mount. A mount that simply goes is not missed while another service writes there.
+fn is_missed(after: &View, mount: &Mount, new: &Service) -> bool {
+    let (place, mounts) = (mount.place(), &new.spec.task.container.mounts);
+    let is_written_by_other = || {
+        let mut written = after
+            .services()
+            .filter(|other| is_lasting(other))
+            .flat_map(|other| other.spec.data_writing_mounts());
+        written.any(|other| other.place() == place)
+    };
+    mounts.iter().all(|own| own.place() != place)
+        && !new.spec.is_disposable(&mount.target)
+        && (mounts.iter().any(|own| own.target == mount.target) || !is_written_by_other())
+}
+
+/// A service comes back after `skep down`, or takes the place of one that its file no longer has.
+fn of_new_service(change: ServiceChange<'_>, new: &Service, records: &Records<'_>) -> Vec<Finding> {
+    let (spec, after) = (&new.spec, change.after);
+    let is_elsewhere = |record: &Volume| {
+        let mut others = after.services().filter(|other| is_lasting(other) && !change.drops(other));
+        others.any(|other| other.spec.mount_of(other.id, record).is_some())
+    };
+    let is_lost = |record: &&Volume| {
+        let gets_anonymous = spec.name == record.service && spec.mode.is_global() == record.is_global();
+        let is_there = after.node(record.node).is_some_and(|node| node.has_volume(&record.name));
+        let is_gone = record.is_global() && !is_there;
+        let is_shown = (gets_anonymous && spec.shows(new.id, record)) || is_elsewhere(record);
+        !(is_gone || is_shown || spec.disposes_of(new.id, record))
+    };
+    let own = Vec::from_iter(records.of_service(&spec.name));
+    if !own.is_empty() {
+        // Another program has merely been given the same name.
+        let is_same_program = |record: &&Volume| {
+            let [one, other] =
+                [&record.image, &spec.task.container.image].map(|image| ImageName::split(image));
+            record.image.is_empty() || one.full_path() == other.full_path()
+        };
+        return own
+            .into_iter()
+            .filter(is_same_program)
+            .filter(is_lost)
+            .map(|record| lost(new, record))
+            .collect();
+    }
+    let (Some(stack), Some(_)) = (spec.stack(), change.declared) else { return Vec::new() };
+    let renamed = change.before.stack_services(stack).into_iter().filter(|other| {
+        change.drops(other) && other.spec.has_same_repository(spec) && runs_same_command(&other.spec, spec)
+    });
+    // If several fit, the mounts tell which one it was.
+    let (alike, others): (Vec<_>, Vec<_>) =
+        renamed.partition(|other| other.spec.task.container.mounts == spec.task.container.mounts);
+    let renamed = if alike.is_empty() { others } else { alike };
+    let theirs = renamed.into_iter().flat_map(|other| records.of_service(&other.spec.name));
+    theirs.filter(is_lost).map(|record| lost(new, record)).collect()
+}
+
+fn lost(service: &Service, record: &Volume) -> Finding {
+    let Volume { name, hostname, directory, target, .. } = record;
+    let advice = match (target.is_empty(), directory.is_empty()) {
+        (false, _) => format!("give it a name with \"skep volume rename {name} NAME\", and mount that"),
+        (true, false) => "mount that path".to_owned(),
+        (true, true) => format!(
+            "mount it as before, or run \"skep down\" and give it the new name with \"skep volume rename {name} NAME\""
         ),
-        // Only the node knows whether the directory has moved along with its project.
-        (true, false) => (format!("{directory}, unless you have moved or copied it"), String::new()),
-        (true, true) => (format!("volume {name}"), String::new()),
     };
-    let task = record.user_name();
-    let text =
-        format!("No task will see the data that {task} has in {place}. It stays on {hostname}{advice}.");
+    let text = format!(
+        "It would start without the data that {} has in {}, which stays on {hostname}. To keep it, {advice}.",
+        record.user_name(),
+        record.place()
+    );
+    Finding::new(FindingCode::LostData, &service.spec.name, text)
+}
+
+/// A name leads back to other data, but an anonymous volume belongs to the name of its service.
+fn left(record: &Volume) -> Finding {
+    let Volume { service, name, hostname, target, .. } = record;
+    let text = format!(
+        "No task will see the data that {} has in {target}. It stays on {hostname}; to use it, give it a name with \"skep volume \
+         rename {name} NAME\", and mount that.",
+        record.user_name()
+    );
     Finding::new(FindingCode::LeftData, service, text)
 }

@@ -12,4 +12,5 @@ pub mod storage;
 mod writers;
 
 pub(crate) use change::findings;
+pub(crate) use routes::heir;
 pub use settings::{RiskySetting, risky_settings};

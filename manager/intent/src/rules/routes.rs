@@ -1,6 +1,6 @@
 //! Finds the changes that let in clients whom a route has kept out.
 
-use skep_model::{Route, Service};
+use skep_model::{ReleaseState, Route, Service};
 use skep_store::View;
 
 use super::change::{ServiceChange, is_lasting};
@@ -50,18 +50,35 @@ fn lost_restriction(change: ServiceChange<'_>, old: &Service, route: &Route) -> 
     if !next.is_more_open_than(route) {
         return None;
     }
-    let is_still_served = next.forwards()
-        && (!route.forwards() || owner.spec.has_same_repository(&old.spec) || owner.id == old.id);
     // A release that has not succeeded yet may have dropped it already.
     let is_dropped_now =
         !next.has_same_name(route) && old.spec.routes.iter().any(|own| own.has_same_name(route));
     let (name, url) = (&old.spec.name, route.url());
-    Some(if is_still_served && is_dropped_now {
+    Some(if is_still_served(old, route, owner, next) && is_dropped_now {
         let text = format!("{url} loses a restriction: its requests would take the route {}.", next.url());
         Finding::new(FindingCode::OpenedRoute, name, text)
     } else {
         Finding::new(FindingCode::LoosenedRoute, name, format!("{url} loses a restriction."))
     })
+}
+
+/// The service of the same stack that would serve what this route of a removed service has guarded, and the route with which it keeps
+/// the restriction. None if nothing would be opened, or that service has a release under way.
+pub(crate) fn heir<'v>(after: &'v View, removed: &Service, route: &Route) -> Option<(&'v Service, Route)> {
+    let (owner, next) = successor(after, route)?;
+    let can_inherit = owner.spec.stack().is_some()
+        && owner.spec.stack() == removed.spec.stack()
+        && owner.releases.wanted.state == ReleaseState::Proven;
+    let is_opened = next.is_more_open_than(route)
+        && !next.has_same_name(route)
+        && is_still_served(removed, route, owner, next);
+    let (host, path, strip) = (route.host.clone(), route.path.clone(), next.strip && route.strip);
+    (can_inherit && is_opened)
+        .then(|| (owner, Route { host, path, strip, ..next.clone() }.restricted_by(route)))
+}
+
+fn is_still_served(old: &Service, route: &Route, owner: &Service, next: &Route) -> bool {
+    next.forwards() && (!route.forwards() || owner.spec.has_same_repository(&old.spec) || owner.id == old.id)
 }
 
 /// The route that the requests for this one take once all releases have succeeded, and its service.

@@ -1,11 +1,12 @@
 //! Tests which changes need consent, through each intent that can express them.
 
 use skep_model::{
-    Availability, Change, GroupVolume, MountKind, Node, NodeId, NodeRole, NodeSpec, NodeState, ReleaseState,
-    STOPPED_LABEL, Service, Task, TaskId, VolumeGroup, VolumeGroupId, VolumeMount, VolumePolicy,
+    Availability, Change, DISPOSABLE_LABEL, GroupVolume, MountKind, Node, NodeId, NodeRole, NodeSpec,
+    NodeState, PROJECT_PATHS_LABEL, STACK_LABEL, STOPPED_LABEL, Task, TaskId, Timestamp, Volume, VolumeGroup,
+    VolumeGroupId, VolumeMount, VolumePolicy, directory_volume,
 };
 
-use crate::fixture::{NONE, NOW, Swarm, changed, db, node, record, routed, scaled, service};
+use crate::fixture::{NONE, NOW, Swarm, changed, db, node, record, routed, scaled, service, volume};
 use crate::nodes::{DrainNode, RebootNode, RemoveNode, UpdateNode};
 use crate::services::{RemoveService, UpdateService};
 use crate::stacks::{RemoveStack, RollBackStack};
@@ -65,11 +66,31 @@ fn a_file_that_names_both_writers_or_prunes_one_asks_nothing() {
 }
 
 #[test]
-fn without_a_file_other_variables_mean_another_service() {
+fn without_a_file_other_variables_mean_another_service_only_while_both_are_new() {
     let worker = changed(service("shop_pg", "postgres:16", &["rows"]), |spec| {
         spec.task.container.environment.push("A=1".into())
     });
-    assert_eq!(Swarm::with(&[db()]).needs_for(&worker), [vec!["second-writer:shop_pg"], vec![]]);
+    let (mut swarm, consent) = (Swarm::with(&[db()]), vec!["second-writer:shop_pg"]);
+    assert_eq!(swarm.needs_for(&worker), [consent.clone(), vec![]]);
+    swarm.prove("shop_db");
+    assert_eq!(swarm.needs_for(&worker), [consent.clone(), consent]);
+}
+
+#[test]
+fn another_stacks_volume_is_shared_only_as_an_external_one() {
+    let declaring = |name: &str, image: &str| {
+        changed(service(name, image, &["rows"]), |spec| {
+            let stack = (STACK_LABEL.into(), spec.stack().unwrap().into());
+            let MountKind::Volume(volume) = &mut spec.task.container.mounts[0].kind else { return };
+            volume.labels.extend([stack]);
+        })
+    };
+    let (swarm, consent) = (Swarm::with(&[declaring("shop_db", "postgres")]), vec!["second-writer:blog_db"]);
+    assert_eq!(swarm.needs_for(&declaring("blog_db", "mariadb")), [consent.clone(), consent]);
+    assert_eq!(swarm.needs_for(&service("blog_db", "mariadb", &["rows"])), [NONE; 2]);
+    assert_eq!(swarm.needs_for(&declaring("shop_backup", "restic")), [NONE; 2]);
+    let shared = Swarm::with(&[declaring("shop_db", "postgres"), declaring("blog_db", "mariadb")]);
+    assert_eq!(shared.needs_for(&declaring("blog_db", "mariadb:12")), [NONE; 2]);
 }
 
 #[test]
@@ -88,7 +109,8 @@ fn a_second_replica_on_a_volume_needs_consent_once_unless_a_file_names_it() {
     assert_eq!(swarm.needs(&by_flag), ["shared-volume:shop_db"]);
     assert_eq!(
         swarm.needs_for(&scaled(service("shop_db", "postgres:16", &["rows{{.Task.Slot}}"]), 2)),
-        [NONE; 2]
+        [["lost-data:shop_db"]; 2],
+        "each has its own, but the first has had another"
     );
     let mut removed = Swarm::with(&[]);
     removed.apply([record(1)]);
@@ -117,15 +139,32 @@ fn a_restricted_route_does_not_go_while_what_it_guards_is_served() {
 }
 
 #[test]
+fn a_restricted_route_passes_to_the_service_that_would_get_its_requests() {
+    let admin = routed("shop_admin", "app", &["shop.test/admin!"]);
+    let consenting =
+        changed(admin.clone(), |spec| drop(spec.labels.insert(CONSENT_LABEL.into(), "opened-route".into())));
+    for (admin, restricted) in [(admin, vec!["http://shop.test/admin"]), (consenting, vec![])] {
+        let mut swarm = Swarm::with(&[routed("shop_web", "app", &["shop.test"]), admin]);
+        swarm.prove("shop_web");
+        let removal = RemoveService { reference: "shop_admin".into(), with: Vec::new() };
+        let after = swarm.decide(&removal).after;
+        let served = after.service_named("shop_web").unwrap().served_routes().iter();
+        assert_eq!(
+            Vec::from_iter(served.filter(|route| route.is_restricted()).map(|route| route.url())),
+            restricted
+        );
+        assert_eq!(swarm.needs(&removal), NONE);
+    }
+}
+
+#[test]
 fn the_rollback_of_a_release_that_has_never_worked_ends_its_restriction_unasked() {
     let mut swarm = Swarm::with(&[]);
     let deploy = |swarm: &mut Swarm, image, urls| {
         swarm.view = swarm.decide(&swarm.file(&[routed("shop_web", image, urls)], |_| {})).after;
     };
     deploy(&mut swarm, "app:1", &["shop.test"][..]);
-    let mut web = Service::clone(swarm.view.service_named("shop_web").unwrap());
-    (web.proven, web.releases.wanted.state) = (1, ReleaseState::Proven);
-    swarm.apply([Change::Update(web.into())]);
+    swarm.prove("shop_web");
     deploy(&mut swarm, "app:2", &["shop.test", "shop.test/admin!"]);
     let rollback = RollBackStack { name: "shop".into(), revision: Some(1), request: Default::default() };
     let findings = swarm.decide(&rollback).findings;
@@ -145,16 +184,15 @@ fn a_removal_takes_no_service_of_another_stack_with_it() {
 }
 
 #[test]
-fn a_drain_needs_consent_for_the_data_of_a_dead_node_and_for_no_other() {
+fn a_drain_needs_consent_for_data_that_cannot_leave_and_for_no_other() {
     let drain = |name: &str| DrainNode { reference: name.into() };
     let mut swarm = Swarm::with(&[db()]);
     swarm.apply([record(1)]);
     assert_eq!(swarm.needs(&drain("a")), NONE);
-    swarm.apply([node(1, "a", NodeState::Unknown)]);
-    assert_eq!(swarm.needs(&drain("a")), ["stranded:shop_db"]);
-    swarm.apply([node(1, "a", NodeState::Down)]);
-    assert_eq!(swarm.needs(&drain("a")), ["lost-data:shop_db"]);
-    assert!(swarm.decide(&drain("a")).findings[0].consequence.contains("WITHOUT this data"));
+    for state in [NodeState::Unknown, NodeState::Down] {
+        swarm.apply([node(1, "a", state)]);
+        assert_eq!(swarm.needs(&drain("a")), ["stranded:shop_db"]);
+    }
     assert_eq!(swarm.needs(&drain("b")), NONE);
     assert_eq!(
         swarm.needs_for(&service("shop_db", "postgres:16.1", &["rows"])),
@@ -162,14 +200,107 @@ fn a_drain_needs_consent_for_the_data_of_a_dead_node_and_for_no_other() {
         "a dead node blocks no hotfix"
     );
 
-    // It was drained while it was up, so its data is still expected back.
-    swarm.apply([node(1, "a", NodeState::Ready)]);
-    let spec = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
-    swarm.view = swarm.decide(&UpdateNode { reference: "a".into(), version: 0, spec }).after;
-    let mut drained = Node::clone(swarm.view.node(NodeId::new(1)).unwrap());
-    drained.status.state = NodeState::Down;
-    swarm.apply([Change::Update(drained.into())]);
-    assert_eq!(swarm.needs(&drain("a")), ["stranded:shop_db"]);
+    for (in_project, needed) in [("/data0", &[][..]), ("", &["stranded:shop_db"])] {
+        let mut spec = service("shop_db", "postgres", &["/srv/pg"]);
+        spec.labels.insert(PROJECT_PATHS_LABEL.into(), in_project.into());
+        let mut swarm = Swarm::with(&[spec]);
+        swarm.apply([in_directory("/srv/pg")]);
+        assert_eq!(swarm.needs(&drain("a")), needed);
+    }
+}
+
+fn in_directory(path: &str) -> Change {
+    let name = directory_volume(path);
+    let id = Volume::id_of("shop_db", 1, &name);
+    Change::Create(Volume { id, name, directory: path.into(), ..volume(1) }.into())
+}
+
+fn anonymous() -> Change {
+    Change::Create(Volume { target: "/data0".into(), ..volume(1) }.into())
+}
+
+#[test]
+fn a_changed_mount_needs_consent_from_every_client_also_after_the_service_was_removed() {
+    let with = |places: &[&str]| service("shop_db", "postgres:16", places);
+    let consent = vec!["lost-data:shop_db"];
+    for (before, data, after) in [
+        (with(&["rows"]), record(1), with(&["other"])),
+        (with(&["rows"]), record(1), with(&[])),
+        (with(&["/srv/1/pg"]), in_directory("/srv/1/pg"), with(&["/srv/2/pg"])),
+        (with(&[]), anonymous(), with(&["named"])),
+    ] {
+        for mut swarm in [Swarm::with(std::slice::from_ref(&before)), Swarm::with(&[])] {
+            assert_eq!(swarm.needs_for(&after), [NONE; 2], "it has no data yet");
+            swarm.apply([data.clone()]);
+            assert_eq!(swarm.needs_for(&after), [consent.clone(), consent.clone()], "{after:?}");
+            assert_eq!(swarm.needs_for(&before), [NONE; 2]);
+        }
+    }
+}
+
+#[test]
+fn a_changed_mount_asks_nothing_if_no_data_is_missed() {
+    let with = |places: &[&str]| service("shop_db", "postgres:16", places);
+    let reading = changed(db(), |spec| spec.task.container.mounts[0].read_only = true);
+    let cache =
+        changed(with(&["other"]), |spec| drop(spec.labels.insert(DISPOSABLE_LABEL.into(), "/data0".into())));
+    for (before, after) in [
+        (vec![db()], with(&["dumps", "rows"])),
+        (vec![reading], with(&["other"])),
+        (vec![db()], cache),
+        (vec![db(), service("shop_web", "app", &["rows"])], with(&[])),
+    ] {
+        let mut swarm = Swarm::with(&before);
+        swarm.apply([record(1)]);
+        assert_eq!(swarm.needs_for(&after), [NONE; 2], "{after:?}");
+    }
+    let mut swarm = Swarm::with(&[]);
+    swarm.apply([Change::Create(Volume { since: Timestamp::NEVER, ..volume(1) }.into())]);
+    assert_eq!(swarm.needs_for(&with(&["other"])), [NONE; 2], "it has gone on without that data before");
+}
+
+#[test]
+fn another_subpath_is_other_data() {
+    let at = |subpath: &str| {
+        changed(db(), |spec| {
+            let MountKind::Volume(volume) = &mut spec.task.container.mounts[0].kind else { return };
+            volume.subpath = subpath.into();
+        })
+    };
+    let mut swarm = Swarm::with(&[at("project/data")]);
+    swarm.apply([record(1)]);
+    assert_eq!(swarm.needs_for(&at("project/pg")), [["lost-data:shop_db"]; 2]);
+}
+
+#[test]
+fn a_renamed_service_does_not_start_without_its_anonymous_volume() {
+    let mut swarm = Swarm::with(&[]);
+    swarm.view = swarm.decide(&swarm.file(&[service("shop_db", "postgres", &[])], |_| {})).after;
+    swarm.apply([anonymous()]);
+    for prune in [true, false] {
+        for (image, needed) in [("postgres", &["lost-data:shop_pg"][..]), ("redis", &[])] {
+            assert_eq!(
+                swarm.needs(&swarm.file(&[service("shop_pg", image, &[])], |it| it.prune = prune)),
+                needed
+            );
+        }
+    }
+}
+
+#[test]
+fn a_backup_has_to_say_whether_it_saves_a_path_outside_the_project() {
+    let policy = VolumePolicy {
+        volume: VolumePolicy::ALL_DATA.into(),
+        backup: Some(Box::default()),
+        ..Default::default()
+    };
+    let mut spec = service("shop_db", "postgres", &["/srv/pg"]);
+    spec.volume_policies.push(policy);
+    spec.volume_policies[0].backup.as_mut().unwrap().cron = "@daily".into();
+    let swarm = Swarm::with(&[]);
+    assert_eq!(swarm.needs(&swarm.file(std::slice::from_ref(&spec), |_| {})), ["unsaved-data:shop_db"]);
+    spec.labels.insert(skep_model::BACKUP_EXCLUDE_LABEL.into(), "/data0".into());
+    assert_eq!(swarm.needs(&swarm.file(&[spec], |_| {})), NONE);
 }
 
 #[test]
@@ -188,14 +319,14 @@ fn a_volume_in_a_directory_strands_its_service_before_the_node_has_reported_it()
 }
 
 #[test]
-fn the_only_service_of_a_file_is_renamed_whatever_its_command_unless_it_shares_a_directory_of_the_host() {
-    for (place, needed) in [("rows", &["second-writer:shop_pg"][..]), ("/srv/uploads", &[])] {
+fn the_only_service_of_a_file_is_renamed_whatever_its_command() {
+    for place in ["rows", "/srv/pg"] {
         let mut swarm = Swarm::with(&[]);
         swarm.view = swarm.decide(&swarm.file(&[service("shop_db", "postgres", &[place])], |_| {})).after;
         let renamed = changed(service("shop_pg", "postgres", &[place]), |spec| {
             spec.task.container.command.push("-F".into())
         });
-        assert_eq!(swarm.needs(&swarm.file(&[renamed], |_| {})), needed);
+        assert_eq!(swarm.needs(&swarm.file(&[renamed], |_| {})), ["second-writer:shop_pg"]);
     }
 }
 
@@ -219,8 +350,8 @@ fn every_client_hears_of_data_that_is_left_behind_and_only_a_file_of_its_risky_s
     swarm.apply([record(1)]);
     let moved = service("shop_db", "postgres:16", &["other"]);
     let update = UpdateService::new("shop_db", None, moved.clone().into()).unwrap();
-    assert_eq!(swarm.reported(&update), ["left-data:shop_db"]);
-    assert_eq!(swarm.reported(&swarm.file(&[moved], |_| {})), ["risky-setting:shop_db", "left-data:shop_db"]);
+    assert_eq!(swarm.reported(&update), ["lost-data:shop_db"]);
+    assert_eq!(swarm.reported(&swarm.file(&[moved], |_| {})), ["risky-setting:shop_db", "lost-data:shop_db"]);
     assert_eq!(swarm.reported(&RemoveStack { name: "shop".into() }), NONE);
 }
 
@@ -229,12 +360,17 @@ fn the_removal_of_a_node_names_its_data_and_needs_no_consent() {
     let mut swarm = Swarm::with(&[db()]);
     swarm.apply([record(1), node(1, "a", NodeState::Down)]);
     let removal = |name: &str| RemoveNode { reference: name.into(), force: true };
-    assert_eq!(swarm.reported(&removal("a")), ["lost-data:shop_db"]);
+    assert_eq!(swarm.reported(&removal("a")), ["stranded:shop_db"]);
     assert_eq!(swarm.needs(&removal("a")), NONE);
     assert_eq!(swarm.reported(&removal("b")), NONE);
     let spec = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
     let drain = UpdateNode { reference: "a".into(), version: 0, spec };
-    assert_eq!(swarm.decide(&drain).findings, swarm.decide(&removal("a")).findings);
+    for findings in [swarm.decide(&drain).findings, swarm.decide(&removal("a")).findings] {
+        assert!(
+            findings[0].is_asked_for
+                && findings[0].consequence.contains("skep volume rm --force --node a rows")
+        );
+    }
 }
 
 #[test]
@@ -267,6 +403,23 @@ fn a_service_that_only_one_node_can_run_is_named_whenever_that_node_leaves_even_
     let spec = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
     let drain = UpdateNode { reference: "a".into(), version: 0, spec };
     assert_eq!((swarm.reported(&drain), swarm.needs(&drain)), (vec!["stranded:shop_db".into()], vec![]));
+}
+
+#[test]
+fn a_stopped_database_is_stranded_by_a_label_and_by_a_drain_while_the_other_node_is_paused() {
+    let mut stopped = scaled(db(), 0);
+    stopped.labels.insert(STOPPED_LABEL.into(), "1".into());
+    stopped.task.placement.constraints.push("node.labels.old!=yes".into());
+    let mut swarm = Swarm::with(&[stopped]);
+    swarm.apply([record(1)]);
+    let update = |name: &str, spec| UpdateNode { reference: name.into(), version: 0, spec };
+    let labelled = NodeSpec { labels: [("old".into(), "yes".into())].into(), ..NodeSpec::default() };
+    assert_eq!(swarm.needs(&update("a", labelled)), ["stranded:shop_db"]);
+    assert_eq!(swarm.needs(&DrainNode { reference: "a".into() }), NONE);
+    swarm.view = swarm
+        .decide(&update("b", NodeSpec { availability: Availability::Pause, ..NodeSpec::default() }))
+        .after;
+    assert_eq!(swarm.reported(&DrainNode { reference: "a".into() }), ["stranded:shop_db"]);
 }
 
 #[test]

@@ -94,15 +94,20 @@ fn hidden_data(view: &View, before: &ServiceSpec, after: &ServiceSpec) -> Vec<Ri
         if mounts.iter().any(|own| data(after, &own.target).as_ref() == Some(&old)) {
             continue;
         }
-        let new = data(after, &mount.target).unwrap_or_default();
-        let volume = new.strip_prefix("volume ").filter(|name| !name.contains(['{', '/']));
-        let exists =
-            |name: &&str| view.nodes().any(|node| node.description.volumes.iter().any(|own| own == name));
+        let new = data(after, &mount.target);
+        let is_new_volume =
+            |name: &&String| !name.contains(['{', '/']) && !view.nodes().any(|node| node.has_volume(name));
         let empty =
-            volume.filter(|name| !exists(name)).map(|name| format!(" Volume {name} would start empty."));
-        let may_have_moved = old.starts_with("host path") && new.starts_with("host path");
-        let unless = if may_have_moved { ", unless you have moved or copied it" } else { "" };
-        let text = format!("Tasks no longer see the data in {old}{unless}.{}", empty.unwrap_or_default());
+            new.as_ref().filter(is_new_volume).map(|name| format!(" Volume {name} would start empty."));
+        let is_path = |place: &String| place.starts_with('/');
+        let kind = if is_path(&old) { "host path" } else { "volume" };
+        let unless = if is_path(&old) && new.is_some_and(|new| is_path(&new)) {
+            ", unless you have moved or copied it"
+        } else {
+            ""
+        };
+        let text =
+            format!("Tasks no longer see the data in {kind} {old}{unless}.{}", empty.unwrap_or_default());
         risks.push(risk("volumes", &mount.target, text));
     }
     risks
@@ -193,6 +198,5 @@ fn data(spec: &ServiceSpec, target: &str) -> Option<String> {
     if mount.read_only && spec.task.container.has_copy_of(mount) {
         return None;
     }
-    let place = mount.place()?;
-    Some(if place.starts_with('/') { format!("host path {place}") } else { format!("volume {place}") })
+    mount.place()
 }

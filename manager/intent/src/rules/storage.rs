@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use skep_model::{
-    BindingRule, DOCKER_SOCKETS, KEEP_DATA_LABEL, MountKind, MountRole, Service, UpdateOrder, Volume,
-};
+use skep_model::{BindingRule, DOCKER_SOCKETS, Mount, MountKind, MountRole, Service, UpdateOrder, Volume};
 use skep_plan::{data_prevents_overlap, fit_together, user_of};
 use skep_store::View;
 
@@ -35,6 +33,25 @@ pub fn missing_targets(view: &View, service: &Service) -> Vec<Finding> {
     findings.collect()
 }
 
+/// The mounts about which a service with a `backup` has to say whether they are saved.
+pub(crate) fn undecided_mounts(service: &Service) -> Vec<Finding> {
+    let finding = |mount: &Mount| {
+        let (place, target) = (mount.place().unwrap_or_default(), &mount.target);
+        let text = match mount.bind_source() {
+            Some(_) => format!(
+                "Its backup would leave out {place}, which is outside the project and may be huge. Add \"backup_include: \
+                 [{target}]\" or \"backup_exclude: [{target}]\" to its x-skep."
+            ),
+            None => format!(
+                "Its backup cannot cover {place}, which is no plain volume. To accept that, add \"backup_exclude: [{target}]\" to its \
+                 x-skep."
+            ),
+        };
+        Finding::new(FindingCode::UnsavedData, &service.spec.name, text)
+    };
+    service.spec.undecided_mounts().map(finding).collect()
+}
+
 /// What follows from the anonymous volumes that the service has written, which may come from its image.
 pub fn written_anonymous(view: &View, service: &Service) -> Vec<Finding> {
     let (spec, mut findings) = (&service.spec, Vec::new());
@@ -61,7 +78,7 @@ pub fn written_anonymous(view: &View, service: &Service) -> Vec<Finding> {
         if asks_for_overlap && data_prevents_overlap(view, service) {
             let text = format!(
                 "It has data at {target}, so an old task stops before the new one starts. To say so, set order: stop-first. \
-                 If that is only a cache, set {KEEP_DATA_LABEL}: \"false\" in deploy.labels."
+                 If that is only a cache, list it under x-skep.disposable."
             );
             add(FindingCode::IgnoredSetting, text);
         } else if asks_for_overlap && spec.keeps_anonymous_volumes() {
@@ -115,7 +132,7 @@ pub fn separate(view: &View, service: &Service) -> Vec<Finding> {
             continue;
         }
         let name = &mount.name;
-        if spec.mode.replicas() > Some(1) && second.contains(&mount) {
+        if spec.mode.replicas() > Some(1) && second.contains(&mount) && !spec.keeps_replicas_together() {
             texts.push(format!(
                 "Replicas on different nodes each get their own volume {name}: they do not share its files."
             ));

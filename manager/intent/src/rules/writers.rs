@@ -4,11 +4,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use skep_model::{Mount, MountRole, STOPPED_LABEL, Service, ServiceSpec, directory_volume, is_scratch_path};
+use skep_model::{
+    Mount, MountKind, MountRole, STACK_LABEL, STOPPED_LABEL, Service, ServiceSpec, directory_volume,
+};
 use skep_plan::fit_together;
 use skep_store::View;
 
-use super::change::{ServiceChange, is_lasting};
+use super::change::{ServiceChange, is_lasting, runs_same_command};
 use crate::{Finding, FindingCode};
 
 /// The services that write to each place.
@@ -27,12 +29,14 @@ impl<'v> Writers<'v> {
 }
 
 /// `writers` reads all services, so it is called only if the change gives the service another place or program.
-pub(super) fn findings<'w>(
-    change: ServiceChange<'_>,
-    writers: impl FnOnce() -> &'w Writers<'w>,
-) -> Vec<Finding> {
+pub(super) fn findings<'w>(change: ServiceChange<'_>, writers: impl Fn() -> &'w Writers<'w>) -> Vec<Finding> {
     let Some(new) = change.new else { return Vec::new() };
-    twin(change, new, writers).into_iter().chain(further_replicas(change, new)).collect()
+    let second = twin(change, new, &writers).into_iter().chain(foreign_volume(change, new, &writers));
+    second
+        .min_by_key(|finding| !finding.code.needs_consent())
+        .into_iter()
+        .chain(further_replicas(change, new))
+        .collect()
 }
 
 /// A service that was renamed in its file also runs on under its old name, unless it is pruned. And a second project from the same
@@ -56,6 +60,50 @@ fn twin<'w>(
             && fit_together(change.after, &[&new.spec, &other.spec])
     });
     others.filter_map(|other| of_pair(change, new, other)).max_by_key(|finding| finding.code.needs_consent())
+}
+
+/// A file that means another stack's volume says `external`. Otherwise both have merely chosen the same name.
+fn foreign_volume<'w>(
+    change: ServiceChange<'_>,
+    new: &Service,
+    writers: impl Fn() -> &'w Writers<'w>,
+) -> Option<Finding> {
+    let has_had = |name: &str| {
+        let mut before = change.old.into_iter().flat_map(|old| old.spec.named_volumes());
+        before.any(|(_, volume)| volume.name == name)
+            || change.before.volumes_named(name, None).any(|record| {
+                new.spec.stack().is_some_and(|stack| record.service.starts_with(&format!("{stack}_")))
+                    && change
+                        .before
+                        .service_named(&record.service)
+                        .is_none_or(|other| other.spec.stack() == new.spec.stack())
+            })
+    };
+    let is_foreign = |place: &String, name: &str| {
+        let mut others = writers()
+            .0
+            .get(place)
+            .into_iter()
+            .flatten()
+            .filter(|other| other.spec.stack() != new.spec.stack());
+        others.any(|other| own_volumes(&other.spec).any(|(_, theirs)| theirs == name))
+    };
+    let (_, name) = own_volumes(&new.spec).find(|(place, name)| !has_had(name) && is_foreign(place, name))?;
+    let text = format!(
+        "It would write to volume {name}, which belongs to another stack. Give it another name, or to share it, declare it with \
+         external: true."
+    );
+    Some(Finding::new(FindingCode::SecondWriter, &new.spec.name, text))
+}
+
+/// The places and names of the volumes that its stack declares, and that it writes.
+fn own_volumes(spec: &ServiceSpec) -> impl Iterator<Item = (String, &str)> {
+    spec.data_writing_mounts().filter_map(|mount| match &mount.kind {
+        MountKind::Volume(volume) if volume.options.is_empty() && volume.labels.contains_key(STACK_LABEL) => {
+            Some((mount.place()?, volume.name.as_str()))
+        }
+        _ => None,
+    })
 }
 
 fn of_pair(change: ServiceChange<'_>, new: &Service, other: &Service) -> Option<Finding> {
@@ -90,26 +138,16 @@ fn of_pair(change: ServiceChange<'_>, new: &Service, other: &Service) -> Option<
 }
 
 /// Whether an edit of the stack's last file has dropped the other service and added this one, with the same program. That is a
-/// rename, whatever else it changes. A file that has no other service in common with the last one may be another file of the stack,
-/// whose program shares a directory of the host.
+/// rename, whatever else it changes.
 fn takes_place_of(change: ServiceChange<'_>, new: &Service, other: &Service) -> bool {
-    let last = new.spec.stack().and_then(|stack| change.before.stack_named(stack));
-    let Some((last, declared)) = last.zip(change.declared) else { return false };
-    let listed = || last.spec.services.iter().map(|service| service.name.as_str());
     change.old.is_none()
+        && new.spec.stack() == other.spec.stack()
         && new.spec.has_same_repository(&other.spec)
-        && listed().any(|name| name == other.spec.name)
-        && (listed().any(|name| declared.contains(&name)) || shares_own_data(new, other))
+        && change.drops(other)
 }
 
-/// Whether both write to one volume, or to one directory of their project.
-fn shares_own_data(one: &Service, other: &Service) -> bool {
-    let is_own = |place: &String| !place.starts_with('/') || other.spec.relative_path_of(place).is_some();
-    places(one).intersection(&places(other)).any(is_own)
-}
-
-/// Whether the user has written down both. Docker's client sends the services of a file one by one, so a request without a file
-/// is taken to mean another service if its variables differ.
+/// Whether the user has written down both. Docker's client sends the services of a file one by one, so nothing tells a second
+/// service from a renamed one there, unless the other is just as new.
 fn is_spelled_out(change: ServiceChange<'_>, new: &Service, other: &Service) -> bool {
     if let Some(names) = change.declared {
         return names.contains(&other.spec.name.as_str());
@@ -120,7 +158,8 @@ fn is_spelled_out(change: ServiceChange<'_>, new: &Service, other: &Service) -> 
     };
     let [own, theirs] =
         [new, other].map(|service| BTreeSet::from_iter(&service.spec.task.container.environment));
-    (is_in_file(new) && is_in_file(other)) || own != theirs
+    let is_first_release = other.spec_version == 1 && other.proven == 0;
+    (is_in_file(new) && is_in_file(other)) || (own != theirs && is_first_release)
 }
 
 /// Whether both have written to one place before this change.
@@ -129,18 +168,13 @@ fn has_shared_data(before: &View, one: &Service, other: &Service) -> bool {
     both.is_some_and(|(one, other)| !places(one).is_disjoint(&places(other)))
 }
 
-fn runs_same_command(one: &ServiceSpec, other: &ServiceSpec) -> bool {
-    let (one, other) = (&one.task.container, &other.task.container);
-    one.entrypoint.iter().chain(&one.command).eq(other.entrypoint.iter().chain(&other.command))
-}
-
 /// Where a service writes for as long as it runs.
 fn places(service: &Service) -> BTreeSet<String> {
     let spec = &service.spec;
     if spec.mode.is_job() || replicas(spec) == 0 {
         return BTreeSet::new();
     }
-    let written = spec.data_writing_mounts().filter_map(Mount::place).filter(|place| !is_scratch_path(place));
+    let written = spec.data_writing_mounts().filter_map(Mount::place);
     written.filter_map(|place| spec.expand_for_slot(service.id, 1, &place)).collect()
 }
 
@@ -163,12 +197,12 @@ fn further_replicas(change: ServiceChange<'_>, new: &Service) -> Option<Finding>
     let paths = [MountRole::ProjectPath, MountRole::HostPath]
         .into_iter()
         .flat_map(|role| spec.writable_paths(new.id, 2, spec, role))
-        .filter(|path| !is_scratch_path(path))
         .map(|path| (path.clone(), directory_volume(&path)));
     let (place, _) = volumes.chain(paths).find(|(_, name)| has_had(1, name) && !has_had(2, name))?;
+    let is_together = spec.keeps_replicas_together() && place.starts_with("volume");
+    let others = if is_together { "" } else { " Those on other nodes each get their own." };
     let text = format!(
-        "Replicas on one node would write to {place} at the same time, which ruins a database. Those on other nodes each get \
-         their own."
+        "Replicas on one node would write to {place} at the same time, which ruins a database.{others}"
     );
     Some(Finding::new(FindingCode::SharedVolume, &spec.name, text))
 }

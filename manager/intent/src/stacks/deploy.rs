@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use skep_model::{
-    Change, ConfigId, NetworkId, SecretId, ServiceId, StackId, StackSpec, Timestamp, validate_stack,
+    Change, ConfigId, NetworkId, SecretId, ServiceId, StackId, StackSpec, Timestamp, Volume, validate_stack,
 };
 use skep_plan::{ProjectOrigin, give_homes};
 use skep_store::View;
@@ -144,6 +144,13 @@ impl Intent for DeployStack {
         finding.code == FindingCode::SharedVolume && !self.request.scaled.contains(&finding.subject)
     }
 
+    fn has_followed(&self, record: &Volume) -> bool {
+        let StackRequest { origin, project, .. } = &self.request;
+        let mut paths = project.iter().flat_map(|project| &project.paths);
+        origin.is_some_and(|origin| origin.is_local && origin.node == Some(record.node))
+            && paths.any(|path| path.former_source.as_ref() == Some(&record.directory))
+    }
+
     /// Also what the file does not show about its data.
     fn findings(&self, decided: &Decision<StackDeployed>, _: Timestamp) -> Vec<Finding> {
         let Decision { after, outcome: done, .. } = decided;
@@ -152,6 +159,7 @@ impl Intent for DeployStack {
             findings.extend(storage::missing_targets(after, service));
         }
         for service in done.created.iter().chain(&done.updated).filter_map(|name| after.service_named(name)) {
+            findings.extend(storage::undecided_mounts(service));
             findings.extend(storage::written_anonymous(after, service));
             findings.extend(storage::needed_for_failover(service));
             if service.spec.conventions().expects_shared_volumes && after.node_count() > 1 {

@@ -84,13 +84,9 @@ fn plan_service(view: &View, now: Timestamp, service: &Service, replicas: usize,
     } else {
         let why = StopReason::Scaled { replicas: replicas as u64 };
         let spec = &service.spec;
-        let is_bound = |number| {
-            let slot = Slot::of_service(view, service, number);
-            slot.records().chain(slot.host_path_records()).next().is_some()
-        };
+        let is_bound = |number| Slot::of_service(view, service, number).records().next().is_some();
         let has_data = !spec.binding_volumes(service.id, 1).is_empty()
-            || ((spec.has_named_volumes() || spec.keeps_data())
-                && view.wanted_slots(service.id, 1).any(is_bound));
+            || (crate::volumes::may_have_data(view, spec) && view.wanted_slots(service.id, 1).any(is_bound));
         let surplus = if has_data {
             // The highest slots go. Slots are filled from 1, so with a gap, replicas would come back from a stop with other data.
             view.wanted_slots(service.id, 1).skip(slots - count).collect()

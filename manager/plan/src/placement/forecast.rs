@@ -12,7 +12,7 @@ use skep_store::{Scratch, View};
 use crate::orchestration::runs::is_job_under_way;
 use crate::rollout::update::Staleness;
 use crate::rounds::reconciler::Reconciler;
-use crate::tasks::handover::has_volumes;
+use crate::tasks::handover::has_data;
 use crate::volumes::groups::why_no_node_takes;
 use crate::volumes::{Slot, fits_elsewhere};
 use crate::{Allocator, Global, Jobs, Replicated, Scheduler};
@@ -110,7 +110,7 @@ fn without_other_node(view: &View, node: &Node, now: Timestamp) -> BTreeMap<Serv
             && task.status.state == TaskState::Running
             && task.network_of.is_none()
             && view.network_sharers(&service.spec.name).next().is_none()
-            && !has_volumes(view, task)
+            && !has_data(view, task)
             && !is_job_under_way(view, task)
             && !service.has_open_update()
     };

@@ -19,7 +19,7 @@ use crate::tasks::new_task::{dismiss, running_state};
 use crate::tasks::replacement::{Replacement, start_afresh};
 use crate::tasks::slots::{in_same_slot, is_stopped, may_be_running, reason_to_leave};
 use crate::volumes::groups::stays_for_move;
-use crate::volumes::stopping_writer;
+use crate::volumes::{Slot, may_have_data, stopping_writer};
 
 /// Creates replacements (with desired state `Ready`) for tasks that ended or lost their node. Lets them start
 /// when the restart delay is over and the old task has ended. Everything it needs to remember is stored in
@@ -65,9 +65,7 @@ impl Reconciler for Restart {
         // A task with a volume may wait for one of another service, and a dependency may turn out to have been down.
         let depends_on_others = |id| {
             view.service(id).is_some_and(|service| {
-                service.spec.has_named_volumes()
-                    || service.spec.is_placed_by_data()
-                    || !service.spec.depends_on.is_empty()
+                may_have_data(view, &service.spec) || !service.spec.depends_on.is_empty()
             })
         };
         services.retain(|(id, _)| {
@@ -100,7 +98,7 @@ fn settle(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan
 
 /// Whether an ended task should be replaced. `now` matters only for policies with a window.
 pub fn should_restart(view: &View, policy: &RestartPolicy, task: &Task, now: Timestamp) -> bool {
-    let wanted = wants_restart(policy, task);
+    let wanted = wants_restart(policy, task) && !has_failed_first_import(view, task);
     // The maximum number of restarts is meant for failing programs, not for restarted machines or the outages of other services.
     if !wanted || policy.attempts_max == 0 || task.was_killed_with_host() {
         return wanted;
@@ -112,6 +110,14 @@ pub fn should_restart(view: &View, policy: &RestartPolicy, task: &Task, now: Tim
         history.recent.iter().filter(|&&at| now.since(at) < window(policy)).count() as u64
     };
     counted < policy.attempts_max || was_dependency_down(view, task, task.status.at)
+}
+
+/// See [`skep_model::DEFAULT_RESTART_LABEL`].
+fn has_failed_first_import(view: &View, task: &Task) -> bool {
+    task.status.container.as_ref().is_some_and(|container| container.fills_new_data)
+        && !task.was_killed_with_host()
+        && view.task_spec(task).is_some_and(|spec| spec.has_default_restart())
+        && view.service(task.service).is_some_and(|service| service.proven != task.spec_version)
 }
 
 /// The time in which restarts are counted. The delays before them do not use it up: otherwise a window that is
@@ -254,9 +260,17 @@ fn start(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan:
     let stopping = others.iter().filter(|old| !old.is_wanted() && may_be_running(view, old));
     match stopping.map(wait_ends_at).max().filter(|end| now < *end) {
         Some(end) => plan.wake(end),
-        None if lacks_static_address(view, task) => plan.group(start_afresh(view, now, service, task)),
+        None if lacks_static_address(view, task) || is_away_from_data(view, task) => {
+            plan.group(start_afresh(view, now, service, task))
+        }
         None => {
             plan.group([Change::Update(Task { desired: running_state(service), ..Task::clone(task) }.into())])
         }
     }
+}
+
+/// Whether the slot has turned out to have data on another node than the task's. A program may first write as it stops.
+fn is_away_from_data(view: &View, task: &Task) -> bool {
+    let bindings = || Slot::of_task(view, task).map(|slot| slot.bindings()).unwrap_or_default();
+    task.is_assigned() && bindings().iter().any(|record| Some(record.node) != task.node)
 }

@@ -1,11 +1,9 @@
-//! The data of global services under `skep up`.
+//! The data of global services.
 //!
 //! Their tasks never change nodes, so their records bind nothing. They say whose the data is, and outlast the service with the
 //! image that has worked with it and the name that it had in the project.
 
-use skep_model::{
-    BindingRule, ImageName, MountRole, Node, NodeVolume, Service, TaskId, Timestamp, Volume, directory_volume,
-};
+use skep_model::{BindingRule, ImageName, Node, NodeVolume, Service, TaskId, Timestamp, Volume};
 use skep_store::View;
 
 use super::slot::{new_record, service_of};
@@ -17,14 +15,15 @@ fn named_places(service: &Service) -> Vec<String> {
         return Vec::new();
     }
     let mounts = spec.data_mounts(service.id, 0, spec).into_iter();
-    let volumes = mounts.filter(|mount| mount.binding != BindingRule::WithWriter).map(|mount| mount.name);
-    let paths = spec.writable_paths(service.id, 0, spec, MountRole::HostPath);
-    volumes.chain(paths.iter().map(|path| directory_volume(path))).collect()
+    mounts.filter(|mount| mount.binding != BindingRule::WithWriter).map(|mount| mount.name).collect()
 }
 
 fn keeps_anonymous_volume(service: &Service, target: &str) -> bool {
     let spec = &service.spec;
-    spec.mode.is_global() && spec.keeps_anonymous_volumes() && !spec.hides_anonymous_volume(target)
+    spec.mode.is_global()
+        && spec.keeps_anonymous_volumes()
+        && !spec.hides_anonymous_volume(target)
+        && !spec.is_disposable(target)
 }
 
 /// Whether the service still mounts the data of this record of its own.

@@ -1,9 +1,9 @@
 //! Finds the node that has the data of a slot.
 
-use skep_model::{Availability, Node, NodeId, NodeState, TaskError, Volume};
+use skep_model::{Node, NodeId, TaskError, Volume};
 use skep_store::View;
 
-use super::groups::{is_recoverable, newer_copy};
+use super::groups::newer_copy;
 
 /// The node with all this data; none if the list is empty.
 ///
@@ -20,8 +20,8 @@ pub(crate) fn home_of(view: &View, bindings: &[Volume]) -> Result<Option<NodeId>
                 name: name.clone(),
             });
         }
-        let Some(node) = view.node(record.node).filter(|node| still_holds_data(node)) else {
-            return Err(TaskError::VolumeBeingRecovered { volume: name.clone() });
+        let Some(node) = view.node(record.node) else {
+            return Err(TaskError::VolumeNodeRemoved { volume: name.clone(), host: host.clone() });
         };
         if is_missing(node, record) {
             return Err(TaskError::VolumeMissing { volume: name.clone(), host: host.clone() });
@@ -58,26 +58,10 @@ pub(super) fn is_missing(node: &Node, record: &Volume) -> bool {
 pub(super) fn outdated(view: &View, node: &Node, name: &str) -> Option<TaskError> {
     let id = node.volume(name)?.id;
     let host = &node.description.hostname;
-    let newer =
-        view.volumes_named(name, None).find(|record| record.data.supersedes(id) && is_kept(view, record))?;
+    let newer = view.volumes_named(name, None).find(|record| record.data.supersedes(id))?;
     Some(TaskError::VolumeOutdated {
         volume: name.into(),
         host: host.clone(),
         current_host: newer.hostname.clone(),
     })
-}
-
-/// Whether the record's data is on a node that counts, or can be recovered.
-pub fn is_kept(view: &View, record: &Volume) -> bool {
-    view.node(record.node).is_some_and(|node| still_holds_data(node))
-        || view.group_of(record.node, &record.name).is_some_and(|group| {
-            group.active().is_some()
-                || group.volume(&record.name).is_some_and(|volume| is_recoverable(view, group, volume))
-        })
-}
-
-/// Whether volumes on the node hold tasks there. A node that was drained for maintenance and then shut down still does.
-pub(crate) fn still_holds_data(node: &Node) -> bool {
-    let is_out = node.spec.availability == Availability::Drain && node.status.state == NodeState::Down;
-    !is_out || !node.status.given_up
 }

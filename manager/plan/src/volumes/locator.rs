@@ -5,7 +5,7 @@ use std::sync::Arc;
 use skep_model::{DataId, Node, NodeId, NodeState, NodeVolume, Timestamp, VolumeOperation};
 use skep_store::View;
 
-use super::home::{outdated, still_holds_data};
+use super::home::outdated;
 
 /// Where some data was last known to be.
 #[derive(Clone, Copy, Debug)]
@@ -29,14 +29,14 @@ pub(super) enum VolumeLocator<'v> {
 }
 
 impl LastSeen<'_> {
-    /// Where the data is now. Its last node is believed first; other nodes count only if that one was given up, or has lost
+    /// Where the data is now. Its last node is believed first; other nodes count only if that one was removed, or has lost
     /// the data or set it aside.
     pub(super) fn whereabouts(self, view: &View) -> VolumeLocator<'_> {
         // Only the end of an operation says which data counts.
         if view.group_of(self.node, self.name).is_some_and(|group| group.active().is_some()) {
             return VolumeLocator::AsBefore;
         }
-        let Some(node) = present_node(view, self.node).filter(|node| still_holds_data(node)) else {
+        let Some(node) = present_node(view, self.node) else {
             return self.elsewhere(view, true).unwrap_or(VolumeLocator::AsBefore);
         };
         let named = node.volume(self.name).filter(|volume| {

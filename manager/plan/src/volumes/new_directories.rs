@@ -6,26 +6,21 @@
 use skep_model::{MountRole, NodeId, ServiceSpec, Volume, directory_volume};
 use skep_store::View;
 
-use super::groups::is_single_file;
 use super::slot::Slot;
 
-/// The directories that the slot has written on another node, and has left by the operator's decision or by a failover.
+/// The directories that the slot has written on another node, and has left by the operator's decision or by a failover. That includes
+/// those that it is about to leave for this node.
 pub(super) fn on_node(view: &View, slot: &Slot<'_>, spec: &ServiceSpec, node: Option<NodeId>) -> Vec<String> {
-    let is_here = |record: &Volume| Some(record.node) == node;
-    let is_given_up = |record: &Volume| {
-        is_here(record)
-            && !record.data.is_known()
-            && record.left.as_ref().is_some_and(|left| !left.found_another)
+    let is_left = |record: &Volume| match Some(record.node) == node {
+        true => !record.data.is_known() && record.left.as_ref().is_some_and(|left| !left.found_another),
+        false => slot.current.is_leased(),
     };
-    let has_failed_over =
-        |record: &Volume| slot.current.is_leased() && !is_here(record) && !is_single_file(view, record);
-    let paths = |role, is_left: &dyn Fn(&Volume) -> bool| {
-        let mut paths = spec.writable_paths(slot.service, slot.number, slot.current, role);
-        paths.retain(|path| slot.record(&directory_volume(path)).is_some_and(|record| is_left(record)));
-        paths
+    let is_file =
+        |name: &str| view.nodes().any(|node| node.volume(name).is_some_and(|volume| volume.is_file));
+    let roles = [MountRole::ProjectPath, MountRole::HostPath].into_iter();
+    let paths = roles.flat_map(|role| spec.writable_paths(slot.service, slot.number, slot.current, role));
+    let is_new = |path: &String| {
+        slot.record(&directory_volume(path)).is_some_and(|record| is_left(record) && !is_file(&record.name))
     };
-    if !slot.current.is_placed_by_data() {
-        return Vec::new();
-    }
-    [paths(MountRole::ProjectPath, &is_given_up), paths(MountRole::HostPath, &has_failed_over)].concat()
+    paths.filter(is_new).collect()
 }

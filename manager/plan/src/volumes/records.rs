@@ -5,18 +5,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_model::{
-    BindingRule, Change, DataId, Kind, LeftCopy, Node, NodeState, NodeVolume, ObjectKey, Service, SlotPath,
-    Task, TaskId, TaskState, TaskStatus, Timestamp, Volume, limits,
+    BindingRule, Change, DataId, DataMount, Kind, LeftCopy, Node, NodeState, NodeVolume, ObjectKey, Service,
+    SlotPath, Task, TaskId, TaskState, TaskStatus, Timestamp, Volume, limits,
 };
 use skep_store::View;
 
+use super::directories::is_host_path;
 use super::global;
-use super::home::{is_kept, still_holds_data};
-use super::host_paths::{follow_tasks, is_host_path};
 use super::locator::{LastSeen, VolumeLocator, is_aside};
-use super::slot::{Slot, may_run_beside, new_record, pins_slot, user_of};
+use super::slot::{Slot, may_run_beside, new_record, pins_slot, service_of, user_of};
+use crate::placement::project_home::has_started;
 use crate::rollout::release::version_in_slot;
 use crate::rounds::reconciler::{Plan, Reconciler, services_to_check};
+use crate::tasks::slots::in_same_slot;
 
 /// Lets records follow their data, and deletes those that say nothing any more. Adds those that the scheduler could not
 /// write: for places that have just been written, and for tasks from before there were records.
@@ -41,7 +42,7 @@ impl Reconciler for VolumeRecords {
         for record in view.data_records() {
             let removal = Change::Remove { key: ObjectKey::Volume(record.id), version: record.meta.version };
             match revised(view, record, now, &mut plan)
-                .map(|next| with_path_in_file(view, with_image(view, next)))
+                .map(|next| with_path_in_file(view, with_image(view, with_use(view, next, now))))
             {
                 Some(next) if next == **record => {}
                 Some(next) if next.id == record.id => plan.group([Change::Update(next.into())]),
@@ -62,10 +63,10 @@ impl Reconciler for VolumeRecords {
                 || (service.spec.is_placed_by_data() && service.spec.uses_its_host())
         }) {
             for task in view.wanted_tasks(service.id) {
-                plan.group(unrecorded(view, task, now).unwrap_or_default());
-            }
-            for change in follow_tasks(view, service, now) {
-                plan.group([change]);
+                let of_predecessor = written_last(view, task, now).filter(|records| !records.is_empty());
+                plan.group(
+                    of_predecessor.or_else(|| unrecorded(view, task, now, |_| true)).unwrap_or_default(),
+                );
             }
         }
         let nodes: Vec<&Arc<Node>> = match view.nodes_changed_since(since) {
@@ -79,7 +80,7 @@ impl Reconciler for VolumeRecords {
         for record in missing.into_values() {
             plan.group([Change::Create(with_path_in_file(view, with_image(view, record)).into())]);
         }
-        for node in nodes.into_iter().filter(|node| still_holds_data(node)) {
+        for node in nodes {
             let volumes = node.description.data.iter().flat_map(|data| &data.volumes);
             for volume in volumes {
                 plan.group(anonymous(view, node, volume, now).unwrap_or_default());
@@ -89,9 +90,25 @@ impl Reconciler for VolumeRecords {
     }
 }
 
+/// The record with whether its service has gone on without the data.
+fn with_use(view: &View, record: Volume, now: Timestamp) -> Volume {
+    if !record.data.is_known() {
+        return record;
+    }
+    let Some(service) = view.service_named(&record.service) else { return record };
+    let has_other_mode = !record.target.is_empty() && service_of(view, &record).is_none();
+    let since = match service.spec.shows(service.id, &record) && !has_other_mode {
+        false => Timestamp::NEVER,
+        true if record.is_left_behind() => now,
+        true => record.since,
+    };
+    Volume { since, ..record }
+}
+
 /// The record with the image of the release that has its data, once the service has a proven one.
 fn with_image(view: &View, record: Volume) -> Volume {
-    let service = view.service_named(&record.service).filter(|service| service.proven != 0);
+    let service =
+        view.service_named(&record.service).filter(|service| service.proven != 0 && !record.is_left_behind());
     let owner = service.and_then(|service| {
         view.release(service.id, version_in_slot(view, service, record.slot, service.proven))
     });
@@ -119,17 +136,39 @@ fn with_path_in_file(view: &View, record: Volume) -> Volume {
 /// Whether the slot of a renamed volume has other data under the new name, in any service. That stays the slot's.
 fn is_name_taken(view: &View, renamed: &Volume) -> bool {
     let mut namesakes = view.volumes_mounted(&renamed.name, Some(renamed.slot));
-    namesakes
-        .any(|other| other.service == renamed.service || (other.data != renamed.data && is_kept(view, other)))
+    namesakes.any(|other| other.service == renamed.service || other.data != renamed.data)
+}
+
+/// Whether the task has run, or its node has been told to start it.
+fn may_have_run(task: &Task) -> bool {
+    task.is_assigned() && (has_started(task) || task.desired == TaskState::Running)
+}
+
+/// The records for the paths that the slot's last task has first written as it stopped, if this one still waits.
+fn written_last(view: &View, next: &Task, now: Timestamp) -> Option<Vec<Change>> {
+    if may_have_run(next) {
+        return None;
+    }
+    let last =
+        in_same_slot(view, next).filter(|task| has_started(task)).max_by_key(|task| task.meta.created_at)?;
+    unrecorded(view, last, now, |mount| mount.binding == BindingRule::OnceWritten)
 }
 
 /// The records that are missing for a task on its node.
-fn unrecorded(view: &View, task: &Task, now: Timestamp) -> Option<Vec<Change>> {
-    let node = view
-        .node(task.node?)
-        .filter(|node| task.slot != 0 && task.is_assigned() && still_holds_data(node))?;
+fn unrecorded(
+    view: &View,
+    task: &Task,
+    now: Timestamp,
+    counts: fn(&DataMount) -> bool,
+) -> Option<Vec<Change>> {
+    if task.slot == 0 || !task.is_assigned() {
+        return None;
+    }
+    let node = view.node(task.node?)?;
     let slot = Slot::of_task(view, task)?;
-    let new = slot.mounts.iter().filter(|mount| slot.record(&mount.name).is_none() && pins_slot(mount, node));
+    let is_new =
+        |mount: &&DataMount| counts(mount) && slot.record(&mount.name).is_none() && pins_slot(mount, node);
+    let new = slot.mounts.iter().filter(is_new);
     // Once a task has ended, its volume may have been moved or removed.
     let is_unknown =
         |name: &str| node.has_volume(name) && view.volumes_mounted(name, Some(task.slot)).next().is_none();
@@ -142,12 +181,13 @@ fn unrecorded(view: &View, task: &Task, now: Timestamp) -> Option<Vec<Change>> {
 /// The record for an anonymous volume that has been written, unless its slot has gone on without it, or its service is global.
 fn anonymous(view: &View, node: &Node, volume: &NodeVolume, now: Timestamp) -> Option<Vec<Change>> {
     let SlotPath { service, slot, target } = volume.owner.as_ref()?;
-    if volume.dispensable || *slot == 0 {
+    let is_disposable = view.service_named(service).is_some_and(|own| own.spec.is_disposable(target));
+    if volume.dispensable || *slot == 0 || is_disposable {
         return None;
     }
     let tasks =
         view.service_named(service).into_iter().flat_map(|service| view.slot_tasks(service.id, *slot));
-    let last = tasks.filter(|task| task.is_assigned()).max_by_key(|task| task.meta.created_at);
+    let last = tasks.filter(|task| may_have_run(task)).max_by_key(|task| task.meta.created_at);
     // One without an id stands for data that was lost or removed.
     let known = view.anonymous_volumes(service, *slot).find(|known| known.target == *target);
     if known.is_some_and(|known| known.data.is_known() || known.name == volume.name)
@@ -173,7 +213,14 @@ fn revised(view: &View, record: &Volume, now: Timestamp, plan: &mut Plan) -> Opt
     if record.is_global() {
         return global::revised(view, record);
     }
-    if view.service_named(&record.service).is_none() && is_needless(view, record) {
+    if record.is_given_up() {
+        return user_of(view, record).map(|_| record.clone());
+    }
+    let is_of_no_use = match view.service_named(&record.service) {
+        Some(service) => service.spec.disposes_of(service.id, record),
+        None => is_needless(view, record),
+    };
+    if is_of_no_use {
         return None;
     }
     let seen = LastSeen {
@@ -217,10 +264,12 @@ fn revised(view: &View, record: &Volume, now: Timestamp, plan: &mut Plan) -> Opt
     } else {
         Volume::id_of(&record.service, record.slot, &name)
     };
-    Some(Volume { id, name, data, directory, ..next })
+    // A user who renames a volume decides where it is used from now on.
+    let since = if id == record.id || !data.is_known() { next.since } else { Timestamp::NEVER };
+    Some(Volume { id, name, data, directory, since, ..next })
 }
 
-/// Whether the data of a removed service is lost, or has a later record that leads to it.
+/// Whether the data of a removed service has a later record that leads to it.
 ///
 /// A service that only waits for the data has a copy of the record. That is no later one: the data still belongs to the removed
 /// service if that comes back first.
@@ -238,20 +287,18 @@ fn is_needless(view: &View, record: &Volume) -> bool {
             && is_of_same_stack
             && (is_in_use || (order(other) > order(record) && says_as_much))
     };
-    (view.node(record.node).is_none() && !is_kept(view, record))
-        || (record.target.is_empty()
-            && view.volumes_mounted(record.mounted_name(), Some(record.slot)).any(is_later))
+    record.target.is_empty() && view.volumes_mounted(record.mounted_name(), Some(record.slot)).any(is_later)
 }
 
 /// A volume that its node has not reported binds its slot for as long as a task may have written it.
 fn unreported(view: &View, record: Volume, now: Timestamp, plan: &mut Plan) -> Option<Volume> {
     let deleted = || view.task_record(record.task).map(|task| &task.status);
     let status = view.task(record.task).map(|task| &task.status).or_else(deleted);
-    let may_have_run = |status: &TaskStatus| {
+    let may_have_written = |status: &TaskStatus| {
         status.container.is_some() || !matches!(status.state, TaskState::Rejected | TaskState::Shutdown)
     };
-    if status.is_some_and(|status| !may_have_run(status)) {
-        let task = users(view, &record).find(|task| may_have_run(&task.status))?.id;
+    if status.is_some_and(|status| !may_have_written(status)) {
+        let task = users(view, &record).find(|task| may_have_written(&task.status))?.id;
         return Some(Volume { task, ..record });
     }
     let statuses = || users(view, &record).map(|task| &task.status).chain(status);

@@ -10,8 +10,9 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::home::{is_kept, outdated};
+use super::home::outdated;
 use crate::placement::node_matcher::NodeMatcher;
+use crate::placement::project_home::has_started;
 use crate::rollout::release::waits_for_health_with_data;
 
 /// One slot of a service, with one of its specs.
@@ -24,8 +25,8 @@ pub(crate) struct Slot<'v> {
     /// 0 for a global service, whose tasks never change nodes. See [`super::global`].
     pub(crate) number: u32,
     pub(crate) mounts: Vec<DataMount>,
-    /// The names under which nodes report its writable paths outside the project. See [`super::host_paths`].
-    pub(super) host_paths: Vec<String>,
+    /// The names of those that are paths outside the project.
+    host_paths: Vec<String>,
 }
 
 impl<'v> Slot<'v> {
@@ -54,7 +55,7 @@ impl<'v> Slot<'v> {
         let mut host_paths = Vec::new();
         if current.is_placed_by_data() {
             for record in view.anonymous_volumes(&current.name, number) {
-                if !spec.hides_anonymous_volume(&record.target) {
+                if !spec.hides_anonymous_volume(&record.target) && !current.is_disposable(&record.target) {
                     mounts.push(DataMount {
                         name: record.mounted_name().to_owned(),
                         binding: BindingRule::OnceWritten,
@@ -64,8 +65,6 @@ impl<'v> Slot<'v> {
             let paths = spec.writable_paths(service, number, current, MountRole::HostPath);
             host_paths.extend(paths.iter().map(|path| directory_volume(path)));
         }
-        host_paths.sort();
-        host_paths.dedup();
         Self { view, service, current, number, mounts, host_paths }
     }
 
@@ -91,10 +90,6 @@ impl<'v> Slot<'v> {
         !self.host_paths.is_empty()
     }
 
-    pub(crate) fn host_path_records(&self) -> impl Iterator<Item = &'v Arc<Volume>> {
-        self.host_paths.iter().filter_map(|name| self.record(name))
-    }
-
     /// The data that the slot must have: its own, or else what another service has, or had, under the same name.
     pub(crate) fn bindings(&self) -> Vec<Volume> {
         if self.number == 0 {
@@ -102,21 +97,55 @@ impl<'v> Slot<'v> {
         }
         let mut bindings = Vec::new();
         for DataMount { name, .. } in &self.mounts {
-            if let Some(record) = self.record(name)
-                && is_kept(self.view, record)
-            {
+            if let Some(record) = self.record(name).filter(|record| self.holds(record)) {
                 bindings.push(Volume::clone(record));
-            } else if let Some(shared) = self.shared_record(name, |record| is_kept(self.view, record)) {
+            } else if let Some(shared) = self.shared_record(name, |record| self.holds(record)) {
                 bindings.push(self.as_own(name, Volume { target: String::new(), ..Volume::clone(shared) }));
             }
         }
         bindings
     }
 
+    /// Whether the slot has to wait for this data. With `failover: auto`, its user has agreed that it goes on without its paths.
+    fn holds(&self, record: &Volume) -> bool {
+        let has_failed_over = || {
+            self.view.node(record.node).is_none_or(|node| node.status.lease_expired)
+                || self.records().any(|own| own.directory.is_empty() && own.node != record.node)
+        };
+        let is_left = self.current.is_leased() && !record.directory.is_empty() && has_failed_over();
+        !record.is_given_up() && !is_left
+    }
+
+    /// Whether all its replicas must have the same files under this name.
+    pub(crate) fn shares_with_replicas(&self, name: &str) -> bool {
+        self.current.keeps_replicas_together()
+            && self.mount(name).is_some_and(|mount| mount.binding < BindingRule::OnceWritten)
+    }
+
+    /// Whether a path outside the project means the same to the slot as to the record's service. Every host may have its own `/data`,
+    /// so that holds only within a stack, and for a new service that takes the place of a removed one.
+    fn means_same_path(&self, record: &Volume) -> bool {
+        match user_of(self.view, record) {
+            Some(other) => other.spec.stack().is_some() && other.spec.stack() == self.current.stack(),
+            None => !self.view.slot_tasks(self.service, self.number).any(|task| has_started(task)),
+        }
+    }
+
     /// The record of another slot or service whose volume of this name the slot is to use. It shares with the same slot of
     /// other services. If those number their slots in another way, the lowest slots share.
     fn shared_record(&self, name: &str, counts: impl Fn(&Volume) -> bool) -> Option<&'v Arc<Volume>> {
         let view = self.view;
+        let is_host_path = self.host_paths.iter().any(|own| own == name);
+        let counts = |record: &Volume| counts(record) && (!is_host_path || self.means_same_path(record));
+        if self.shares_with_replicas(name) {
+            let others = view
+                .volumes_mounted(name, None)
+                .filter(|record| counts(record) && !self.is_apart_from(record));
+            return others.max_by_key(|record| {
+                let is_used = user_of(view, record).is_some();
+                (may_run_beside(view, self.current, record), is_used, Reverse(record.slot), record.since)
+            });
+        }
         let has_same_slot = view.volumes_mounted(name, Some(self.number)).next().is_some();
         let slot = if has_same_slot || !self.is_lowest_slot(name) { Some(self.number) } else { None };
         let is_offered = |record: &Volume| match user_of(view, record) {
@@ -237,6 +266,15 @@ impl<'v> Slot<'v> {
     }
 }
 
+/// Whether the service is known to have a place for data. Only a node can tell that its image adds one.
+pub(crate) fn may_have_data(view: &View, spec: &ServiceSpec) -> bool {
+    let has_places = || {
+        !spec.task.container.mounts.is_empty()
+            || view.anonymous_volumes_of_service(&spec.name).next().is_some()
+    };
+    spec.has_named_volumes() || (spec.is_placed_by_data() && has_places())
+}
+
 /// The records for the node's volume of this name. Those of a host that has just joined again still name its old node.
 fn claims<'v>(view: &'v View, node: &'v Node, name: &'v str) -> impl Iterator<Item = &'v Arc<Volume>> {
     let host = node.description.host_id;
@@ -332,8 +370,9 @@ pub fn user_of<'v>(view: &'v View, record: &Volume) -> Option<&'v Arc<Service>> 
 pub fn task_data(view: &View, task: &Task) -> TaskData {
     let slot = Slot::of_task(view, task);
     let copies = super::copied_files(view, task).into_iter().map(|file| file.target.clone()).collect();
+    let restarts = super::container_files::restarted_tasks(view, task);
     let Some((slot, spec)) = slot.zip(view.task_spec(task)) else {
-        return TaskData { copies, ..TaskData::default() };
+        return TaskData { copies, restarts, ..TaskData::default() };
     };
     let bound = |record: &Arc<Volume>| BoundVolume {
         name: record.mounted_name().to_owned(),
@@ -345,14 +384,14 @@ pub fn task_data(view: &View, task: &Task) -> TaskData {
         && slot.current.is_placed_by_data()
         && slot.current.keeps_anonymous_volumes();
     let paths = |role| spec.writable_paths(slot.service, slot.number, slot.current, role);
-    let has_backups = slot.current.policy_for_all_data().is_some();
     TaskData {
-        volumes: slot.records().map(bound).collect(),
+        volumes: slot.records().filter(|record| !record.is_given_up()).map(bound).collect(),
         keeps_anonymous: slot.service == task.service && slot.current.keeps_anonymous_volumes(),
         directories: [paths(MountRole::ProjectPath), paths(MountRole::HostPath)].concat(),
-        saved_directories: if has_backups { paths(MountRole::ProjectPath) } else { Vec::new() },
+        saved_directories: spec.saved_paths(slot.service, slot.number, slot.current),
         new_directories: super::new_directories::on_node(view, &slot, spec, task.node),
         copies,
+        restarts,
         waits_for_health_once_written: waits_for_health_with_data(view, task),
         lent_by: if borrows { slot.current.name.clone() } else { String::new() },
         borrows_copies: borrows && view.is_one_off(task.service),

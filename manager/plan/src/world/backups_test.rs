@@ -156,7 +156,7 @@ fn a_dump_needs_no_snapshot_and_is_never_put_in_place_of_the_files() {
     world.remove_node(1);
     world.work();
     assert!(world.view().volume_groups().all(|group| group.operation.is_none()));
-    assert!(world.running() == 1 && world.warnings()[0].contains("empty"));
+    assert!(world.running() == 0 && world.request(Request::Recover).is_err());
 }
 
 #[test]

@@ -256,21 +256,24 @@ fn without_restart(replicas: u64) -> ServiceSpec {
 }
 
 #[test]
-fn a_script_on_a_lost_node_runs_again_only_on_request() {
-    let lose_node = |spec, hours: u64| {
+fn a_migration_on_a_lost_node_runs_again_only_on_request() {
+    let lose_node = |is_awaited: bool| {
         let mut world = World::new(2);
-        world.deploy(spec);
+        let mut script = without_restart(1);
+        script.labels.insert(skep_model::STACK_LABEL.into(), "shop".into());
+        let mut other = ServiceSpec { name: "other".into(), ..script.clone() };
+        let condition = skep_model::DependencyCondition::CompletedSuccessfully;
+        other.depends_on.push(skep_model::Dependency { service: "web".into(), condition, required: true });
+        world.deploy(script);
         world.finish();
-        world.wait(Duration::from_secs(hours * 3600));
-        let since = world.now;
-        world.change_node(1, |node| (node.status.state, node.status.since) = (NodeState::Down, since));
+        if is_awaited {
+            world.deploy_as(78, other);
+        }
+        world.set_state(1, NodeState::Down);
         world
     };
     let moved = |world: &World| world.count(|task| task.node == Some(NodeId::new(2)));
-    let mut world = lose_node(without_restart(1), 0);
-    let mut constrained = without_restart(1);
-    constrained.task.placement.constraints.push("node.role==worker".into());
-    world.deploy(constrained);
+    let mut world = lose_node(true);
     assert_eq!(
         (moved(&world), world.count(|task| task.status.error_text().ends_with("skep restart web"))),
         (0, 1)
@@ -280,11 +283,28 @@ fn a_script_on_a_lost_node_runs_again_only_on_request() {
     world.write(crate::Transition::restart(&view, &world.service(), world.now).changes());
     world.settle();
     assert_eq!(moved(&world), 1);
+    assert_eq!(moved(&lose_node(false)), 1);
+}
 
-    let mut server = without_restart(1);
-    server.task.container.health = Some(Default::default());
-    assert_eq!(moved(&lose_node(server, 0)), 1);
-    assert_eq!(moved(&lose_node(without_restart(1), 2)), 1, "it is a worker");
+#[test]
+fn without_a_policy_a_failure_is_restarted_unless_it_has_half_filled_a_volume() {
+    for (is_default, fills_new_data, is_restarted) in
+        [(true, false, true), (true, true, false), (false, true, true)]
+    {
+        let mut spec = under_compose(spec(1), "web:1");
+        spec.task.restart.condition = RestartCondition::OnFailure;
+        spec.labels.extend(is_default.then(|| (skep_model::DEFAULT_RESTART_LABEL.into(), "true".into())));
+        let mut world = World::new(1);
+        world.deploy(spec);
+        let mut task = skep_model::Task::clone(world.view().tasks().next().unwrap());
+        task.status.state = TaskState::Failed;
+        task.status.container =
+            Some(Box::new(skep_model::ContainerStatus { fills_new_data, ..Default::default() }));
+        world.write(vec![skep_model::Change::Update(task.into())]);
+        world.wait(Duration::from_secs(6));
+        assert_eq!(world.view().tasks().count() == 2, is_restarted);
+        assert_eq!(world.service().releases.wanted.state == skep_model::ReleaseState::Failed, !is_restarted);
+    }
 }
 
 #[test]

@@ -151,8 +151,9 @@ fn a_recovery_takes_a_copy_that_is_newer_than_the_managers_remember() {
         world.set_state(holder, NodeState::Unknown);
         world.remove_node(1);
         world.wait(MINUTE / 6);
-        assert_eq!(world.step(), None);
+        assert!(world.request(Request::Recover).is_err());
         world.connects(holder, Some(generation(9)));
+        world.request(Request::Recover).unwrap();
         assert_eq!(world.step(), Some((VolumeStep::Promote, holder)));
     }
 }

@@ -325,13 +325,16 @@ fn a_backup_that_a_user_asked_for_is_tried_again_too() {
 }
 
 #[test]
-fn the_task_of_a_node_that_is_given_up_starts_from_a_copy_or_else_a_backup_but_never_empty() {
+fn the_task_of_a_removed_node_waits_until_it_is_recovered_from_a_copy_or_else_a_backup() {
     for (count, step) in [(1, VolumeStep::Promote), (0, VolumeStep::Download)] {
         let mut world = World::protected(Some(VolumePolicy { copies: count, ..hourly() }));
         world.request(Request::Backup(String::new())).unwrap();
         world.go_to(None);
         assert_ne!(world.group().volumes[0].backup.succeeded_at, Timestamp::NEVER);
         world.remove_node(3);
+        world.wait(60 * MINUTE);
+        assert!(world.step().is_none() && world.volume_problems().contains("skep volume restore data"));
+        world.request(Request::Recover).unwrap();
         assert_eq!(world.step().map(|own| own.0), Some(step));
         world.order_ends("the target cannot be reached");
         assert!(
@@ -339,10 +342,18 @@ fn the_task_of_a_node_that_is_given_up_starts_from_a_copy_or_else_a_backup_but_n
             "{}",
             world.volume_problems()
         );
-        world.wait(MINUTE);
+        world.request(Request::Recover).unwrap();
         world.go_to(None);
         assert!(world.homes() != [0] && world.warnings().is_empty());
     }
+}
+
+#[test]
+fn automatic_failover_also_takes_place_when_the_node_is_removed() {
+    let mut world = World::protected(Some(copies(1, true)));
+    world.go_to(None);
+    world.remove_node(3);
+    assert_eq!(world.step().map(|own| own.0), Some(VolumeStep::Promote));
 }
 
 #[test]
@@ -412,6 +423,7 @@ fn a_service_that_is_deployed_again_after_its_node_was_removed_starts_from_what_
     world.remove_node(3);
     world.wait(600 * MINUTE);
     world.deploy_as(78, spec);
+    world.request(Request::Recover).unwrap();
     assert_eq!((world.step().map(|own| own.0), world.homes()), (Some(VolumeStep::Download), vec![0]));
 }
 

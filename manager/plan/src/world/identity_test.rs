@@ -84,6 +84,9 @@ impl World {
     }
 
     fn assert_recovered(&mut self) {
+        if self.step().is_none() && self.view().node(self.group().node).is_none() {
+            self.request(Request::Recover).unwrap();
+        }
         self.go_to(None);
         self.work();
         assert!(matches!(self.homes()[..], [2 | 3]) && self.warnings().is_empty(), "{:?}", self.group());
@@ -133,12 +136,11 @@ fn a_new_mount_leaves_the_copy_usable_for_the_old_one() {
     world.work();
     world.reports(1, volume("up", 2));
     world.remove_node(1);
+    world.request(Request::Recover).unwrap();
     world.go_to(None);
-    assert!(
-        matches!(&world.warnings()[..], [only] if only.contains("an empty volume up")),
-        "{:?}",
-        world.warnings()
-    );
+    assert!(world.waits_for("volume up is on host1, which was removed"));
+    world.give_up(1, "up");
+    world.assert_recovered();
 }
 
 #[test]
@@ -178,6 +180,7 @@ fn the_first_backup_follows_the_deployment_and_a_recovery_does_not_undo_a_restor
         .unwrap();
     world.go_to(None);
     world.remove_node(1);
+    world.request(Request::Recover).unwrap();
     let place = world.group().order.clone().unwrap().backups.remove(0);
     let stranger = DataId { history: 2, ..old };
     let usable =
@@ -293,6 +296,7 @@ fn a_host_that_joins_again_keeps_the_last_copy() {
     world.set_state(holder, NodeState::Down);
     world.remove_node(holder);
     world.remove_node(1);
+    world.request(Request::Recover).unwrap();
     world.go_to(None);
     assert_eq!((world.homes(), world.warnings()), (vec![4], vec![]));
 }

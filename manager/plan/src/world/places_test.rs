@@ -3,15 +3,16 @@
 use std::time::Duration;
 
 use skep_model::{
-    Availability, DataId, KEEP_DATA_LABEL, Mount, MountKind, NodeData, NodeId, NodeState, NodeVolume,
-    PROJECT_PATHS_LABEL, ServiceSpec, SlotPath, TaskState, UpdateOrder, VolumeMount, VolumePolicy,
-    directory_volume, limits,
+    Availability, DISPOSABLE_LABEL, DataId, KEEP_DATA_LABEL, Mount, MountKind, NodeData, NodeId, NodeState,
+    NodeVolume, PROJECT_PATHS_LABEL, ServiceSpec, SlotPath, TaskState, UpdateOrder, VolumeMount,
+    VolumePolicy, directory_volume,
 };
 
 use super::fixture::{World, is_to_run, spec};
 use crate::task_data;
 
 const PATH: &str = "/srv/pg";
+const DAY: Duration = Duration::from_hours(24);
 
 fn kept(order: UpdateOrder) -> ServiceSpec {
     let mut spec = ServiceSpec { labels: [(KEEP_DATA_LABEL.into(), "true".into())].into(), ..spec(1) };
@@ -59,27 +60,110 @@ impl World {
 }
 
 #[test]
-fn a_written_path_holds_its_task_through_a_reboot_but_not_for_ever() {
-    let mut world = World::with_written_path(UpdateOrder::StopFirst);
-    let now = world.now;
-    world.change_node(1, |node| (node.status.state, node.status.since) = (NodeState::Down, now));
-    world.wait(limits::HOST_PATH_WAIT - Duration::from_secs(1));
-    assert_eq!(world.homes(), [0]);
-    world.wait(Duration::from_secs(1));
-    world.work();
-    assert_eq!(world.homes(), [2]);
-    assert_eq!(
-        world.warnings(),
-        ["web.1 started on host2, and what it has written to /srv/pg stays on host1"]
-    );
+fn a_written_path_holds_its_task_until_it_is_given_up_by_name_with_or_without_the_label() {
+    for spec in [
+        with_path(UpdateOrder::StopFirst),
+        ServiceSpec { labels: [].into(), ..with_path(UpdateOrder::StopFirst) },
+    ] {
+        let mut world = World::has_written(spec, Some(written_path()));
+        let command = format!("skep volume rm --force --node host1 {}", directory_volume(PATH));
+        world.set_state(1, NodeState::Down);
+        world.wait(DAY);
+        assert!(world.homes() == [0] && world.waits_for(&command) && world.waits_for("x-skep.disposable"));
+        world.change_node(1, |node| node.spec.availability = Availability::Drain);
+        assert_eq!(world.homes(), [0]);
+        world.remove_node(1);
+        assert!(world.homes() == [0] && world.waits_for(&command) && world.new_directories().is_empty());
+        world.give_up(1, &directory_volume(PATH));
+        assert_eq!((world.homes(), world.new_directories()), (vec![2], vec![PATH.to_owned()]));
+        world.work();
+        world.change_node(2, |node| node.description.put_volume(written_path()));
+        assert!(world.new_directories().is_empty());
+        assert_eq!(
+            world.warnings(),
+            ["web.1 started on host2, and what it has written to /srv/pg stays on host1"]
+        );
+    }
 }
 
 #[test]
-fn a_written_path_holds_its_task_although_the_last_leaders_clock_was_ahead() {
+fn a_task_that_waits_starts_once_its_mount_is_declared_disposable() {
+    let owner = Some(SlotPath { service: "web".into(), slot: 1, target: "/d".into() });
+    let mut named = super::volumes_test::db("rows", 1);
+    named.task.container.mounts[0].target = "/d".into();
+    for (mut spec, volume) in [
+        (with_path(UpdateOrder::StopFirst), written_path()),
+        (kept(UpdateOrder::StopFirst), NodeVolume { owner, ..written("0f".repeat(32)) }),
+        (named, written("rows".into())),
+    ] {
+        let mut world = World::has_written(spec.clone(), Some(volume));
+        world.set_state(1, NodeState::Down);
+        assert_eq!(world.homes(), [0]);
+        spec.labels.insert(DISPOSABLE_LABEL.into(), "/d".into());
+        world.deploy(spec);
+        assert_eq!((world.homes(), world.view().volumes().count()), (vec![2], 0));
+    }
+}
+
+#[test]
+fn what_a_task_first_writes_as_it_stops_holds_its_successor() {
+    let owner = Some(SlotPath { service: "web".into(), slot: 1, target: "/d".into() });
+    for (spec, volume) in [
+        (with_path(UpdateOrder::StopFirst), written_path()),
+        (kept(UpdateOrder::StopFirst), NodeVolume { owner, ..written("0f".repeat(32)) }),
+    ] {
+        let mut world = World::has_written(spec, None);
+        world.change_node(1, |node| node.spec.availability = Availability::Drain);
+        assert_eq!(world.count(|task| task.node == Some(NodeId::new(1)) && !task.is_wanted()), 1);
+        world.change_node(1, |node| node.description.put_volume(volume));
+        world.report(TaskState::Shutdown, |task| !task.is_wanted());
+        assert_eq!(
+            world.count(|task| task.is_wanted() && task.is_assigned() && task.node != Some(NodeId::new(1))),
+            0
+        );
+        assert_eq!(world.view().volumes().next().unwrap().node, NodeId::new(1));
+    }
+}
+
+#[test]
+fn another_stacks_path_of_the_same_name_does_not_attract_a_task() {
+    for (stack, expected) in [("shop", [1, 1]), ("blog", [1, 2])] {
+        let of_stack = |name: &str, stack: &str| {
+            let mut spec = ServiceSpec { name: name.into(), ..with_path(UpdateOrder::StopFirst) };
+            spec.labels.insert(skep_model::STACK_LABEL.into(), stack.into());
+            spec
+        };
+        let mut world = World::has_written(of_stack("web", "shop"), Some(written_path()));
+        world.deploy_as(78, of_stack("other", stack));
+        assert_eq!(world.homes(), expected);
+    }
+}
+
+#[test]
+fn a_drain_moves_a_directory_of_the_project_and_no_other() {
+    for (is_in_project, is_file) in [(true, false), (true, true), (false, false)] {
+        let mut spec = with_path(UpdateOrder::StopFirst);
+        spec.labels.extend(is_in_project.then(|| (PROJECT_PATHS_LABEL.into(), "/d".into())));
+        let mut world = World::has_written(spec, Some(NodeVolume { is_file, ..written_path() }));
+        world.change_node(2, |node| node.description.engine_version = "0.6.0".into());
+        world.change_node(3, |node| node.description.engine_version = "0.7.0".into());
+        world.change_node(1, |node| node.spec.availability = Availability::Drain);
+        let view = world.view();
+        let order = view.volume_groups().next().unwrap().order.clone();
+        let expected =
+            (is_in_project && !is_file).then(|| (vec![directory_volume(PATH)], vec![NodeId::new(3)]));
+        assert_eq!(order.map(|order| (order.volumes, order.to)), expected);
+    }
+}
+
+#[test]
+fn a_record_says_whether_its_service_has_gone_on_without_the_data() {
     let mut world = World::with_written_path(UpdateOrder::StopFirst);
-    let ahead = world.now.plus(Duration::from_secs(5));
-    world.change_node(1, |node| (node.status.state, node.status.since) = (NodeState::Down, ahead));
-    assert_eq!(world.homes(), [0]);
+    for (spec, is_left) in [(kept(UpdateOrder::StopFirst), true), (with_path(UpdateOrder::StopFirst), false)]
+    {
+        world.deploy(spec);
+        assert_eq!(world.view().volumes().next().unwrap().is_left_behind(), is_left);
+    }
 }
 
 #[test]
@@ -92,23 +176,20 @@ fn a_path_that_was_never_written_holds_nothing() {
 }
 
 #[test]
-fn a_paused_node_keeps_the_task_and_a_drained_one_gives_it_up() {
-    let mut world = World::with_written_path(UpdateOrder::StopFirst);
-    world.change_node(1, |node| node.spec.availability = Availability::Pause);
-    world.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
-    world.wait(limits::HOST_PATH_WAIT * 2);
-    assert_eq!(world.homes(), [0]);
-    world.change_node(1, |node| node.spec.availability = Availability::Drain);
+fn a_rejection_sends_no_task_to_another_host_with_its_path() {
+    let mut spec = with_path(UpdateOrder::StopFirst);
+    spec.labels.insert(skep_model::HOME_LABEL.into(), NodeId::new(2).to_string());
+    let mut world = World::new(3);
+    world.deploy(spec.clone());
+    for _ in 0..6 {
+        assert_eq!(world.homes(), [2]);
+        world.report(TaskState::Rejected, |task| task.is_wanted());
+        world.wait(Duration::from_secs(6));
+    }
+    spec.task.container.user = "postgres".into();
+    world.deploy(spec);
     world.finish();
-    assert_eq!((world.homes(), world.warnings().len()), (vec![2], 1));
-}
-
-#[test]
-fn a_node_that_rejects_the_task_does_not_become_its_place() {
-    let mut world = World::with_written_path(UpdateOrder::StopFirst);
-    world.change_node(1, |node| node.spec.availability = Availability::Drain);
-    world.report(TaskState::Rejected, |task| task.node != Some(NodeId::new(1)));
-    assert_eq!(world.view().volumes().next().unwrap().node, NodeId::new(1));
+    assert_eq!(world.homes(), [2]);
 }
 
 #[test]
@@ -278,22 +359,7 @@ fn written_path() -> NodeVolume {
 }
 
 #[test]
-fn a_directory_of_the_project_is_created_only_once_its_data_is_given_up() {
-    let mut spec = with_path(UpdateOrder::StopFirst);
-    spec.labels.insert(PROJECT_PATHS_LABEL.into(), "/d".into());
-    let mut world = World::has_written(spec, Some(written_path()));
-    assert!(world.new_directories().is_empty());
-    world.set_state(1, NodeState::Down);
-    assert!(world.new_directories().is_empty());
-    world.remove_node(1);
-    assert_eq!((world.homes(), world.new_directories()), (vec![2], vec![PATH.to_owned()]));
-    world.work();
-    world.change_node(2, |node| node.description.put_volume(written_path()));
-    assert!(world.new_directories().is_empty());
-}
-
-#[test]
-fn another_directory_is_created_only_for_a_task_that_fails_over_by_itself() {
+fn only_a_task_that_fails_over_by_itself_leaves_its_path_and_gets_an_empty_directory() {
     for (is_leased, is_file) in [(true, false), (true, true), (false, false)] {
         let mut spec = with_path(UpdateOrder::StopFirst);
         let options = [("type".to_owned(), "nfs".to_owned())].into();
@@ -307,12 +373,8 @@ fn another_directory_is_created_only_for_a_task_that_fails_over_by_itself() {
         spec.volume_policies.extend(is_leased.then_some(policy));
         let mut world = World::has_written(spec, Some(NodeVolume { is_file, ..written_path() }));
         assert!(world.new_directories().is_empty());
-        let now = world.now;
-        world.change_node(1, |node| {
-            (node.status.state, node.status.since, node.status.lease_expired) = (NodeState::Down, now, true);
-        });
-        world.wait(limits::HOST_PATH_WAIT);
-        assert_eq!(world.homes(), [2]);
+        world.change_node(1, |node| (node.status.state, node.status.lease_expired) = (NodeState::Down, true));
+        assert_eq!(world.homes(), [if is_leased { 2 } else { 0 }]);
         assert_eq!(world.new_directories() == [PATH], is_leased && !is_file, "{is_leased} {is_file}");
     }
 }

@@ -8,7 +8,8 @@ use skep_model::{
 };
 
 use super::fixture::{World, is_to_run, spec};
-use crate::readopt_tasks;
+use crate::groups::{Request, requested};
+use crate::{readopt_tasks, split_volumes};
 
 pub(super) fn db(volume: &str, replicas: u64) -> ServiceSpec {
     let mut spec = spec(replicas);
@@ -50,6 +51,12 @@ impl World {
             key: ObjectKey::Service(service.id),
             version: service.meta.version,
         }]);
+        self.settle();
+    }
+
+    /// `skep volume rm --force`.
+    pub(super) fn give_up(&mut self, node: u128, volume: &str) {
+        self.write(requested(&self.view(), self.now, NodeId::new(node), volume, &Request::GiveUp).unwrap().0);
         self.settle();
     }
 
@@ -146,22 +153,89 @@ fn volumes_with_a_template_in_their_name_hold_their_slots() {
 }
 
 #[test]
-fn a_task_waits_for_a_drained_node_until_that_is_given_up() {
+fn a_task_waits_for_a_dead_node_until_its_data_is_given_up_by_name() {
     let mut world = World::with_data();
     world.change_node(3, |node| {
         (node.spec.availability, node.status.state) = (Availability::Drain, NodeState::Down)
     });
     world.work();
-    assert!(world.waits_for("volume data is on host3"));
-    assert_eq!(world.homes(), [0], "it is shut down for maintenance");
-    world.change_node(3, |node| node.status.given_up = true);
+    assert!(world.waits_for("volume data is on host3, which is down") && world.homes() == [0]);
+    world.remove_node(3);
+    assert!(world.waits_for("volume data is on host3, which was removed") && world.homes() == [0]);
+    world.remove_service();
+    world.deploy_as(78, db("data", 1));
+    assert_eq!(world.homes(), [0]);
+    world.give_up(3, "data");
     assert_eq!(world.homes(), [1]);
-    let warning =
-        "web.1 started on host1 with an empty volume data; the data that was written last is on host3";
-    assert_eq!(world.warnings(), [warning]);
-    world.change_node(3, |node| (node.status.state, node.status.given_up) = (NodeState::Ready, false));
-    assert_eq!(world.homes(), [1], "the new task may have written, even if it has not reported yet");
-    assert_eq!(world.warnings(), [warning]);
+}
+
+fn of_project(mut spec: ServiceSpec) -> ServiceSpec {
+    spec.labels.insert(skep_model::COMPOSE_LABEL.into(), "true".into());
+    spec
+}
+
+#[test]
+fn the_replicas_of_a_project_share_their_volume_unless_they_ask_for_one_each() {
+    let mut spreading = of_project(db("data", 3));
+    spreading.task.placement.max_replicas_per_node = 1;
+    let mut cache = of_project(db("data", 3));
+    cache.labels.insert(skep_model::DISPOSABLE_LABEL.into(), "/data".into());
+    for (spec, nodes) in [
+        (of_project(db("data", 3)), 1),
+        (db("data", 3), 3),
+        (of_project(db("data-{{.Task.Slot}}", 3)), 3),
+        (spreading, 3),
+        (cache, 3),
+    ] {
+        let mut world = World::new(3);
+        world.deploy(spec);
+        world.work();
+        assert_eq!(std::collections::BTreeSet::from_iter(world.homes()).len(), nodes);
+        assert!(world.running() == 3 && split_volumes(&world.view()).is_empty());
+    }
+}
+
+#[test]
+fn replicas_that_are_split_stay_so_and_a_new_one_joins_the_first() {
+    let mut world = World::new(3);
+    world.deploy(db("data", 2));
+    world.work();
+    let before = world.homes();
+    world.deploy(of_project(db("data", 3)));
+    world.finish();
+    assert_eq!(world.homes(), [before[0], before[1], before[0]]);
+    assert!(
+        matches!(&split_volumes(&world.view())[..], [only] if only.failed.contains("different files in volume data"))
+    );
+}
+
+#[test]
+fn a_restart_of_a_project_keeps_the_containers_files_and_another_release_does_not() {
+    let restarts = |world: &World| {
+        let view = world.view();
+        crate::task_data(&view, view.tasks().find(|task| task.is_wanted()).unwrap()).restarts.len()
+    };
+    for (spec, expected) in [(of_project(db("data", 1)), [1, 2, 0]), (db("data", 1), [0; 3])] {
+        let mut world = World::new(1);
+        world.deploy(spec);
+        world.finish();
+        world.report(TaskState::Failed, |task| task.is_wanted());
+        world.wait(Duration::from_secs(6));
+        world.finish();
+        let after_crash = restarts(&world);
+        world.write(crate::Transition::restart(&world.view(), &world.service(), world.now).changes());
+        world.finish();
+        let after_restart = restarts(&world);
+        let mut forced = ServiceSpec::clone(&world.service().spec);
+        forced.task.force_update += 1;
+        let (view, service) = (world.view(), world.service());
+        world.write(
+            crate::Transition::deploy(&view, &service, forced, crate::DeployKind::Release, world.now)
+                .changes(),
+        );
+        world.finish();
+        assert_eq!([after_crash, after_restart, restarts(&world)], expected);
+    }
 }
 
 #[test]

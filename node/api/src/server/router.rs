@@ -237,6 +237,7 @@ const DATA: &[Route] = routes! {
     POST "/swarm/volumes/{name}/failover" => volumes::operations::fail_over, Admin All Change "volume failover";
     POST "/swarm/volumes/{name}/restore" => volumes::operations::restore, Admin All Change "volume restore";
     POST "/swarm/volumes/{name}/backup" => volumes::operations::back_up, Admin All Change "backup now";
+    POST "/swarm/volumes/{name}/recover" => volumes::operations::recover, Admin All Change "volume recover";
     POST "/swarm/volumes/{name}/keep" => volumes::operations::keep, Admin All Change "volume keep";
     POST "/swarm/volumes/{name}/cancel" => volumes::operations::cancel, Admin All Change "volume cancel";
     POST "/swarm/volumes/{name}/rename" => volumes::names::rename, Admin All Access "volume rename";

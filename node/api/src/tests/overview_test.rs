@@ -250,7 +250,7 @@ async fn resources_name_their_users_and_hide_their_contents() {
         assert!(!answer.text().contains("aGlkZGVu"));
     };
     expect("current", json!(["web.1"])).await;
-    deploy(&bench, json!({ "Image": "web:1" }), json!({})).await;
+    deploy(&bench, json!({ "Image": "web:1" }), json!({ "Labels": { "skep.consent": "lost-data" } })).await;
     expect("old tasks", json!(["web.1"])).await;
     change_task(&bench, task, |task| task.desired = TaskState::Shutdown).await;
     expect("rollback", json!([])).await;

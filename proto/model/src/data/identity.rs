@@ -94,6 +94,8 @@ pub struct TaskData {
     /// Whether those are the writable copies, or all the others. A one-off command has the release that serves, and may set up
     /// its configuration. A step has a newer one, which must not get under the task that still runs.
     pub borrows_copies: bool,
+    /// The earlier tasks of its slot and release on its node. It goes on with the container's files of the one that has run last.
+    pub restarts: Vec<TaskId>,
 }
 
 impl TaskData {

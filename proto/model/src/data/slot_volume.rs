@@ -2,7 +2,7 @@
 
 use crate::task::label;
 use crate::template::{self, Term};
-use crate::{Mount, MountKind, ServiceId, ServiceSpec, VolumeMount};
+use crate::{Mount, MountKind, MountRole, ServiceId, ServiceSpec, VolumeMount};
 
 /// A named volume that the tasks of one slot mount.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -10,7 +10,7 @@ pub struct SlotVolume {
     /// Its name. Templates stay in it if they depend on the node or the task.
     pub name: String,
     /// Whether its data is on one node, so that the slot must stay there. Data of a volume with driver options is
-    /// elsewhere, and a name that depends on the node or the task asks for a new volume each time.
+    /// elsewhere, a name that depends on the node or the task asks for a new volume each time, and a disposable one has none.
     pub binds: bool,
     /// Whether it is mounted for writing.
     pub writes: bool,
@@ -26,7 +26,7 @@ impl ServiceSpec {
     pub fn slot_volumes(&self, service: ServiceId, slot: u32) -> Vec<SlotVolume> {
         let of_slot = |(mount, volume): (&Mount, &VolumeMount)| {
             let name = self.expand_for_slot(service, slot, &volume.name);
-            let binds = name.is_some() && volume.options.is_empty();
+            let binds = name.is_some() && self.role_of(mount) == MountRole::NamedVolume;
             SlotVolume { name: name.unwrap_or_else(|| volume.name.clone()), binds, writes: !mount.read_only }
         };
         self.named_volumes().map(of_slot).collect()

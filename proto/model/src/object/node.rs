@@ -229,7 +229,7 @@ pub struct NodeStatus {
     pub clock_ahead_ms: i64,
     /// Whether no other node reaches it through the tunnel. It then gets no new tasks with networks or ports.
     pub unreachable: bool,
-    /// Whether the operator drained it while it was down, and so gave up its volumes. Ends when it is back.
+    /// Whether an operator drained it under 0.6.0 or earlier while it was down. It is only stored: that gives up no data.
     pub given_up: bool,
     /// Whether it has been silent for so long that its tasks with a lease have surely ended. Ends when it is back.
     pub lease_expired: bool,

@@ -16,13 +16,13 @@ pub struct Volume {
     pub service: String,
     /// The slot, from 1; 0 for a global service.
     pub slot: u32,
-    /// The node with the data. It may have been removed.
+    /// The node with the data. It may have been removed. See also [`Self::is_given_up`].
     pub node: NodeId,
     /// That node's hostname.
     pub hostname: String,
     /// The last task that was given the volume.
     pub task: TaskId,
-    /// When it was given the volume.
+    /// When it was given the volume. See also [`Self::is_left_behind`].
     pub since: Timestamp,
     /// The data that the slot left behind when it last changed nodes.
     pub left: Option<LeftCopy>,
@@ -69,6 +69,36 @@ impl Volume {
     /// Whether it is the record of a global service. It describes data like any other, but binds no slot.
     pub fn is_global(&self) -> bool {
         self.slot == 0
+    }
+
+    /// The record of a directory whose data a user has given up. It stays until the slot has a node, which then creates the
+    /// directory.
+    #[must_use]
+    pub fn given_up(&self) -> Self {
+        Self { node: NodeId::new(0), data: DataId::UNKNOWN, ..self.clone() }
+    }
+
+    pub fn is_given_up(&self) -> bool {
+        self.node == NodeId::new(0)
+    }
+
+    /// Whether its service went on without this data. That outlasts the service.
+    pub fn is_left_behind(&self) -> bool {
+        self.since == Timestamp::NEVER
+    }
+
+    /// Where users know the data to be.
+    pub fn place(&self) -> String {
+        match (self.target.as_str(), self.directory.as_str()) {
+            ("", "") => format!("volume {}", self.name),
+            ("", directory) => directory.to_owned(),
+            (target, _) => format!("its anonymous volume at {target}"),
+        }
+    }
+
+    /// The command with which a user lets the slot go on without this data.
+    pub fn command_to_give_up(&self) -> String {
+        format!("skep volume rm --force --node {} {}", self.hostname, self.name)
     }
 
     /// Its service and slot, like `shop_db.1`.

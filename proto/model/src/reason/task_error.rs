@@ -55,8 +55,11 @@ reasons! {
     VolumeBusy { volume: String, operation: String } = "volume-busy" => ("waiting for volume {volume} during its {operation}");
     VolumeBeingSetAside { volume: String } = "volume-being-set-aside"
         => ("waiting for volume {volume} with outdated data to be set aside");
-    VolumeBeingRecovered { volume: String } = "volume-being-recovered"
-        => ("waiting for volume {volume} to be recovered from a copy or a backup: see \"skep doctor\"");
+    VolumeNodeRemoved { volume: String, host: String } = "volume-node-removed"
+        => ("volume {volume} is on {host}, which was removed: join that host again, use \"skep volume failover\" or \"skep volume \
+             restore\", or {}", give_up(volume, host));
+    VolumeNodeDown { volume: String, host: String } = "volume-node-down"
+        => ("no suitable node (volume {volume} is on {host}, which is down): wait for that host, or {}", give_up(volume, host));
     VolumeSetAside { volume: String, host: String, name: String } = "volume-set-aside"
         => ("its volume {volume} was set aside on {host}, as {name}: rename that back, on another node if the name is taken. If \
              there is newer data, run \"skep volume restore {volume}\", or rename a copy that \"skep doctor\" names to {volume} and \
@@ -114,6 +117,8 @@ reasons! {
 
     // Its process has ended.
     NonZeroExit { code: i32 } = "non-zero-exit" => ("{TASK}non-zero exit ({code})");
+    FirstImportFailed { code: i32 } = "first-import-failed"
+        => ("{TASK}non-zero exit ({code}) while it first wrote to a volume, which may be half filled: empty that before the next try");
     OutOfMemory { code: i32 } = "out-of-memory" => ("{TASK}non-zero exit ({code}): out of memory");
     KilledWithHost = "killed-with-host" => ("{TASK}ended by a shutdown or power failure of its node, or with its keeper");
     Unhealthy { code: i32, output: Redactable } = "unhealthy" => ("{}dockerexec: unhealthy container: {output}", stopped(*code));
@@ -179,7 +184,6 @@ impl TaskErrorKind {
                     | Self::WaitingForTurn
                     | Self::VolumeBusy
                     | Self::VolumeBeingSetAside
-                    | Self::VolumeBeingRecovered
                     | Self::WaitingForCopyHolder
                     | Self::AddressHeldByService
             )
@@ -192,6 +196,13 @@ fn unless_empty(before: &str, text: &str, after: &str) -> String {
 
 fn place_again(owner: &str) -> String {
     format!("'skep service update --force {owner}' places both again")
+}
+
+fn give_up(volume: &str, host: &str) -> String {
+    format!(
+        "give the data up with \"skep volume rm --force --node {host} {volume}\". For a cache, list its path under \
+         x-skep.disposable"
+    )
 }
 
 /// Advice for a task whose volumes are on two nodes.

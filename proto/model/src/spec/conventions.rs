@@ -1,9 +1,13 @@
 //! The points in which Compose and Swarm run a service differently. docs/compose.md lists them for users.
 
-use crate::{ServiceMode, ServiceSpec};
+use crate::{RestartCondition, ServiceMode, ServiceSpec};
 
 /// With the value `true`, a service has all of Compose's [`Conventions`]. `skep up` sets it on new services.
 pub const COMPOSE_LABEL: &str = "skep.compose";
+
+/// Marks a service whose file has no restart policy. It is restarted after a failure, unless that has left a new volume half filled:
+/// images such as PostgreSQL's would skip the rest of their first import.
+pub const DEFAULT_RESTART_LABEL: &str = "skep.default-restart";
 
 /// The defaults are Swarm's. Whoever depends on a difference asks for that one, and never for the command that read the file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -18,11 +22,11 @@ pub struct Conventions {
     pub reaches_starting_tasks: bool,
     /// Replicas that an outage has put on one node spread again by themselves.
     pub spreads_again: bool,
-    /// If it offers nothing and nothing depends on it, it may be a script, which must not run twice.
-    pub may_be_script: bool,
+    /// A restart of the same release on the same node keeps the files outside its mounts.
+    pub keeps_container_files: bool,
     /// A deployment starts it again if it is down and would stay so.
     pub starts_when_deployed: bool,
-    /// Its replicas expect the same files under one volume name.
+    /// Its replicas run where their volume is, so that they have the same files under one name.
     pub expects_shared_volumes: bool,
 }
 
@@ -33,13 +37,19 @@ impl Conventions {
         waits_for_health: true,
         reaches_starting_tasks: true,
         spreads_again: true,
-        may_be_script: true,
+        keeps_container_files: true,
         starts_when_deployed: true,
         expects_shared_volumes: true,
     };
 }
 
 impl ServiceSpec {
+    /// See [`DEFAULT_RESTART_LABEL`].
+    pub fn has_default_restart(&self) -> bool {
+        self.labels.contains_key(DEFAULT_RESTART_LABEL)
+            && self.task.restart.condition == RestartCondition::OnFailure
+    }
+
     /// What [`COMPOSE_LABEL`] sets. Compose has neither jobs nor global services.
     pub fn conventions(&self) -> Conventions {
         match (self.mode, self.labels.get(COMPOSE_LABEL).map(String::as_str)) {

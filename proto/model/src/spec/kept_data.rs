@@ -1,14 +1,17 @@
 //! The places in which a service keeps data, and which of them hold its tasks to a node.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use crate::{
-    DOCKER_SOCKETS, HOME_LABEL, Mount, MountKind, NodeId, ServiceId, ServiceSpec, VolumeMount, clean_path,
+    HOME_LABEL, Mount, MountKind, NodeId, ServiceId, ServiceSpec, Volume, VolumeMount, clean_path,
     directory_volume,
 };
 
-/// With the value `true`, a service's anonymous volumes and paths of the host count as data. `skep up` sets it.
+/// With any other value than `true`, a service's anonymous volumes and paths of the host do not count as data.
 pub const KEEP_DATA_LABEL: &str = "skep.keep-data";
+/// The paths in a service's containers whose files are no data, separated by colons. A file says `x-skep.disposable`.
+pub const DISPOSABLE_LABEL: &str = "skep.disposable";
 /// The targets of the bind mounts whose sources are in the project's directory, separated by colons.
 pub const PROJECT_PATHS_LABEL: &str = "skep.project-paths";
 /// The id of a node that has the project's directory.
@@ -32,7 +35,7 @@ pub enum BindingRule {
     Always,
     /// A volume that is bound to a directory: unless the node finds that on a shared file system.
     IfLocal,
-    /// An anonymous volume, or a file or directory of the project.
+    /// An anonymous volume, or a file or directory of the host.
     OnceWritten,
     /// A directory that is only read: while another service writes there.
     WithWriter,
@@ -48,8 +51,7 @@ pub enum MountRole {
     AnonymousVolume,
     /// A file or directory in the project's directory.
     ProjectPath,
-    /// Any other path of the host. It may have a database or mere logs, so its task stays as long as the node can be expected
-    /// to take it, and then goes on without it.
+    /// Any other path of the host. Other programs may use it, so it is never moved.
     HostPath,
     /// A path of which a copy is sent with the release.
     Configuration,
@@ -57,10 +59,21 @@ pub enum MountRole {
     Unkept,
 }
 
-/// Whether this path of a host is a place for logs, caches or temporary files, which nobody needs to guard.
+/// Whether this path of a host is for its logs, caches, sockets, devices or clock. Outside a project, that is never data.
 pub fn is_scratch_path(path: &str) -> bool {
-    let path = std::path::Path::new(path);
-    path == std::path::Path::new("/tmp") || path.starts_with("/var/log") || path.starts_with("/var/cache")
+    const TREES: [&str; 9] = [
+        "/dev",
+        "/etc/localtime",
+        "/etc/timezone",
+        "/proc",
+        "/run",
+        "/sys",
+        "/var/cache",
+        "/var/log",
+        "/var/run",
+    ];
+    let path = Path::new(path);
+    path == Path::new("/tmp") || TREES.iter().any(|tree| path.starts_with(tree))
 }
 
 impl VolumeMount {
@@ -96,7 +109,66 @@ impl Mount {
 impl ServiceSpec {
     /// See [`KEEP_DATA_LABEL`].
     pub fn keeps_data(&self) -> bool {
-        self.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value == "true")
+        self.labels.get(KEEP_DATA_LABEL).is_none_or(|value| value == "true")
+    }
+
+    /// See [`DISPOSABLE_LABEL`].
+    pub fn is_disposable(&self, target: &str) -> bool {
+        self.lists_path(DISPOSABLE_LABEL, target)
+    }
+
+    /// Whether this path in its containers is among those of a label.
+    pub(super) fn lists_path(&self, label: &str, target: &str) -> bool {
+        self.labels
+            .get(label)
+            .is_some_and(|all| all.split(':').any(|own| Path::new(own) == Path::new(target)))
+    }
+
+    /// Whether its replicas run where their named volumes are, so that one name is one set of files. A placement that spreads
+    /// them asks for a volume on each node, and so does a port of the host that only one of them can have.
+    pub fn keeps_replicas_together(&self) -> bool {
+        let placement = &self.task.placement;
+        self.conventions().expects_shared_volumes
+            && placement.spread.is_empty()
+            && placement.max_replicas_per_node == 0
+            && self.endpoint.host_ports().all(|port| port.published == 0)
+    }
+
+    /// The mount that shows the data of a record, whatever its role. An anonymous volume has none.
+    pub fn mount_of(&self, service: ServiceId, record: &Volume) -> Option<&Mount> {
+        let expanded = |text: &str| self.expand_for_slot(service, record.slot, text);
+        let shows_it = |mount: &&Mount| {
+            let name = match &mount.kind {
+                MountKind::Volume(volume) => expanded(&volume.name),
+                MountKind::Bind { source, .. } => expanded(source).map(|path| directory_volume(&path)),
+                MountKind::Tmpfs { .. } => None,
+            };
+            name.is_some_and(|name| name == record.mounted_name())
+                || mount.host_path().is_some_and(|path| path == record.directory)
+        };
+        self.task.container.mounts.iter().filter(shows_it).min_by_key(|mount| mount.read_only)
+    }
+
+    /// Whether its tasks get the data of a record of its own, as far as the spec tells. Only the image has the last word on an
+    /// anonymous volume.
+    pub fn shows(&self, service: ServiceId, record: &Volume) -> bool {
+        self.mount_of(service, record).is_some()
+            || (!record.target.is_empty() && !self.hides_anonymous_volume(&record.target))
+    }
+
+    /// Whether it says that the files of a record of its own are no data, or their place does.
+    pub fn disposes_of(&self, service: ServiceId, record: &Volume) -> bool {
+        match self.mount_of(service, record) {
+            Some(mount) => {
+                self.is_disposable(&mount.target)
+                    || mount.bind_source().is_some_and(|_| self.is_scratch(mount))
+            }
+            None => !record.target.is_empty() && self.is_disposable(&record.target),
+        }
+    }
+
+    fn is_scratch(&self, mount: &Mount) -> bool {
+        !self.is_in_project(mount) && mount.bind_source().is_some_and(is_scratch_path)
     }
 
     /// Whether kept data decides where its tasks run. The tasks of a global service never change nodes.
@@ -125,9 +197,11 @@ impl ServiceSpec {
 
     /// The role of a mount of this spec, or of an earlier one of the same service.
     ///
-    /// A service that fails over by itself must not be tied to a directory of one host.
+    /// A service that fails over by itself must not be tied to a volume in a directory of one host.
     pub fn role_of(&self, mount: &Mount) -> MountRole {
         match &mount.kind {
+            MountKind::Bind { .. } if self.task.container.has_copy_of(mount) => MountRole::Configuration,
+            _ if self.is_disposable(&mount.target) => MountRole::Unkept,
             MountKind::Volume(volume) if volume.name.is_empty() && self.keeps_anonymous_volumes() => {
                 MountRole::AnonymousVolume
             }
@@ -135,22 +209,17 @@ impl ServiceSpec {
             MountKind::Volume(volume) if volume.options.is_empty() => MountRole::NamedVolume,
             MountKind::Volume(volume) if volume.is_directory() && !self.is_leased() => MountRole::BoundVolume,
             MountKind::Volume(_) | MountKind::Tmpfs { .. } => MountRole::Unkept,
-            MountKind::Bind { .. } if self.task.container.has_copy_of(mount) => MountRole::Configuration,
-            MountKind::Bind { .. } if !self.keeps_data() => MountRole::Unkept,
-            MountKind::Bind { .. }
-                if self.is_in_project(mount) && self.is_placed_by_data() && !self.is_leased() =>
-            {
+            MountKind::Bind { .. } if !self.keeps_data() || self.is_scratch(mount) => MountRole::Unkept,
+            MountKind::Bind { .. } if self.is_in_project(mount) && self.is_placed_by_data() => {
                 MountRole::ProjectPath
             }
-            MountKind::Bind { source, .. } if DOCKER_SOCKETS.contains(&source.as_str()) => MountRole::Unkept,
             MountKind::Bind { .. } => MountRole::HostPath,
         }
     }
 
     /// Whether `skep up` has found the mount's source in the project's directory.
     pub fn is_in_project(&self, mount: &Mount) -> bool {
-        let targets = self.labels.get(PROJECT_PATHS_LABEL);
-        targets.is_some_and(|targets| targets.split(':').any(|target| target == mount.target))
+        self.lists_path(PROJECT_PATHS_LABEL, &mount.target)
     }
 
     /// The relative path for which this path of the host stands. See [`RELATIVE_PATHS_LABEL`].
@@ -169,27 +238,26 @@ impl ServiceSpec {
 
     /// The mounts through which it may write data that has a name outside the service: named volumes, and paths of the host.
     pub fn data_writing_mounts(&self) -> impl Iterator<Item = &Mount> {
-        let has_opted_out = self.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value != "true");
         let writable = self.task.container.mounts.iter().filter(|mount| !mount.read_only);
         writable.filter(move |mount| match &mount.kind {
-            MountKind::Volume(volume) => !volume.name.is_empty(),
+            MountKind::Volume(volume) => !volume.name.is_empty() && !self.is_disposable(&mount.target),
             MountKind::Bind { source, .. } => {
                 // A project may well be in /etc.
                 let is_of_host = self.relative_path_of(source).is_none() && mount.is_of_system();
-                !has_opted_out && !is_of_host && self.role_of(mount) != MountRole::Configuration
+                !is_of_host && matches!(self.role_of(mount), MountRole::ProjectPath | MountRole::HostPath)
             }
             MountKind::Tmpfs { .. } => false,
         })
     }
 
-    /// The named volumes and project paths of a slot. `current` is the service's spec, which may be newer.
+    /// The named volumes and paths in which a slot may have data. `current` is the service's spec, which may be newer.
     pub fn data_mounts(&self, service: ServiceId, slot: u32, current: &Self) -> Vec<DataMount> {
         let of_mount = |mount: &Mount| {
             let binding = match current.role_of(mount) {
                 MountRole::NamedVolume => BindingRule::Always,
                 MountRole::BoundVolume | MountRole::ProjectPath if mount.read_only => BindingRule::WithWriter,
                 MountRole::BoundVolume => BindingRule::IfLocal,
-                MountRole::ProjectPath => BindingRule::OnceWritten,
+                MountRole::ProjectPath | MountRole::HostPath if !mount.read_only => BindingRule::OnceWritten,
                 _ => return None,
             };
             let name = match &mount.kind {
@@ -284,32 +352,45 @@ mod tests {
     }
 
     #[test]
-    fn only_volumes_and_directories_of_the_project_tie_a_slot() {
-        let (old, mut new) = (spec(), spec());
-        new.labels = [(KEEP_DATA_LABEL, "true"), (PROJECT_PATHS_LABEL, "/x:/d")]
-            .map(|it| (it.0.into(), it.1.into()))
-            .into();
-        let rules = |current| {
-            Vec::from_iter(old.data_mounts(ServiceId::new(1), 1, current).iter().map(|it| it.binding))
-        };
-        assert_eq!(rules(&old), [BindingRule::Always, BindingRule::IfLocal, BindingRule::WithWriter]);
-        assert_eq!(
-            rules(&new),
-            [BindingRule::Always, BindingRule::IfLocal, BindingRule::WithWriter, BindingRule::OnceWritten]
-        );
-        assert_eq!(spec().with_data_protection_of(&new), new);
+    fn volumes_and_paths_tie_a_slot_unless_they_are_disposable() {
+        use BindingRule::{Always, IfLocal, OnceWritten, WithWriter};
+        for (label, value, rules) in [
+            ("", "", &[Always, IfLocal, WithWriter, OnceWritten][..]),
+            (KEEP_DATA_LABEL, "false", &[Always, IfLocal, WithWriter]),
+            (DISPOSABLE_LABEL, "/a:/d/", &[IfLocal, WithWriter]),
+        ] {
+            let current = ServiceSpec { labels: [(label.into(), value.into())].into(), ..spec() };
+            let mounts = spec().data_mounts(ServiceId::new(1), 1, &current);
+            assert_eq!(Vec::from_iter(mounts.iter().map(|it| it.binding)), rules, "{label}");
+        }
     }
 
     #[test]
-    fn a_writable_path_outside_the_project_counts_unless_the_service_opts_out() {
-        let mut spec = spec();
-        let socket = MountKind::bind("/run/docker.sock");
-        spec.task.container.mounts.push(Mount { target: "/s".into(), kind: socket, read_only: false });
-        spec.labels.insert(PROJECT_PATHS_LABEL.into(), "/d".into());
-        for (keeps, paths) in [("true", &["/etc/localtime"][..]), ("false", &[])] {
-            spec.labels.insert(KEEP_DATA_LABEL.into(), keeps.into());
-            assert_eq!(spec.writable_paths(ServiceId::new(1), 1, &spec, MountRole::HostPath), paths);
+    fn the_logs_sockets_and_devices_of_a_host_are_no_data_unless_a_project_is_there() {
+        for (source, is_data) in [
+            ("/srv/pg", true),
+            ("/etc/letsencrypt", true),
+            ("/tmp/pg", true),
+            ("/var/logbook", true),
+            ("/tmp/", false),
+            ("/var/log/nginx", false),
+            ("/var/run/docker.sock", false),
+            ("/dev/dri", false),
+        ] {
+            let mount = Mount { target: "/d".into(), kind: MountKind::bind(source), read_only: false };
+            let mut spec = ServiceSpec::default();
+            assert_eq!(spec.role_of(&mount), if is_data { MountRole::HostPath } else { MountRole::Unkept });
+            spec.labels.insert(PROJECT_PATHS_LABEL.into(), "/d".into());
+            assert_eq!(spec.role_of(&mount), MountRole::ProjectPath);
         }
+    }
+
+    #[test]
+    fn a_rollback_keeps_what_is_known_of_the_project() {
+        let labels =
+            [(KEEP_DATA_LABEL, "true"), (PROJECT_PATHS_LABEL, "/d")].map(|it| (it.0.into(), it.1.into()));
+        let new = ServiceSpec { labels: labels.into(), ..spec() };
+        assert_eq!(spec().with_data_protection_of(&new), new);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Specs: the settings that users give for services, networks and other objects.
 
 mod acme;
+mod backup_scope;
 mod balance;
 mod cluster;
 mod compose_rules;
@@ -50,6 +51,7 @@ mod update;
 mod volume_policy;
 
 pub use acme::{DnsProvider, DnsProviderKind, ExternalAccount};
+pub use backup_scope::{BACKUP_EXCLUDE_LABEL, BACKUP_INCLUDE_LABEL};
 pub use balance::{BALANCE_LABEL, Balance, PREFER_LOCAL_LABEL};
 pub use cluster::ClusterSpec;
 pub use compose_rules::ADDRESSES_LABEL;
@@ -57,7 +59,7 @@ pub use constraint::{Constraint, NodeProperty};
 pub use container::ContainerSpec;
 pub use content::ContentSpec;
 pub use content_reference::{ConfigReference, ContentReference, FileTarget, SecretReference};
-pub use conventions::{COMPOSE_LABEL, Conventions};
+pub use conventions::{COMPOSE_LABEL, Conventions, DEFAULT_RESTART_LABEL};
 pub use dependency::{Dependency, DependencyCondition};
 pub use endpoint::{EndpointMode, EndpointSpec, PortConfig, PortMode, Protocol};
 pub use grant::{Grant, GrantKind};
@@ -69,8 +71,8 @@ pub use host_settings::{
 };
 pub use isolation::{Device, NamespaceMode, NetworkMode, SeccompMode};
 pub use kept_data::{
-    BindingRule, DataMount, KEEP_DATA_LABEL, MountRole, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL,
-    RELATIVE_PATHS_LABEL, is_scratch_path,
+    BindingRule, DISPOSABLE_LABEL, DataMount, KEEP_DATA_LABEL, MountRole, PROJECT_NODE_LABEL,
+    PROJECT_PATHS_LABEL, RELATIVE_PATHS_LABEL, is_scratch_path,
 };
 pub use link_options::LinkOptions;
 pub use log_files::{LOG_DRIVERS, LogFiles};

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use crate::{Mount, MountKind, MountRole, NewSubpath, RELATIVE_PATHS_LABEL, ServiceSpec};
+use crate::{KEEP_DATA_LABEL, Mount, MountKind, MountRole, NewSubpath, RELATIVE_PATHS_LABEL, ServiceSpec};
 
 /// A mount of a relative path that is not sent with the release.
 #[derive(Clone, Debug)]
@@ -125,8 +125,9 @@ impl<'a> DeployedPaths<'a> {
         if known.labels.contains_key(RELATIVE_PATHS_LABEL) {
             return known.relative_path_of(&source.to_string_lossy()) == Some(&path.shown());
         }
-        // A service that keeps its data says at least which of its paths are in the project.
-        let was_absolute = known.is_placed_by_data() && !known.is_in_project(mount) && !path.is_outside();
+        // A service with this label says at least which of its paths are in the project.
+        let is_labelled = known.labels.contains_key(KEEP_DATA_LABEL) && known.is_placed_by_data();
+        let was_absolute = is_labelled && !known.is_in_project(mount) && !path.is_outside();
         known.name == path.service && !was_absolute && self.looks_like(source, path)
     }
 
@@ -143,7 +144,7 @@ impl<'a> DeployedPaths<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{KEEP_DATA_LABEL, PROJECT_PATHS_LABEL, VolumeMount};
+    use crate::{PROJECT_PATHS_LABEL, VolumeMount};
 
     fn path(relative: &str) -> DataPath {
         let kind = MountKind::bind(format!("/home/bob/shop/{relative}"));

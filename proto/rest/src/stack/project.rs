@@ -18,8 +18,9 @@ pub struct StackProject {
     pub other_services: Vec<ServiceSpec>,
     /// The services for which the file has no restart policy.
     pub without_restart: Vec<String>,
-    /// Whether the file has some service restarted.
-    pub uses_restart: bool,
+    /// The stack that its directory would name, if the files or variables name another one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub default_stack: Option<String>,
     /// By the names of services. The specs have the newest digests of these tags.
     pub tags: BTreeMap<String, ServiceTags>,
     /// Whether an image is refused unless its service has had it, or the node has it.
@@ -38,6 +39,9 @@ pub struct ProjectPath {
     pub has_content: bool,
     /// Whether some service may write there.
     pub has_writer: bool,
+    /// The deployed directory, if this path leads to the same one, or if that has been moved here.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub former_source: Option<String>,
     pub is_file: bool,
     pub mode: u32,
     #[serde(rename = "UID")]

@@ -48,6 +48,7 @@ message!(NodeVolume { name, directory, dispensable, owner, is_file } defaulted {
 message!(SlotPath { service, slot, target });
 message!(BoundVolume { name, directory, target } defaulted { id });
 message!(TaskData {
+    restarts,
     volumes,
     keeps_anonymous,
     directories,

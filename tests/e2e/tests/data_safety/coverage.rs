@@ -143,7 +143,7 @@ mod tests {
                  volumes: ['{mount}'], deploy: {{update_config: {{monitor: 1s}}}}}}\nvolumes: {{named: {{}}}}\n"
             );
             fs::write(format!("{top}/shop/compose.yml"), file).unwrap();
-            on(host, &format!("up --prune {top}/shop")).ok();
+            on(host, &format!("up --prune --consent lost-data:shop_pg {top}/shop")).ok();
         };
         let write = |service, text: &str| {
             host.skep(&["service", "exec", service, "sh", "-c", &format!("echo {text} > /data/file")]).ok()

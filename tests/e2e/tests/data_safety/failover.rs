@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn down_does_not_pass_over_a_volume_that_a_copy_would_bring_back() {
+    fn down_gives_up_the_volume_of_a_removed_node() {
         let mut journal = Journal::start(Cluster::new(1, 1), 1, "copies: 1, every: 1s");
         until_copied(&journal, 1);
         journal.skep("down shop").ok();
@@ -157,11 +157,9 @@ mod tests {
         std::fs::create_dir_all(host.path("shop")).unwrap();
         let file = "services: {db: {image: a, volumes: ['data:/data']}}\nvolumes: {data: }";
         std::fs::write(host.path("shop/compose.yml"), file).unwrap();
-        let ran = skep(host, "down -v");
-        assert!(ran.code == 3 && ran.err.contains("shop_data on host1 was not deleted"), "{ran:?}");
-        let (_, advice) = ran.err.split_once("To prevent that: skep ").unwrap();
-        journal.skep(advice.lines().next().unwrap()).ok();
-        skep(host, "down -v").ok();
+        assert!(skep(host, "down -v").ok().contains("Deleted volume shop_data on host1"));
+        journal.deploy("");
+        assert_eq!(journal.home(), 0);
     }
 
     /// A project whose task runs on host1, and has written to `./logs`. Returns the warnings of its deployment.
@@ -221,13 +219,23 @@ mod tests {
     }
 
     #[test]
-    fn a_task_whose_node_is_removed_gets_a_new_directory() {
+    fn a_task_whose_node_is_removed_waits_for_each_of_its_places() {
         let mut cluster = Cluster::new(1, 1);
         let warnings = up_with_logs(&cluster, "copies: 1, every: 1s");
         assert!(!warnings.contains("failover"), "{warnings}");
         lose_host_and_logs(&mut cluster);
-        skep(cluster.host(0), "node rm --force host1").ok();
-        until_started_without_logs(cluster.host(0));
+        let host = cluster.host(0);
+        skep(host, "node rm --force host1").ok();
+        skep(host, "volume failover shop_data");
+        let advice = until("it waits for its directory", || {
+            let said = skep(host, "why shop_db").out;
+            let name =
+                said.split_once("skep volume rm --force --node host1 directory-")?.1.split('"').next()?;
+            Some(format!("volume rm --force --node host1 directory-{name}"))
+        });
+        assert!(!host.path("shop/logs").exists());
+        skep(host, &advice).ok();
+        until_started_without_logs(host);
     }
 
     #[test]
@@ -252,14 +260,20 @@ mod tests {
     #[test]
     fn removing_the_last_copy_by_force_warns_too() {
         let warning = with_home_and_copy_down().skep("node rm --force host2").err;
-        assert!(warning.contains("gives up the last copy") && warning.contains(" of host1, "), "{warning}");
+        assert!(
+            warning.contains("has its last copy on host2") && warning.contains(" of host1 "),
+            "{warning}"
+        );
     }
 
     #[test]
     fn removing_the_last_copy_warns_while_its_home_is_down() {
         let journal = with_home_and_copy_down();
         let warning = journal.skep("node rm host2").err;
-        assert!(warning.contains("gives up the last copy") && warning.contains(" of host1, "), "{warning}");
+        assert!(
+            warning.contains("has its last copy on host2") && warning.contains(" of host1 "),
+            "{warning}"
+        );
         let advice = journal.skep("doctor").out;
         assert!(advice.contains("host1") && !advice.contains("volume failover"), "{advice}");
     }
@@ -268,12 +282,8 @@ mod tests {
     fn removing_the_node_with_the_last_copy_warns_of_the_loss() {
         let journal = with_home_and_copy_down();
         let home = journal.skep("node rm host1").err;
-        assert!(home.contains("waits for its copy on host2") && !home.contains("WITHOUT"), "{home}");
+        assert!(home.contains("and waits for it. Its copy is on host2, which is down"), "{home}");
         let last = journal.skep("node rm host2").err;
-        assert!(last.contains("starts on another node WITHOUT this data"), "{last}");
-        assert!(
-            home.contains(" is on host1, ") && last.contains(" has its last copy on host2, "),
-            "{home}{last}"
-        );
+        assert!(last.contains("shop_db.1 waits until one of those hosts returns"), "{last}");
     }
 }

@@ -205,8 +205,8 @@ mod tests {
         let [of_log, of_rows] = Vec::from_iter(times.lines())[..] else { panic!("{times}") };
         assert_eq!(of_rows, of_log);
 
-        let warnings = stack.skep("node rm host1").err;
-        assert!(warnings.contains("another of its volumes has no later one"), "{warnings}");
+        stack.skep("node rm host1").ok();
+        stack.cluster.api(0).post("/swarm/volumes/shop_rows/recover", &serde_json::json!({})).unwrap();
         assert_eq!(stack.texts(), "one\none\n");
         let volumes = stack.cluster.api(0).get("/swarm/volumes").unwrap();
         let volumes = volumes.as_array().unwrap().iter();

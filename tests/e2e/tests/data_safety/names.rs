@@ -42,13 +42,13 @@ mod tests {
     }
 
     #[test]
-    fn a_deployment_that_leaves_data_behind_says_so() {
+    fn a_deployment_that_would_leave_data_behind_is_refused() {
         let journal = Journal::start(Cluster::new(1, 0), 0, "");
         let file = "{services: {db: {image: 'bb:1', volumes: ['other:/data']}}, volumes: {other: {}}}";
         let deploy = ["stack", "deploy", "-d", "--resolve-image", "never", "-c", "-", "shop"];
-        let said = journal.cluster.host(0).skep_with_input(&deploy, file).err;
+        let said = journal.cluster.host(0).skep_with_input(&deploy, file).failed();
         assert!(
-            said.contains("the data that shop_db.1 has in volume shop_data. It stays on host0"),
+            said.contains("the data that shop_db.1 has in volume shop_data, which stays on host0"),
             "{said}"
         );
     }
@@ -111,6 +111,7 @@ mod tests {
 
         journal.cluster.host_mut(1).kill_everything();
         journal.skep("node rm --force host1").ok();
+        journal.skep("volume failover shop_data").ok();
         until("it has failed over", || (journal.tasks() == 2).then_some(()));
         journal.skep("volume restore shop_data").ok();
         until("it is restored", || (journal.tasks() == 3).then_some(()));

@@ -137,23 +137,24 @@ mod tests {
         volumes.iter().for_each(|name| drop(shop.skep(&format!("volume restore {name}")).ok()));
         shop.write();
 
-        assert!(shop.skep("node drain host1").failed().contains("keeps data in the directory"));
+        assert!(shop.skep("node drain host1").failed().contains("--consent stranded:shop_bound."));
         shop.skep("node update --availability drain host1").ok();
         until("the volumes have moved", || {
-            nodes(&shop)[..2].iter().all(|it| it == "host0" || it == "host2").then_some(())
+            [0, 1, 3].iter().all(|place| ["host0", "host2"].contains(&&*nodes(&shop)[*place])).then_some(())
         });
         shop.skep("node update --availability active host1").ok();
         shop.write();
 
         shop.suffix = "2";
-        let (said, rename) = (shop.up(2, "").err, format!("volume rename {}", volumes[1]));
-        assert!(said.contains(&rename), "{said}");
+        let (said, rename) = (shop.up(2, "").failed(), format!("volume rename {}", volumes[1]));
+        assert!(said.contains(&rename) && said.contains("--consent lost-data:shop_image2."), "{said}");
+        shop.skep("stop shop_image").ok();
         until("its old task has ended", || {
             (shop.skep(&format!("{rename} shop_found")).code == 0).then_some(())
         });
         shop.up(2, "found").ok();
         shop.write();
-        assert_eq!(nodes(&shop)[2..], ["host1"; 2]);
+        assert_eq!(nodes(&shop)[2], "host1");
     }
 
     #[test]

@@ -84,6 +84,23 @@ services:
     file: {pg: {<<: *db, command: sleep 900}, web: {}}
     only_skep: true
     refused: second-writer:shop_pg
+  - name: it is renamed, and gets a variable
+    before: {db: *db}
+    file: {pg: {<<: *db, environment: [A=1]}}
+    command: service create --name shop_pg -e A=1 --mount src=shop_rows,dst=/data busybox sleep 600
+    python: create("shop_pg", env=["A=1"], mounts=["shop_rows:/data"])
+    refused: second-writer:shop_pg
+  - name: it is the only service, has its data in a path of the host, and is renamed with an argument
+    before: {db: *on-host}
+    file: {pg: {<<: *on-host, command: sleep 900}}
+    only_skep: true
+    refused: second-writer:shop_pg
+  - name: another project has chosen the same name for its volume
+    top: {volumes: {rows: {name: shop-rows}}}
+    before: {db: *db}
+    file: {db: {<<: *db, image: other}}
+    project: test-shop
+    refused: second-writer:test-shop_db
   - name: it is the only service, and is renamed with an argument
     before: {db: *db}
     file: {pg: {<<: *db, command: sleep 900}}
@@ -180,13 +197,59 @@ services:
   - name: two workers differ only in the variable that names their queue
     before: {mail: {<<: *uploads, environment: [QUEUE=mail]}}
     file: {mail: {<<: *uploads, environment: [QUEUE=mail]}, pdf: {<<: *uploads, environment: [QUEUE=pdf]}}
-    command: service create --name shop_pdf -e QUEUE=pdf --mount type=bind,src=/srv/uploads,dst=/uploads busybox sleep 600
-  - name: another file of the stack has a worker that shares the uploads
+    only_skep: true
+  - name: another file of the stack has another program that shares the uploads
     before: {web: *uploads}
-    file: {worker: {<<: *uploads, command: [sleep, "900"]}}
+    file: {worker: {<<: *uploads, image: other}}
   - name: a site whose replicas already share a volume is renamed
     before: {web: &pair {<<: *db, deploy: {replicas: 2}}}
     file: {site: *pair}
+
+  # Changed mounts
+  - name: the key of a database's volume is renamed
+    before: {db: *db}
+    has_data: shop_db.1
+    file: {db: &other-volume {volumes: ["dumps:/data"]}}
+    command: service update --mount-add src=shop_dumps,dst=/data shop_db
+    python: service("shop_db").update(mounts=["shop_dumps:/data"])
+    refused: lost-data:shop_db
+  - name: it is renamed while the project is down
+    before: {db: *db}
+    then: [down]
+    has_data: shop_db.1
+    file: {db: *other-volume}
+    python: create("shop_db", mounts=["shop_dumps:/data"])
+    refused: lost-data:shop_db
+  - name: its mount is forgotten
+    before: {db: *db}
+    has_data: shop_db.1
+    file: {db: {}}
+    command: service update --mount-rm /data shop_db
+    refused: lost-data:shop_db
+  - name: a named volume takes the place of a written anonymous one
+    before: {db: {volumes: [/data]}}
+    then: &write [exec -T db busybox cp /bin/busybox /data/row]
+    has_data: shop_db.1
+    file: {db: *db}
+    refused: lost-data:shop_db
+  - name: its written path of the host is mistyped
+    before: {db: *on-host}
+    then: *write
+    has_data: shop_db.1
+    file: {db: {volumes: ["/srv/uploads:/data"]}}
+    refused: lost-data:shop_db
+
+  - name: a path that was never written is changed
+    before: {db: *on-host}
+    file: {db: {volumes: ["/srv/uploads:/data"]}}
+  - name: a database gets a second volume
+    before: {db: *db}
+    has_data: shop_db.1
+    file: {db: {volumes: ["rows:/data", "dumps:/dumps"]}}
+    command: service update --mount-add src=shop_dumps,dst=/dumps shop_db
+  - name: a disposable volume is replaced
+    before: {db: {<<: *db, x-skep: {disposable: [/data]}}}
+    file: {db: {<<: *other-volume, x-skep: {disposable: [/data]}}}
 
   # Further replicas
   - name: a database is scaled to 2
@@ -224,7 +287,7 @@ services:
     refused: shared-volume:shop_db
   - name: it is scaled after it has written to the project's directory
     before: {db: *in-project}
-    then: &write [exec -T db busybox cp /bin/busybox /data/row]
+    then: *write
     has_data: shop_db.1
     command: service scale shop_db=2
     python: service("shop_db").scale(2)
@@ -319,18 +382,13 @@ services:
     file: {web: &admin {x-skep: {http: [*office]}}}
     only_skep: true
     refused: opened-route:shop_web
-  - name: the service for /admin is removed, and the site has the same program
+  - name: the service for /admin is pruned, and the site has the same program
     each: *server
     before: {web: *web, admin: *admin}
-    command: service rm shop_admin
-    python: service("shop_admin").remove()
+    file: {web: *web}
+    prune: true
+    only_skep: true
     refused: opened-route:shop_admin
-  - name: a service of another program is removed, and has denied a path of the site
-    each: *server
-    before: {web: *web, guard: {image: other, x-skep: {http: [*denied]}}}
-    command: service rm shop_guard
-    python: service("shop_guard").remove()
-    refused: opened-route:shop_guard
   - name: the site is renamed and pruned, and loses its restricted route
     each: *server
     before: {web: *guarded}
@@ -367,6 +425,16 @@ services:
     prune: true
     command: service rm shop_admin
     python: service("shop_admin").remove()
+  - name: the service for /admin is removed, and the site takes over its route
+    each: *server
+    before: {web: *web, admin: *admin}
+    command: service rm shop_admin
+    python: service("shop_admin").remove()
+  - name: a service of another program is removed, and the site goes on denying its path
+    each: *server
+    before: {web: *web, guard: {image: other, x-skep: {http: [*denied]}}}
+    command: service rm shop_guard
+    python: service("shop_guard").remove()
   - name: the service for /admin is removed, and no route would take its requests
     each: *server
     before: {admin: *admin}
@@ -397,12 +465,6 @@ drains:
     has_data: shop_db.1
     <<: *drain
     refused: stranded:shop_db
-  - name: a database has written to the project's directory
-    before: {db: *in-project}
-    then: *write
-    has_data: shop_db.1
-    <<: *drain
-    refused: stranded:shop_db
   - name: its volume is bound to a directory
     top: *bound
     before: {db: *db}
@@ -414,13 +476,18 @@ drains:
     then: *write
     has_data: shop_db.1
     <<: *drain
-    refused: lost-data:shop_db
+    refused: stranded:shop_db
 
   - name: a service without data moves
     before: {web: {}}
     <<: *drain
   - name: a database moves with its volume
     before: {db: *db}
+    then: *write
+    has_data: shop_db.1
+    <<: *drain
+  - name: a database moves with the project's directory
+    before: {db: *in-project}
     then: *write
     has_data: shop_db.1
     <<: *drain

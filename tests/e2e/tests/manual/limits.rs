@@ -65,7 +65,6 @@ fn services() -> Rows {
         ("time by which a scheduled run may be late", time(own::CATCH_UP_DEFAULT)),
         ("copies of a volume on other nodes", format!("at most {}", own::VOLUME_COPIES_MAX)),
         ("time until a copy on a node that is down is replaced", time(own::COPY_NODE_WAIT)),
-        ("wait for a node that is down, for a path outside the project", time(own::HOST_PATH_WAIT)),
         (
             "freeze for a snapshot",
             format!("{}, at most {}", time(own::FREEZE_DEFAULT), time(own::FREEZE_MAX)),

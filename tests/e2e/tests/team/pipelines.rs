@@ -21,8 +21,8 @@ fn project(ci: &Remote, name: &str, command: &str, services: &str) -> String {
 fn a_plan_moves_no_image_name_and_a_skipped_build_is_announced() {
     let cluster = Cluster::new(1, 0);
     let ci = Remote::with(&cluster, token(cluster.host(0), "ci --role deploy --stack pr-*"));
-    let services = "web: {build: ., image: pr-jira-12-app, deploy: {replicas: 0}}, \
-                    worker: {build: {dockerfile_inline: \"FROM pr-jira-12-app\\nENV A=1\"}, deploy: {replicas: 0}}";
+    let services = "web: {build: ., image: pr-jira-12-app, restart: always, deploy: {replicas: 0}}, \
+                    worker: {build: {dockerfile_inline: \"FROM pr-jira-12-app\\nENV A=1\"}, restart: always, deploy: {replicas: 0}}";
     let file = project(&ci, "shop", "echo 1 >/version", services);
     let plan = || ci.skep(&["up", "--dry-run", "--name", "pr-JIRA-12", &file]).ok();
     assert!(plan().contains("create service pr-JIRA-12_worker"));
@@ -228,6 +228,8 @@ fn a_token_deletes_the_volumes_of_disposable_stacks_on_all_nodes() {
     declare("{external: true}");
     admin("stack allow pr-1 --volume shared").ok();
     let skep = |line: &str| ci.host.skep_at(&ci.host.path("pr-1"), line);
+    assert!(skep("up -d").failed().contains("No node has its external volume shared"));
+    admin("volume create shared").ok();
     skep("up -d").ok();
     assert!(skep("down -v").failed().contains("skep stack allow pr-1 --disposable"));
     skep("exec b busybox touch /1/old /2/old").ok();

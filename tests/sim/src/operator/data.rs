@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_manager::groups::Request;
+use skep_manager::groups::{Request, is_recoverable};
 use skep_manager::intent::nodes::{DrainNode, RemoveNode, UpdateNode};
 use skep_manager::user_of;
 use skep_model::{
     Availability, BackupPlace, BackupTarget, Change, NodeId, NodeRole, NodeSpec, NodeState, Transaction,
     Volume,
 };
+use skep_store::View;
 
 use super::commands::{Command, TARGET};
 use super::file::{STACK, VOLUMES, is_tied};
@@ -87,8 +88,6 @@ impl Command {
                 tokio::time::sleep(time).await;
                 if self.choices.sometimes("drain", 3) {
                     self.drain(host).await;
-                    // The ledger must see that the node is given up, which ends with its return.
-                    tokio::time::sleep(Duration::from_secs(1)).await;
                 }
                 cut_off(world, host, false);
                 world.agents.hold(host, false);
@@ -200,18 +199,43 @@ impl Command {
             view(&self.world).is_some_and(|view| view.node(it.node).is_none_or(|it| !it.may_be_up()))
         };
         if let Some(lost) = self.any_volume().filter(down) {
-            self.say(format_args!("volume rm --force --node {} {}", lost.hostname, lost.name));
-            self.world.desk().ledger.given_up(lost.node, &lost.name);
-            self.ask(|control| async move {
-                control.work_on_volume(lost.node, &lost.name, Request::GiveUp).await
-            })
-            .await;
+            self.give_up(lost).await;
         } else if self.choices.below(2) == 0 {
             self.say(format_args!("volume create {name} on host{host}"));
             self.world.agents.machines()[host].1.create_volume(name);
         } else {
             self.say(format_args!("volume rm {name} on host{host}"));
             self.remove_volume(host, name);
+        }
+    }
+
+    async fn give_up(&self, lost: Arc<Volume>) {
+        self.say(format_args!("volume rm --force --node {} {}", lost.hostname, lost.name));
+        self.world.desk().ledger.given_up(lost.node, &lost.name);
+        self.ask(
+            |control| async move { control.work_on_volume(lost.node, &lost.name, Request::GiveUp).await },
+        )
+        .await;
+    }
+
+    /// Recovers the data of removed nodes that tasks wait for, or else gives it up.
+    async fn end_waits_for_removed_nodes(&self, view: &View) {
+        let is_lost = |record: &&Arc<Volume>| {
+            view.node(record.node).is_none() && !record.is_given_up() && user_of(view, record).is_some()
+        };
+        for lost in Vec::from_iter(view.volumes().filter(is_lost).cloned()) {
+            let group = view.group_of(lost.node, &lost.name);
+            if group.is_some_and(|group| {
+                group.volume(&lost.name).is_some_and(|it| is_recoverable(view, group, it))
+            }) {
+                self.say(format_args!("volume recover {} of {}", lost.name, lost.hostname));
+                self.ask(|control| async move {
+                    control.work_on_volume(lost.node, &lost.name, Request::Recover).await
+                })
+                .await;
+            } else {
+                self.give_up(lost).await;
+            }
         }
     }
 
@@ -241,6 +265,7 @@ impl Command {
     /// Gives the commands that waiting tasks name, and those that their refusals name.
     pub(super) async fn follow_advice(&self) {
         let Some(view) = view(&self.world) else { return };
+        self.end_waits_for_removed_nodes(&view).await;
         let errors =
             view.tasks().filter(|task| task.is_wanted()).map(|task| task.status.error_text().to_string());
         for error in Vec::from_iter(errors) {

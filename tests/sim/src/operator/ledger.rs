@@ -2,7 +2,7 @@
 //!
 //! - A task finds all that its slot has written to a volume, under any name of the service.
 //! - After a failover or restore, it finds the copy or backup whose time was announced. A recovery never undoes a restore.
-//! - It finds nothing only if the volume was removed, or its node was given up while it had no copy or backup.
+//! - It finds nothing only if the volume was removed, or given up by name. The removal or drain of its node is not enough.
 //! - A slot writes on one host. Only one that the operator has declared lost may still run an old task.
 //! - What was written stays in some volume until the operator removes it, and a job's run starts once.
 //!
@@ -47,8 +47,6 @@ struct Slot {
     /// The node that the swarm shows for it, and the destination of an operation in progress.
     shown: Option<NodeId>,
     heading_for: Option<NodeId>,
-    /// All nodes that were ever shown for it. One that is removed just as a first task starts there never is.
-    ever_shown: BTreeSet<NodeId>,
     /// The nodes that were declared lost.
     abandoned: BTreeSet<NodeId>,
     /// The times of the backups that its last restore has undone.
@@ -59,16 +57,8 @@ fn key(volume: &str, service: &str, slot: u32) -> Key {
     (volume.to_owned(), slot, service == "app_back")
 }
 
-pub(super) fn is_given_up(view: &View, node: NodeId) -> bool {
-    view.node(node).is_none_or(|node| node.status.given_up)
-}
-
-fn is_protected(view: &View, node: NodeId, name: &str) -> bool {
-    view.group_of(node, name).is_some_and(|group| {
-        let backup = group.volume(name).map(|it| &it.backup).filter(|it| it.succeeded_at != Timestamp::NEVER);
-        backup.is_some_and(|it| view.backup_target(&it.target).is_some())
-            || group.copies_of(name).any(|copy| !is_given_up(view, copy.node))
-    })
+fn is_removed(view: &View, node: NodeId) -> bool {
+    view.node(node).is_none()
 }
 
 impl DataLedger {
@@ -174,8 +164,8 @@ impl DataLedger {
 
     /// Notes what the swarm announces.
     fn read(&mut self, view: &View, snapshots: &[FakeSnapshot]) -> Result<(), String> {
-        let mut rows: Vec<_> = view.volumes().collect();
-        rows.sort_by_key(|row| (!is_given_up(view, row.node), row.since));
+        let mut rows: Vec<_> = view.volumes().filter(|row| !row.is_given_up()).collect();
+        rows.sort_by_key(|row| (!is_removed(view, row.node), row.since));
         let shown: BTreeMap<Key, NodeId> =
             rows.iter().map(|it| (key(&it.name, &it.service, it.slot), it.node)).collect();
         shown.keys().for_each(|key| _ = self.slots.entry(key.clone()).or_default());
@@ -184,14 +174,7 @@ impl DataLedger {
             let operation = now.and_then(|node| view.group_of(node, name)?.operation.as_ref());
             let has_arrived = slot.heading_for == now && operation.is_some_and(|it| it.error.is_empty());
             let before = std::mem::replace(&mut slot.shown, now).filter(|_| !has_arrived);
-            slot.ever_shown.extend(now);
-            let unseen = slot.node.filter(|node| !slot.ever_shown.contains(node));
-            for node in [before, now, unseen].into_iter().flatten().filter(|node| is_given_up(view, *node)) {
-                slot.abandoned.insert(node);
-                if !is_protected(view, node, name) {
-                    slot.accept_loss();
-                }
-            }
+            slot.abandoned.extend([before, now].into_iter().flatten().filter(|node| is_removed(view, *node)));
             let was_active = slot.heading_for.take().is_some();
             match operation {
                 Some(active) if active.ended_at == Timestamp::NEVER => {

@@ -1,8 +1,7 @@
 //! What the manual promises about anonymous volumes and paths of the host, checked on the hosts' disks:
 //!
 //! - A task finds all that its slot has written there, through releases, crashes, reboots and `stack rm`.
-//! - It may find less after the operator has given up the data or its node, or has asked for a restore or a failover.
-//! - A path outside the project is also left behind by a drain.
+//! - It may find less after the operator has given up the data by name, or has asked for a restore or a failover.
 //! - Data that no manager has heard of holds nothing, so a slot may leave it if its node or its service goes away at once.
 
 use std::collections::BTreeMap;
@@ -12,8 +11,7 @@ use skep_executor::fake_volumes::FakeData;
 use skep_model::{Availability, NodeId, NodeState, OperationKind, TaskAssignment, TaskId};
 use skep_store::View;
 
-use super::file::{GLOBAL, LOGGER, PLACES};
-use super::ledger::is_given_up;
+use super::file::{GLOBAL, PLACES};
 use crate::invariants::includes;
 use crate::programs::Programs;
 use crate::world::World;
@@ -101,7 +99,6 @@ impl Place {
         self.shown = record.map(|record| record.node).or(self.shown);
         let id = self.shown.unwrap_or(self.node);
         let node = view.node(id);
-        let is_drained = node.is_some_and(|node| node.spec.availability == Availability::Drain);
         let takes_tasks = node.is_some_and(|node| {
             node.status.state == NodeState::Ready
                 && node.spec.availability == Availability::Active
@@ -109,9 +106,7 @@ impl Place {
         });
         let has_task = view.task(self.task).is_some();
         let operation = view.group_of(id, &self.volume).and_then(|group| group.active());
-        self.may_be_left |= is_given_up(view, id)
-            || operation.is_some_and(|operation| operation.kind != OperationKind::Move)
-            || (service == LOGGER && is_drained)
+        self.may_be_left |= operation.is_some_and(|operation| operation.kind != OperationKind::Move)
             || (self.shown.is_none() && !(takes_tasks && has_task));
     }
 }

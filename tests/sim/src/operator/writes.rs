@@ -35,7 +35,7 @@ verbs! {
     Outage 5;
     Reboot 4 "POST /system/drain";
     Move 6 "POST /swarm/volumes/{name}/move";
-    Failover 5 "POST /swarm/volumes/{name}/failover";
+    Failover 5 "POST /swarm/volumes/{name}/failover" "POST /swarm/volumes/{name}/recover";
     Restore 6 "POST /swarm/volumes/{name}/restore";
     Backup 6 "POST /swarm/volumes/{name}/backup";
     Cancel 2 "POST /swarm/volumes/{name}/cancel";

@@ -37,7 +37,7 @@ use crate::host::facts::read_host_facts;
 use crate::images::ImageRequest;
 use crate::networks::HostPort;
 use crate::networks::ports::chosen;
-use crate::volume_data::{CopySources, ReusedVolumes};
+use crate::volume_data::{CopySources, ReusedVolumes, check_anonymous_volumes};
 
 /// Drives the container of a task.
 #[derive(Debug)]
@@ -51,7 +51,7 @@ pub(crate) struct ContainerController {
     pub(super) open_ports: Latest<OpenPorts>,
     /// See [`ContainerStatus::fills_new_data`].
     pub(super) fills_new_data: AtomicBool,
-    /// Set if the container is made only at its start, because its volumes depend on what its predecessor writes last.
+    /// Set if the container is made only at its start, because its volumes or files depend on what its predecessor writes last.
     is_put_off: AtomicBool,
     /// Whether the load balancer leaves the task out.
     has_ended: AtomicBool,
@@ -159,13 +159,14 @@ impl ContainerController {
         let (spec, files) = self.on_node()?;
         let spec = with_image_volumes(copies.add_volumes(spec), &image.config);
         let mut spec = spec.map_err(|error| rejected(error.into()))?;
+        check_anonymous_volumes(&self.assignment.data, &spec).map_err(volume_rejected)?;
         let (data, writable) = (self.engine.volume_data(), copies.writable.clone());
         let reused = data.reused(self.in_slot(), &spec, image.id.to_string(), writable.clone());
         let reused = reused.await.map_err(temporary)?;
         reused.mount_in(&mut spec);
         let described = self.describe(spec, image).await.map_err(rejected)?;
         let PreparedContainer { mut info, launch, spec } = copies.mount_in(described, &self.containers);
-        if reused.may_change && may_put_off {
+        if (reused.may_change || data.restarted_container(&self.in_slot()).is_some()) && may_put_off {
             self.is_put_off.store(true, Ordering::Relaxed);
             return Ok(());
         }
@@ -280,6 +281,17 @@ impl ContainerController {
         })
     }
 
+    /// See [`skep_model::TaskData::restarts`]. A container that still runs keeps its files.
+    async fn take_over_files(&self, info: &ContainerInfo) -> Result<(), EngineError> {
+        let last = self.engine.volume_data().restarted_container(&self.in_slot());
+        let Some(last) = last.filter(|last| last.is_spent() && last.info.image_id == info.image_id) else {
+            return Ok(());
+        };
+        self.containers.cleanup.after_exit(&last).await;
+        let directories = &self.containers.directories;
+        directories.of(&self.id).exchange_writable_layer(&directories.of(&last.info.id))
+    }
+
     /// Creates the container's files, its secrets and configs, and its process.
     async fn create(
         &self,
@@ -290,6 +302,7 @@ impl ContainerController {
     ) -> Result<(), EngineError> {
         let early = self.containers.launcher.begin_network(&container.info, &launch);
         self.containers.factory.create(container.info.clone(), spec).await?;
+        self.take_over_files(&container.info).await?;
         self.containers.files.create_directories(container, &self.assignment.data.new_directories).await?;
         self.engine.volume_data().update_copies(&container.info, writable_copies).await?;
         let launch = self.engine.with_contents(&self.id, launch, files).await?;
@@ -308,7 +321,8 @@ impl Controller for ContainerController {
     }
 
     async fn start(&self) -> Result<(), ControllerError> {
-        if self.is_put_off.load(Ordering::Relaxed) {
+        // An earlier daemon may have put it off.
+        if self.is_put_off.load(Ordering::Relaxed) || !self.assignment.data.restarts.is_empty() {
             self.provide(false).await?;
         }
         let Some(container) = self.made() else {
@@ -373,7 +387,9 @@ impl Controller for ContainerController {
             never = self.report_availability(&container) => match never {},
         };
         self.set_ended(true).await;
-        end
+        self.engine.volume_data().look_at_ended(&container.info).await;
+        let fills_new_data = self.has_failed_first_import(&container).await;
+        end.map(|status| ContainerStatus { fills_new_data, ..status })
     }
 
     async fn prepare_again(&self) -> Result<(), ControllerError> {
@@ -384,7 +400,9 @@ impl Controller for ContainerController {
         self.until_network_owner_runs().await?;
         self.engine.volume_data().check_task(&self.assignment.data).await.map_err(volume_rejected)?;
         self.containers.directories.of(&self.id).unmark(HOOKS_DONE).map_err(temporary)?;
-        Box::pin(self.engine.relaunch(&container, launch, files)).await.map_err(temporary)
+        Box::pin(self.engine.relaunch(&container, launch, files, self.assignment.spec.conventions()))
+            .await
+            .map_err(temporary)
     }
 
     async fn shutdown(&self) -> Result<(), ControllerError> {
@@ -394,7 +412,9 @@ impl Controller for ContainerController {
             Phase::Making => self.containers.cleanup.destroy(&self.id, true).await,
             _ => {
                 self.containers.processes.until_sharers_have_stopped(&self.id).await;
-                self.containers.processes.stop(&container, grace).await
+                let stopped = self.containers.processes.stop(&container, grace).await;
+                self.engine.volume_data().look_at_ended(&container.info).await;
+                stopped
             }
         };
         stopped.map_err(temporary)

@@ -10,7 +10,8 @@ use skep_executor::{Controller, ControllerError, Executor};
 use skep_macros::boxed_async;
 use skep_model::{
     AssignedContent, CallPiece, Checkup, ContentKey, EndpointNetwork, EndpointTable, HeldCopy, HostRanges,
-    Labels, NodeCall, NodeData, NodeDescription, NodeReport, PathReport, TaskAssignment, TaskId, TunnelKey,
+    Labels, NodeCall, NodeData, NodeDescription, NodeReport, NodeVolume, PathReport, TaskAssignment, TaskId,
+    TunnelKey,
 };
 use skep_runtime::Duplex;
 
@@ -106,6 +107,18 @@ impl Executor for EngineExecutor {
         if let Some(asked_at) = std::time::Instant::now().checked_sub(age) {
             self.engine.renew_lease(asked_at, skep_model::deadlines::TASK_LEASE).await;
         }
+    }
+
+    fn has_undescribed_data(&self) -> bool {
+        let described = self.described();
+        let is_described =
+            |name: &str| described.volumes.data.volume(name).is_some_and(|volume| !volume.dispensable);
+        let is_new_place = |volume: &NodeVolume| {
+            !volume.dispensable
+                && (volume.owner.is_some() || !volume.directory.is_empty())
+                && !is_described(&volume.name)
+        };
+        self.engine.volumes.report().read(|report| report.data.volumes.iter().any(is_new_place))
     }
 
     async fn description_changed(&self) {

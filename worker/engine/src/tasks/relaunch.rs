@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_keeper::config::Mount as KeeperMount;
-use skep_model::ContainerStatus;
+use skep_model::{ContainerStatus, Conventions};
 
 use crate::containers::Containers;
 use crate::containers::model::container::Container;
@@ -43,6 +43,7 @@ impl Engine {
         container: &Arc<Container>,
         launch: Launch,
         files: Vec<ContentFile>,
+        conventions: Conventions,
     ) -> Result<(), EngineError> {
         let Containers { cleanup, processes, store, table, .. } = &*self.containers;
         let (id, ended) = (&container.info.id, container.state.get());
@@ -55,9 +56,13 @@ impl Engine {
         container.state.set(ContainerState::default());
         let launched = async {
             store.record_run(container.info.clone(), None).await?;
-            // Like any new task, it starts from its image: a stale lock file must not keep it down.
-            let directory = self.containers.directories.of(id);
-            self.env.spawn_blocking("writable layer", move || directory.remove_writable_layer()).await??;
+            // Under Swarm's rules it starts from its image, like any new task.
+            if !conventions.keeps_container_files {
+                let directory = self.containers.directories.of(id);
+                self.env
+                    .spawn_blocking("writable layer", move || directory.remove_writable_layer())
+                    .await??;
+            }
             let early = self.containers.launcher.begin_network(&container.info, &launch);
             let launch = self.with_contents(id, launch, files).await?;
             self.containers.launcher.launch(container, launch, early).await

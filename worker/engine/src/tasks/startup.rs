@@ -128,7 +128,8 @@ impl ContainerController {
     /// Notes which mounts have data before the container starts.
     pub(super) async fn note_existing_data(&self, container: &Container) {
         let may_wait = self.assignment.waits_for_health || self.assignment.data.waits_for_health_once_written;
-        if !may_wait || container.info.programs.health.is_none() || container.info.mounts.is_empty() {
+        let may_import = may_wait && container.info.programs.health.is_some();
+        if !(may_import || self.assignment.spec.has_default_restart()) || container.info.mounts.is_empty() {
             return;
         }
         let ages = self.engine.volume_data().mount_ages(&container.info).await;
@@ -136,6 +137,22 @@ impl ContainerController {
             // Without the mark, the task is only protected more than it needs.
             drop(self.containers.directories.of(&self.id).mark(&had_data(mount)));
         }
+    }
+
+    /// Whether the container has ended with an error, and has been the first to write to one of its mounts. See
+    /// [`skep_model::DEFAULT_RESTART_LABEL`].
+    pub(super) async fn has_failed_first_import(&self, container: &Container) -> bool {
+        let has_failed = container.state.get().exit_code.is_some_and(|code| code != 0);
+        if !has_failed || !self.assignment.spec.has_default_restart() || container.info.mounts.is_empty() {
+            return false;
+        }
+        let directory = self.containers.directories.of(&self.id);
+        let mut ages = self.engine.volume_data().mount_ages(&container.info).await.into_iter().enumerate();
+        // The image's files are new too, but from before the start.
+        let started_ns = container.state.get().started_ns;
+        let is_written =
+            |age| matches!(age, FileAge::AllNew { last_write_ns } if last_write_ns >= started_ns);
+        ages.any(|(mount, age)| is_written(age) && !directory.is_marked(&had_data(mount)))
     }
 
     /// There is one watch for each mount. The mount that needs the most protection decides.

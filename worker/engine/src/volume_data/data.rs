@@ -179,8 +179,15 @@ impl VolumeData {
     /// A container that binds a path in a volume's directory would go on writing to the replaced one, unless it is stopped
     /// as a user of one of the `stopped` volumes.
     fn check_not_bound_within(&self, name: &str, stopped: &[String]) -> Result<()> {
-        let directory_of = |name: &str| Some(PathBuf::from(self.volumes.get(name)?.directory()?));
-        let Some(directory) = directory_of(name) else { return Ok(()) };
+        self.directory_of(name).map_or(Ok(()), |directory| self.check_unbound(&directory, name, stopped))
+    }
+
+    fn directory_of(&self, volume: &str) -> Option<PathBuf> {
+        Some(PathBuf::from(self.volumes.get(volume)?.directory()?))
+    }
+
+    /// The same for a directory that is about to become the volume with this name.
+    pub(super) fn check_unbound(&self, directory: &Path, name: &str, stopped: &[String]) -> Result<()> {
         let goes_on = |container: &Arc<Container>| {
             container.state.get().phase != Phase::Exited
                 && !stopped.iter().any(|own| container.may_mount(own))
@@ -188,8 +195,8 @@ impl VolumeData {
         for container in self.table.all().into_iter().filter(goes_on) {
             let mounts = container.info.mounts.iter();
             let mut paths =
-                mounts.map(|it| directory_of(&it.name).unwrap_or_else(|| PathBuf::from(&it.source)));
-            if let Some(path) = paths.find(|path| path.starts_with(&directory)) {
+                mounts.map(|it| self.directory_of(&it.name).unwrap_or_else(|| PathBuf::from(&it.source)));
+            if let Some(path) = paths.find(|path| path.starts_with(directory)) {
                 return Err(EngineError::State(format!(
                     "the container {} mounts {}, which is part of {name}: stop it, or its service, first",
                     container.info.name,
@@ -249,13 +256,13 @@ impl VolumeData {
     /// A volume that exists and can be copied.
     pub(super) fn source(&self, name: &str) -> Result<Volume> {
         let volume = self.volumes.get(name).ok_or_else(|| EngineError::NoVolume(name.to_owned()))?;
-        if !self.volumes.path(name).exists() {
+        if volume.directory().is_none() && !self.volumes.path(name).exists() {
             return Err(EngineError::State(format!(
                 "the data of volume {name} is missing: is its disk mounted?"
             )));
         }
         self.volumes.store.check_mounted(name)?;
-        volume.check_plain().map(|()| volume)
+        volume.check_savable().map(|()| volume)
     }
 
     pub(super) fn roots(&self, names: &[String]) -> Result<Roots> {
@@ -285,7 +292,7 @@ impl VolumeData {
 
     /// Checks that a copy can become the volume with this name.
     pub(super) fn check_target(&self, name: &str) -> Result<()> {
-        self.target(name)?.check_plain()
+        self.target(name)?.check_savable()
     }
 
     /// The containers that mount one of the volumes, in any phase: those of tasks first, and then the oldest.

@@ -294,3 +294,24 @@ async fn a_missing_bind_source_is_named() {
     let [there, missing] = ["", "missing"].map(|name| node.path(name).display().to_string());
     assert_eq!(node.data.missing_source(vec![there, missing.clone()]).await, Some(missing));
 }
+
+#[tokio::test]
+async fn a_copy_takes_the_place_of_a_directory_on_any_file_system() {
+    let (own_disk, other_disk) = (tempfile::tempdir().unwrap(), tempfile::tempdir_in("/dev/shm").unwrap());
+    for disk in [own_disk.path(), other_disk.path()] {
+        let (from, to, data) = (with_group().await, Node::new().await, disk.join("data"));
+        fs::create_dir(&data).unwrap();
+        fs::write(data.join("file"), "stale").unwrap();
+        from.send(&to, Source::Stopped, "last").await.0.unwrap();
+        let wanted = |directory: &Path| {
+            [BoundVolume { directory: directory.display().to_string(), ..any("db") }, any("wal")]
+        };
+        let refusal =
+            to.data.promote("k", &wanted(&data.join("file")), None, "o1", "-old").await.unwrap_err();
+        assert!(refusal.to_string().contains("it is not a directory"), "{refusal}");
+        to.data.promote("k", &wanted(&data), None, "o2", "-old").await.unwrap();
+        assert_eq!([read(&data), read(disk.join("data-old"))], ["rows", "stale"]);
+        assert_eq!(disk.read_dir().unwrap().count(), 2);
+        assert_eq!(Path::new(&to.reported().volume("db").unwrap().directory), data);
+    }
+}

@@ -41,7 +41,7 @@ pub use copy_note::Lineages;
 pub use data::VolumeData;
 pub use point::{Point, PointOptions};
 pub use skep_snapshot::{Progress, Sent};
-pub(crate) use slots::{CopySources, ReusedVolumes};
+pub(crate) use slots::{CopySources, ReusedVolumes, check_anonymous_volumes};
 pub use staging::Staging;
 pub use stopped::StoppedVolumes;
 pub use transfer::{SendRequest, Source};

@@ -6,17 +6,19 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use skep_model::{BoundVolume, DataId, HeldCopy, Labels, Lineage};
-use skep_snapshot::Replica;
+use skep_snapshot::{Replica, Stop};
 
 use super::copy_note::CopyNote;
 use super::data::{CopyKind, Result, are_unrelated};
 use super::{VolumeData, migration};
 use crate::error::EngineError;
-use crate::volumes::{KEPT_FROM, Replacement, rename_synced, write_lineage, write_synced};
+use crate::volumes::{
+    KEPT_FROM, Replacement, Swap, discard_staging, rename_synced, write_lineage, write_synced,
+};
 
 const RECORD: &str = "promotion.json";
 
@@ -62,7 +64,7 @@ impl VolumeData {
         let closed = self.volumes.gates.close(&volumes).await;
         let (wanted, label) = (wanted.to_vec(), label.map(str::to_owned));
         let (order, aside_suffix) = (order.to_owned(), aside_suffix.to_owned());
-        self.blocking(move |data, _| {
+        self.blocking(move |data, stop| {
             let (turn, _closed) = (turn, closed);
             data.finish_promotion(&turn.directory)?;
             let of_order = |name: &String| data.volumes.origin(name).filter(|origin| origin.order == order);
@@ -84,10 +86,31 @@ impl VolumeData {
                 labels.insert(volume.name.clone(), note.remove(&part.tree).unwrap_or_default());
                 parts.insert(volume.name.clone(), part);
             }
+            data.stage_directories(&turn.directory, &wanted, &parts, stop)?;
             let promotion = Promotion { order, label: label.clone(), aside_suffix, volumes: labels, parts };
             data.commit_promotion(&turn.directory, promotion, rest).map(|()| label)
         })
         .await
+    }
+
+    /// Does all that can fail for the volumes that are directories of the host, while the promotion can still be given up. Blocks.
+    fn stage_directories(
+        &self,
+        replica: &Path,
+        wanted: &[BoundVolume],
+        parts: &BTreeMap<String, PromotedTree>,
+        stop: &Stop,
+    ) -> Result<()> {
+        let directories = || wanted.iter().filter(|volume| !volume.directory.is_empty());
+        let staged = directories().try_for_each(|BoundVolume { name, directory, .. }| {
+            self.check_unbound(Path::new(directory), name, &[])?;
+            let tree = Replica::tree_in(replica, parts.get(name).map_or(name, |part| &part.tree));
+            Swap::stage_for(&staging_of(replica, name), directory, &tree, stop)
+        });
+        if staged.is_err() {
+            directories().try_for_each(|volume| discard_staging(&staging_of(replica, &volume.name)))?;
+        }
+        staged
     }
 
     /// Turns the replica in this directory into unused volumes. They get new ids, so that nothing takes them for the data of a slot. Blocks.
@@ -143,13 +166,14 @@ impl VolumeData {
                     path.display()
                 )));
             };
-            let (tree, directory) =
-                (Replica::tree_in(replica, &part.tree), replica.join("promoted").join(name));
+            let (tree, directory) = (Replica::tree_in(replica, &part.tree), staging_of(replica, name));
             if tree.exists() {
                 fs::create_dir_all(&directory)
                     .map_err(EngineError::file(format!("create {}", directory.display())))?;
                 write_lineage(&directory, &Lineage::from_text(&part.lineage))?;
-                rename_synced(&tree, &directory.join("_data"))?;
+                if !Swap::take(&directory, &tree)? {
+                    rename_synced(&tree, &directory.join("_data"))?;
+                }
             }
             if directory.exists() {
                 self.volumes.install(Replacement {
@@ -165,6 +189,11 @@ impl VolumeData {
         }
         self.volumes.discard(replica)
     }
+}
+
+/// The directory that becomes a volume.
+fn staging_of(replica: &Path, volume: &str) -> PathBuf {
+    replica.join("promoted").join(volume)
 }
 
 /// The label of the whole copy in a directory, the labels of its volumes, and its trees.

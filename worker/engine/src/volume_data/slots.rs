@@ -2,17 +2,23 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
 
-use skep_model::{AdoptedTask, ContainerSpec, MountKind, TaskData};
+use skep_model::{AdoptedTask, BoundVolume, ContainerSpec, MountKind, TaskData};
 
 use super::VolumeData;
 use super::data::{Result, SERVICE_LABEL};
 use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::state::Phase;
 use crate::containers::store::id::container_id;
+use crate::error::EngineError;
 use crate::volumes::age::FileAge;
 use crate::volumes::stored_mount::StoredMount;
 use crate::volumes::{ANONYMOUS, CopySource, InitialContent, Owner, Volume, WritableCopy};
+
+/// How long the end of a task waits for a look at its data.
+const LAST_LOOK: Duration = Duration::from_millis(500);
 
 /// The versions of a task's writable copies, by their paths in the container.
 pub(crate) type CopySources = BTreeMap<String, CopySource>;
@@ -84,8 +90,8 @@ impl VolumeData {
         .await
     }
 
-    /// Fails unless this node has a task's data, apart from what users have removed. A path outside the project binds no slot to an
-    /// id, but the empty mount point of a missing disk is not its data either.
+    /// Fails unless this node has a task's data, apart from what users have removed. The empty mount point of a missing disk is no
+    /// place for new data either.
     pub(crate) async fn check_task(&self, data: &TaskData) -> Result<()> {
         if data.volumes.is_empty() && data.directories.is_empty() {
             return Ok(());
@@ -104,6 +110,33 @@ impl VolumeData {
     pub(crate) async fn has_written(&self, container: &ContainerInfo) -> Result<bool> {
         let mounts = container.mounts.clone();
         self.blocking(move |data, _| Ok(mounts.iter().any(|mount| data.volumes.is_written_now(mount)))).await
+    }
+
+    /// Looks for first writes once a container has ended, since a program may save only as it stops. A large tree is not waited for.
+    pub(crate) async fn look_at_ended(&self, container: &ContainerInfo) {
+        if container.mounts.iter().all(|mount| mount.read_only || mount.volume().is_none()) {
+            return;
+        }
+        let mounts = container.mounts.clone();
+        let look = self.blocking(move |data, _| {
+            Ok(mounts.iter().filter(|mount| data.volumes.is_written_now(mount)).count())
+        });
+        // The watcher finds the rest.
+        drop(self.volumes.store.env.timeout(LAST_LOOK, look).await);
+    }
+
+    /// The container of the slot that has run last, if the task is to go on with its files.
+    pub(crate) fn restarted_container(&self, task: &AdoptedTask) -> Option<Arc<Container>> {
+        if task.data.restarts.is_empty() {
+            return None;
+        }
+        let last = self.last_container(task)?;
+        task.data.restarts.iter().any(|earlier| container_id(*earlier) == last.info.id).then_some(last)
+    }
+
+    fn last_container(&self, task: &AdoptedTask) -> Option<Arc<Container>> {
+        let earlier = self.table.all().into_iter().filter(|container| has_run_in_slot(container, task));
+        earlier.max_by_key(|container| container.info.created_ns)
     }
 
     /// The age of the data in each of the container's mounts, compared with the container.
@@ -175,8 +208,7 @@ impl VolumeData {
     fn of_slot(&self, task: &AdoptedTask, target: &str) -> Option<Volume> {
         let (store, owner) = (&self.volumes.store, owner(task, target));
         store.owned_by(&owner).or_else(|| {
-            let earlier = self.table.all().into_iter().filter(|container| has_run_in_slot(container, task));
-            let last = earlier.max_by_key(|container| container.info.created_ns)?;
+            let last = self.last_container(task)?;
             let is_it =
                 |mount: &&StoredMount| mount.anonymous && Path::new(&mount.target) == Path::new(target);
             let mount = last.info.mounts.iter().find(is_it)?;
@@ -191,6 +223,22 @@ impl VolumeData {
         let filled_ns = if state.phase == Phase::Created { self.volumes.now_ns() } else { state.started_ns };
         let image_id = if mount.image_id.is_empty() { &container.info.image_id } else { &mount.image_id };
         InitialContent { image_id: image_id.clone(), filled_ns }
+    }
+}
+
+/// Fails if the slot has written to an anonymous volume that a container with this spec would lack, as when a new image has its
+/// `VOLUME` elsewhere. No manager can see that.
+pub(crate) fn check_anonymous_volumes(data: &TaskData, spec: &ContainerSpec) -> Result<()> {
+    let is_mounted =
+        |target: &str| spec.mounts.iter().any(|mount| Path::new(&mount.target) == Path::new(target));
+    let mut written =
+        data.volumes.iter().filter(|own| data.keeps_anonymous && !own.target.is_empty() && own.id.is_known());
+    match written.find(|own| !is_mounted(&own.target) && !data.copies.contains(&own.target)) {
+        Some(BoundVolume { name, target, .. }) => Err(EngineError::State(format!(
+            "it has data in an anonymous volume at {target} ({name:.12}), and neither its image nor its file has a volume there any more. \
+             To keep that data, list {target} under its volumes. To go on without it, list it under x-skep.disposable"
+        ))),
+        None => Ok(()),
     }
 }
 

@@ -1,10 +1,12 @@
-//! Puts restored data in the place of a directory of the host, and keeps what was there.
+//! Puts restored or moved data in the place of a directory of the host, and keeps what was there.
 
 use std::fs::{self, DirBuilder};
+use std::io::ErrorKind;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use skep_snapshot::{Mirror, Roots, Stop};
 
 use super::disks::has_mounts;
 use super::files::{delete, numbered, read_json, rename_synced, write_synced};
@@ -31,8 +33,8 @@ impl Swap {
     pub(crate) fn stage(staging: &Path, device: &str) -> Result<PathBuf, EngineError> {
         let refused = |reason: &str| {
             EngineError::State(format!(
-                "the directory {device} cannot be replaced: {reason}. Restore into another volume with --as, and copy the \
-                 files from there"
+                "the directory {device} cannot be replaced: {reason}. To get a backup's files, restore it into another \
+                 volume with --as"
             ))
         };
         let real = fs::canonicalize(device).unwrap_or_else(|_| Path::new(device).components().collect());
@@ -54,6 +56,44 @@ impl Swap {
             .and_then(|()| fs::create_dir(swap.data()));
         created.map_err(|error| refused(&format!("nothing can be created beside it: {error}")))?;
         Ok(swap.data())
+    }
+
+    /// Stages for a tree that is to replace `device`. If no rename can take it there, it is copied. [`Self::take`] follows.
+    pub(crate) fn stage_for(
+        staging: &Path,
+        device: &str,
+        tree: &Path,
+        stop: &Stop,
+    ) -> Result<(), EngineError> {
+        Self::discard(staging)?;
+        let own = staging.join("_data");
+        let create =
+            || fs::create_dir_all(&own).map_err(EngineError::file(format!("create {}", own.display())));
+        create()?;
+        let data = Self::stage(staging, device)?;
+        if fs::rename(&own, &data).is_ok() {
+            return create();
+        }
+        let beside = data.with_file_name("copy");
+        let mut copy = Mirror::open(&beside)?;
+        copy.capture(&Roots::from([("data".to_owned(), tree.to_owned())]), stop, || ())?;
+        skep_files::sync_file_system(&beside)
+            .map_err(EngineError::file(format!("sync {}", beside.display())))?;
+        rename_synced(&copy.path("data"), &data)?;
+        delete(&beside)
+    }
+
+    /// Makes the tree the staged data, or deletes it if that is a copy. Returns false if nothing is staged.
+    pub(crate) fn take(staging: &Path, tree: &Path) -> Result<bool, EngineError> {
+        let Some(swap) = Self::planned(staging, "")? else { return Ok(false) };
+        match fs::rename(tree, swap.data()) {
+            Err(error) if error.kind() == ErrorKind::CrossesDevices => delete(tree)?,
+            moved => {
+                let synced = moved.and_then(|()| skep_files::sync_directory(&swap.staged));
+                synced.map_err(EngineError::file(format!("move the data to {}", swap.staged.display())))?;
+            }
+        }
+        Ok(true)
     }
 
     /// That of a staging directory, if it has one, with a free name for the present content.

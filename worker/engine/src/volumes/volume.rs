@@ -104,13 +104,13 @@ impl Volume {
     }
 
     /// Fails for a volume whose data is on a file system of its own.
-    pub(crate) fn check_plain(&self) -> Result<(), EngineError> {
+    fn check_plain(&self) -> Result<(), EngineError> {
         if self.options.is_empty() {
             return Ok(());
         }
         Err(EngineError::Invalid(format!(
-            "volume {} has driver options: only volumes in the node's data directory can be copied or moved, \
-             and only those and bound directories can be saved or restored",
+            "volume {} has driver options: only volumes in the node's data directory and directories of the host can be copied, \
+             saved or restored",
             self.name
         )))
     }

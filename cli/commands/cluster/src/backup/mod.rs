@@ -15,3 +15,4 @@ mod unlock;
 mod verify;
 
 pub use command::Command;
+pub use now::save_scheduled;

@@ -174,6 +174,19 @@ impl Now {
     }
 }
 
+/// Backs up those of the volumes that have a schedule.
+pub async fn save_scheduled(client: &Client, wanted: &[SwarmVolume]) -> Result<(), Failure> {
+    let is_wanted =
+        |own: &SwarmVolume| wanted.iter().any(|it| (&it.name, &it.node_id) == (&own.name, &own.node_id));
+    let all = swarm_volumes(client).await?.into_iter();
+    let volumes =
+        BTreeSet::from_iter(all.filter(|own| is_wanted(own) && is_scheduled(own)).map(|own| own.name));
+    if volumes.is_empty() {
+        return Ok(());
+    }
+    Now { target: None, slot: None, quiet: false, volumes: Vec::from_iter(volumes) }.run(client).await
+}
+
 /// What was written just before this command belongs in its backup.
 async fn still_unwritten(client: &Client) -> Result<Vec<SwarmVolume>, Failure> {
     let deadline = Instant::now() + FIRST_WRITE_WAIT;

@@ -72,7 +72,7 @@ pub(super) fn places(all: &[SwarmVolume]) -> Vec<(&SwarmVolume, Vec<String>)> {
     for volume in all.iter().filter(|volume| !volume.dispensable && !is_former_name(volume)) {
         let (_, users) =
             places.entry((&volume.name, &volume.hostname, &volume.node_id)).or_insert((volume, Vec::new()));
-        if volume.in_use || volume.host_path {
+        if volume.in_use {
             users.push(if volume.slot == 0 {
                 volume.service.clone()
             } else {

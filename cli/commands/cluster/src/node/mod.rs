@@ -4,7 +4,6 @@ mod add;
 mod change;
 mod command;
 mod drain;
-mod foreseen;
 mod inspect;
 mod ls;
 mod ps;

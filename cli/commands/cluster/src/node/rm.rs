@@ -3,15 +3,14 @@
 use clap::Args;
 use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::ChangePlan;
+use skep_terminal::confirm::warn_of;
 use skep_terminal::each;
 use skep_terminal::output;
-
-use super::foreseen::warn_of;
 
 /// Remove one or more nodes from the swarm.
 #[derive(Debug, Args)]
 pub struct Rm {
-    /// Remove the node even if it is up, and without a pause if data would be lost.
+    /// Remove the node even if it is up.
     #[arg(short, long)]
     force: bool,
     /// Ids or host names.
@@ -25,7 +24,7 @@ impl Rm {
             let removal =
                 Query::new(format!("/nodes/{}", Query::segment(name))).with_flag("force", self.force);
             match client.delete::<ChangePlan>(&format!("/plan{}", removal.as_str())).await {
-                Ok(plan) => warn_of(&plan.findings, (!self.force).then_some("lost-data")).await,
+                Ok(plan) => warn_of(&plan.findings),
                 // A dead node keeps a swarm from being upgraded.
                 Err(Failure::TooOld(_)) if self.force => {}
                 Err(failure) => return Err(failure),

@@ -3,11 +3,11 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::NodeSpec;
+use skep_terminal::confirm::warn_of;
 use skep_terminal::output;
 use skep_terminal::swarm_warnings;
 
-use super::change::{change, find, plan};
-use super::foreseen::warn_of;
+use super::change::{change, plan};
 
 /// Update a node.
 #[derive(Debug, Args)]
@@ -46,22 +46,11 @@ impl Update {
                 spec.role.clone_from(role);
             }
         };
-        let mut has_data = false;
         if self.availability.as_deref().is_some_and(|word| word.eq_ignore_ascii_case("drain")) {
-            let findings = plan(client, &self.node, apply).await?.findings;
-            let is_down = find(client, &self.node).await?.status.state == "down";
-            has_data = !is_down && findings.iter().any(|finding| finding.code == "data-place");
-            warn_of(&findings, is_down.then_some("lost-data")).await;
+            warn_of(&plan(client, &self.node, apply).await?.findings);
         }
         change(client, &self.node, apply).await?;
         output::line(&self.node)?;
-        if has_data {
-            let node = &self.node;
-            output::warning(&format!(
-                "WARNING: a volume needs time to move, and if no other node can take it, the task stops and waits. Keep {node} running \
-                 until \"skep node drain {node}\" returns"
-            ));
-        }
         if self.role.is_some() { swarm_warnings::warn(client).await } else { Ok(()) }
     }
 }

@@ -8,7 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use http_body_util::BodyExt;
 use skep_client::{Client, Failure, Nothing, Query, body_from};
 use skep_model::{BackupTarget, DataId};
-use skep_rest::{Backup, BackupRepository, BackupTargetCreate, Info, Node, SwarmVolume, from_rfc3339};
+use skep_rest::{
+    Backup, BackupRepository, BackupTargetCreate, Info, Node, SwarmVolume, VolumeOperation, VolumeRequest,
+    from_rfc3339,
+};
 use skep_terminal::output;
 use skep_terminal::output::ago;
 use skep_terminal::progress::ProgressDisplay;
@@ -71,7 +74,7 @@ impl Recovery {
         if self.keep_nodes {
             warn_of_newer_data(client, &target).await?;
             return output::line(
-                "The volumes of a node that is lost are recovered when you remove it: skep node rm --force HOST",
+                "Tasks wait for the nodes with their data. If one is lost, \"skep why\" gives the commands that recover its volumes.",
             );
         }
         let before = swarm_volumes(client).await?;
@@ -139,7 +142,7 @@ fn newer_data(volumes: &[SwarmVolume], repositories: &[BackupRepository]) -> BTr
     warnings
 }
 
-/// Waits until each volume that has a backup, or a copy on this host, is back, or cannot be. `before` are those of the old swarm.
+/// Recovers each volume that has a backup, or a copy on this host, and waits until it is back, or cannot be. `before` are those of the old swarm.
 async fn volumes_restored(client: &Client, before: &[SwarmVolume]) -> Result<(), Failure> {
     let protected = || before.iter().filter_map(|volume| Some((&volume.name, volume.protection.as_ref()?)));
     let earlier: BTreeSet<String> =
@@ -166,6 +169,18 @@ async fn volumes_restored(client: &Client, before: &[SwarmVolume]) -> Result<(),
         display
             .show_lines(protections().filter_map(line).collect::<BTreeMap<_, _>>().into_values().collect())?;
         let left: Vec<_> = protections().filter(|(volume, _)| volume.node_state == "removed").collect();
+        let has_tried = |own: &skep_rest::VolumeProtection| {
+            own.operation.as_ref().is_some_and(|it| !earlier.contains(&it.id) && !it.error.is_empty())
+        };
+        for (volume, _) in left.iter().filter(|(_, own)| active(own).is_none() && !has_tried(own)) {
+            let request = VolumeRequest { from: volume.node_id.clone(), ..VolumeRequest::default() };
+            // The managers may not be able to choose yet. If that lasts, its problems say why.
+            drop(
+                client
+                    .post::<VolumeOperation>(&format!("/swarm/volumes/{}/recover", volume.name), &request)
+                    .await,
+            );
+        }
         idle = if left.iter().any(|(_, own)| active(own).is_some()) { 0 } else { idle + 1 };
         if left.is_empty() || idle > LOOKS_PATIENT {
             // A volume is also listed for each service that has used it before.
@@ -178,7 +193,7 @@ async fn volumes_restored(client: &Client, before: &[SwarmVolume]) -> Result<(),
             let reasons: Vec<String> =
                 left.iter().filter_map(|(_, own)| own.problems.first().cloned()).collect();
             let text = format!(
-                "{}\nThe managers keep trying: fix the cause, and see \"skep volume ls --swarm\".",
+                "{}\nThe tasks wait. Fix the cause, and run \"skep volume restore NAME\".",
                 reasons.join("\n")
             );
             return if left.is_empty() { Ok(()) } else { Err(Failure::Invalid(text)) };
@@ -188,20 +203,19 @@ async fn volumes_restored(client: &Client, before: &[SwarmVolume]) -> Result<(),
 }
 
 fn warn_of_missing(
-    SwarmVolume { name, service, slot, in_use, protection, .. }: &SwarmVolume,
+    SwarmVolume { name, service, slot, in_use, protection, hostname, .. }: &SwarmVolume,
     dumped: &BTreeSet<String>,
 ) {
     let is_scheduled = protection.as_ref().is_some_and(|own| !own.schedule.is_empty());
+    let waits = format!(
+        "{service}.{slot} waits for {hostname}. To start it with an empty one, run \"skep volume rm --force --node {hostname} {name}\""
+    );
     let outcome = match in_use {
         true if dumped.contains(name) => {
-            format!(
-                "its backups are dumps, so {service}.{slot} starts with an EMPTY one. Load a dump with \"skep backup cat ID\""
-            )
+            format!("its backups are dumps, so {waits}. Then load a dump with \"skep backup cat ID\"")
         }
-        true if is_scheduled => {
-            format!("its first backup had not been made, so {service}.{slot} starts with an empty one")
-        }
-        true => format!("it has no backup, so {service}.{slot} starts with an empty one"),
+        true if is_scheduled => format!("its first backup had not been made, so {waits}"),
+        true => format!("it has no backup, so {waits}"),
         false => "no service uses it".to_owned(),
     };
     output::warning(&format!(

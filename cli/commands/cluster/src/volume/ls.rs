@@ -88,7 +88,7 @@ impl Ls {
         let is_protected = volumes.iter().any(|volume| volume.protection.is_some());
         let rows = volumes.into_iter().map(|volume| {
             let protection = protection_fields(volume.protection.as_ref(), &volume.warning);
-            let user = match (volume.service.is_empty(), volume.in_use || volume.host_path) {
+            let user = match (volume.service.is_empty(), volume.in_use) {
                 (true, _) => String::new(),
                 (false, true) if volume.slot == 0 => volume.service,
                 (false, true) if !volume.target.is_empty() => {

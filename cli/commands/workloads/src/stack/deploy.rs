@@ -207,7 +207,8 @@ async fn attempt(
     client.remember(&request.reads, std::mem::take(&mut done.reads));
     client.may_have_changed();
     confirm::warn(&done.warnings);
-    done.notes.iter().for_each(|note| output::warning(&output::capitalised(note)));
+    // What was decided for the user comes last, where it is read.
+    let print_notes = || done.notes.iter().for_each(|note| output::warning(&output::capitalised(note)));
     reruns.report_skipped(&spec.name, &done);
     if !quiet {
         report(&done, &request.left_out)?;
@@ -222,19 +223,22 @@ async fn attempt(
     if deployment.prints_addresses {
         goal.print_addresses_of(&spec.name);
     }
-    goal.leave_out(done.kept);
+    goal.leave_out(done.kept.clone());
     let goal = if deployment.allows_unhealthy { goal.allowing_unhealthy() } else { goal };
     if announce {
         exposed::announce(client, &spec.name, &before).await?;
     }
     if detach {
+        print_notes();
         return Ok(());
     }
     // What a repeat finds unchanged, an earlier attempt may have changed.
     let earlier = done.unchanged.iter().filter(|_| is_repeat);
     let changed: Vec<&String> = done.created.iter().chain(&done.updated).chain(earlier).collect();
     let goal = if changed.is_empty() && !done.recorded { goal.without_watching() } else { goal };
-    until_running(client, deployment, &spec, moves, &goal).await?;
+    let outcome = until_running(client, deployment, &spec, moves, &goal).await;
+    print_notes();
+    outcome?;
     images::prefetch(client, &spec, &request.registry_logins, timeout).await;
     if !done.recorded && !changed.is_empty() {
         check_not_replaced(client, &spec.name, done.revision, &changed).await?;

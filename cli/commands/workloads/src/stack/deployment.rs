@@ -57,8 +57,8 @@ pub(crate) struct ProjectFacts {
     pub(crate) pull_rules: PullRules,
     /// The full names of the services that have no restart policy.
     pub(crate) without_restart: Vec<String>,
-    /// Whether the file has some service restarted.
-    pub(crate) uses_restart: bool,
+    /// The stack that its directory would name, if the files or variables name another one.
+    pub(crate) default_stack: Option<String>,
 }
 
 /// How a deployment treats single services. All names are full names.

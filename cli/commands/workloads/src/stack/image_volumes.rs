@@ -1,8 +1,7 @@
-//! Warns of anonymous volumes, also those that images declare, where a service does not keep them as Compose would, or has
-//! left their data behind.
+//! Warns of anonymous volumes, also those that images declare, where a service does not keep them as Compose would.
 
 use skep_client::{Client, Failure, Query};
-use skep_model::{ContainerSpec, Mount, MountKind, ServiceSpec, StackSpec};
+use skep_model::{ContainerSpec, MountKind, ServiceSpec, StackSpec};
 use skep_rest::{ImageInspect, SwarmVolume};
 use skep_terminal::output;
 
@@ -10,38 +9,10 @@ use super::deployed;
 
 /// Only images on this node can be looked at.
 pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Result<(), Failure> {
-    let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
     for (name, spec) in deployed::specs(client, stack).await? {
-        let Some(path) = image_path(&spec, &volumes) else { continue };
-        let container = &spec.task.container;
-        let image = client.get::<ImageInspect>(&path).await;
-        let is_known = image.is_ok();
-        let paths =
-            anonymous(container, image.ok().and_then(|it| it.config.volumes).unwrap_or_default().into_keys());
-        let is_mounted = |volume: &SwarmVolume| {
-            // On the node with the original, a deployment returns to that.
-            let copied =
-                container.project_files.iter().filter(|file| file.node != volume.node_id.parse().ok());
-            let has_its_name =
-                |mount: &Mount| matches!(&mount.kind, MountKind::Volume(own) if own.name == volume.name);
-            container.mounts.iter().any(has_its_name)
-                || paths
-                    .iter()
-                    .chain(copied.map(|file| &file.target))
-                    .any(|path| is_same(path, &volume.target))
-        };
-        for left in kept(&spec, &volumes).filter(|it| is_known && !is_mounted(it)) {
-            let SwarmVolume { name: volume, hostname, slot, target, .. } = left;
-            let (user, effect) = match slot {
-                0 => (name.clone(), ""),
-                _ => (format!("{name}.{slot}"), ", and holds the task there"),
-            };
-            output::warning(&format!(
-                "WARNING: {user} no longer has a volume at {target}. Its data stays on {hostname}{effect}: give it a name with \
-                 \"skep volume rename {volume} NAME\", or remove it."
-            ));
-        }
-        for path in paths.iter().filter(|_| !spec.keeps_anonymous_volumes()) {
+        let Some(path) = image_path(&spec) else { continue };
+        let declared = client.get::<ImageInspect>(&path).await.ok().and_then(|it| it.config.volumes);
+        for path in anonymous(&spec.task.container, declared.unwrap_or_default().into_keys()) {
             output::warning(&format!(
                 "WARNING: service {name} has an anonymous volume at {path}, and each new task starts with a new \
                  one: mount a named volume there to keep its data."
@@ -56,18 +27,13 @@ pub(super) async fn reads(client: &Client, stack: &str) -> Result<Vec<String>, F
     if client.is_confined().await {
         return Ok(Vec::new());
     }
-    let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await?;
-    Ok(deployed::specs(client, stack).await?.values().filter_map(|spec| image_path(spec, &volumes)).collect())
+    Ok(deployed::specs(client, stack).await?.values().filter_map(image_path).collect())
 }
 
 /// None if the volumes that its image declares can give no cause for a warning.
-fn image_path(spec: &ServiceSpec, volumes: &[SwarmVolume]) -> Option<String> {
-    let may_matter = !spec.keeps_anonymous_volumes() || kept(spec, volumes).next().is_some();
-    may_matter.then(|| format!("/images/{}/json", Query::segment(&spec.task.container.image)))
-}
-
-fn kept<'v>(spec: &'v ServiceSpec, volumes: &'v [SwarmVolume]) -> impl Iterator<Item = &'v SwarmVolume> {
-    volumes.iter().filter(|volume| volume.service == spec.name && volume.in_use && !volume.target.is_empty())
+fn image_path(spec: &ServiceSpec) -> Option<String> {
+    (!spec.keeps_anonymous_volumes())
+        .then(|| format!("/images/{}/json", Query::segment(&spec.task.container.image)))
 }
 
 /// For `skep up -V`. A written volume is data, which only a command of its own deletes.

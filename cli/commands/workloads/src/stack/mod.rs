@@ -1,7 +1,6 @@
 //! `skep stack`.
 
 mod allow;
-mod clean_exits;
 mod command;
 mod config;
 mod deploy;
@@ -11,7 +10,6 @@ mod diff;
 mod failover;
 mod file;
 mod file_names;
-mod former;
 mod history;
 mod host_paths;
 mod image_volumes;
@@ -35,7 +33,6 @@ mod selection;
 mod services;
 mod variables;
 
-pub(super) use clean_exits::CleanExits;
 pub use command::Command;
 pub(super) use deploy::{deploy, read_ahead};
 pub use deployment::{Deployment, ResolveImage};

@@ -40,10 +40,8 @@ pub(crate) struct Project {
     pub(crate) removes_orphans: bool,
     /// Says which files are read, unless the command line names them or there is only the one in the directory.
     pub(crate) notice: Option<String>,
-    /// The compose file alone with the `.env` beside it, which is all that earlier versions read.
-    pub(super) former: ComposeFile,
-    /// The name that those gave the stack, if it is another one.
-    pub(super) former_name: Option<String>,
+    /// The name of its directory, if the files, a variable or a link give it another one.
+    pub(crate) default_name: Option<String>,
 }
 
 impl ProjectFlags {
@@ -53,26 +51,27 @@ impl ProjectFlags {
     }
 
     fn open_with(&self, path: Option<&Path>, environment: Variables) -> Result<Project, Failure> {
-        let mut search = ProjectSearch::new(self, path, environment.clone())?;
+        let mut search = ProjectSearch::new(self, path, environment)?;
         let files = search.files()?;
         let directory = self.project_directory.as_deref().unwrap_or_else(|| directory_of(&files));
         let texts = files.iter().map(|path| FileText::read(path)).collect::<Result<Vec<_>, _>>()?;
         search.read_dot_env(directory)?;
-        let former = search.former(&files, &texts, environment)?;
         let shown: Vec<&str> = texts.iter().map(|text| text.shown.as_str()).collect();
         let is_plain = !search.named.is_empty() || (files.len() == 1 && directory_of(&files) == search.start);
         let notice = (!is_plain).then(|| format!("Reading {}", shown.join(", ")));
         let ProjectSearch { variables, warnings, here, .. } = search;
         let mut file =
             ComposeFile { texts, base: real(directory)?, dialect: Dialect::Compose, variables, warnings };
-        let name = self.name(&file, &clean(&here.join(directory)))?;
+        let directory = clean(&here.join(directory));
+        let name = self.name(&file, &directory)?;
         file.variables.set("COMPOSE_PROJECT_NAME", name.clone());
         if !self.profile.is_empty() {
             file.variables.set("COMPOSE_PROFILES", self.profile.join(","));
         }
         let removes_orphans = file.variables.is_on("COMPOSE_REMOVE_ORPHANS");
-        let former_name = former.plain_name().filter(|former| self.name.is_none() && *former != name);
-        Ok(Project { file, name, removes_orphans, notice, former, former_name })
+        let usual = [name_of(&directory), name_of(&file.base)];
+        let default_name = usual.into_iter().flatten().find(|own| self.name.is_none() && *own != name);
+        Ok(Project { file, name, removes_orphans, notice, default_name })
     }
 
     fn name(&self, file: &ComposeFile, directory: &Path) -> Result<String, Failure> {
@@ -158,31 +157,6 @@ impl ProjectSearch {
         })?;
         let over = override_of(&file, &mut self.warnings);
         Ok([file].into_iter().chain(over).collect())
-    }
-
-    /// What earlier versions read in place of these files.
-    fn former(
-        &self,
-        files: &[PathBuf],
-        texts: &[FileText],
-        mut variables: Variables,
-    ) -> Result<ComposeFile, Failure> {
-        let usual = compose_file(&self.start, &mut Vec::new()).ok().filter(|_| self.named.is_empty());
-        let (directory, texts) = match usual {
-            Some(file) => (self.start.as_path(), Vec::from_iter(FileText::read(&file).ok())),
-            None => (directory_of(files), texts.to_vec()),
-        };
-        let mut paths = dot_env(directory);
-        paths.retain(|path| path.is_file());
-        // A file that cannot be read has not been part of a deployment.
-        drop(variables.add_files(&paths));
-        Ok(ComposeFile {
-            texts,
-            base: real(directory)?,
-            dialect: Dialect::Stack,
-            variables,
-            warnings: Vec::new(),
-        })
     }
 }
 

@@ -31,16 +31,16 @@ fn image(project: &Project) -> String {
 fn the_name_comes_from_the_variable_the_file_or_the_directory() {
     for (head, dot_env, name, former) in [
         ("", "", "myapp", None),
-        ("name: own\n", "", "own", None),
-        ("name: Own\n", "", "own", Some("Own")),
-        ("name: own\n", "COMPOSE_PROJECT_NAME=live", "live", Some("own")),
+        ("name: own\n", "", "own", Some("myapp")),
+        ("name: Own\n", "", "own", Some("myapp")),
+        ("name: own\n", "COMPOSE_PROJECT_NAME=live", "live", Some("myapp")),
         ("", "COMPOSE_PROJECT_NAME=live", "live", Some("myapp")),
-        ("name: $COMPOSE_PROJECT_NAME\n", "COMPOSE_PROJECT_NAME=live", "live", None),
+        ("name: $COMPOSE_PROJECT_NAME\n", "COMPOSE_PROJECT_NAME=live", "live", Some("myapp")),
     ] {
         let (_outer, directory) = written(&[("compose.yml", &format!("{head}{WEB}")), (".env", dot_env)]);
         let project = open(&directory, &[]).unwrap();
         assert_eq!(
-            (project.name.as_str(), project.former_name.as_deref()),
+            (project.name.as_str(), project.default_name.as_deref()),
             (name, former),
             "{head}{dot_env}"
         );
@@ -52,7 +52,7 @@ fn a_link_gives_its_own_name() {
     let (outer, directory) = written(&[("compose.yml", WEB)]);
     std::os::unix::fs::symlink(directory, outer.path().join("current")).unwrap();
     let project = open(&outer.path().join("current"), &[]).unwrap();
-    assert_eq!((project.name.as_str(), project.former_name.as_deref()), ("current", Some("myapp")));
+    assert_eq!((project.name.as_str(), project.default_name.as_deref()), ("current", Some("myapp")));
 }
 
 #[test]

@@ -72,7 +72,7 @@ fn project(deployment: &Deployment, facts: &ProjectFacts, paths: Vec<ProjectPath
         paths,
         other_services: other_services(deployment).map(Into::into).collect(),
         without_restart: facts.without_restart.clone(),
-        uses_restart: facts.uses_restart,
+        default_stack: facts.default_stack.clone(),
         tags: BTreeMap::new(),
         refuses_new_images: facts.pull_rules.flag == Some(PullPolicy::Never),
     }

@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
-use skep_model::{Change, Node, ServiceId, Task, TaskError, Timestamp, Volume};
+use skep_model::{Change, KEEP_DATA_LABEL, Node, ServiceId, Task, TaskError, Timestamp, Volume};
 use skep_store::View;
 
 use super::group::Group;
@@ -12,7 +12,7 @@ use super::partners::VolumeUsers;
 use super::unreported::UnreportedWrites;
 use super::volumes::Home;
 use crate::volumes::groups::Holds;
-use crate::volumes::{HoldingPath, Slot, home_of};
+use crate::volumes::{Slot, home_of, may_have_data};
 
 /// What one run of the scheduler knows about data. Nothing is computed before a task needs it.
 #[derive(Debug)]
@@ -35,23 +35,19 @@ pub(super) struct BoundSlot<'v> {
 
 impl<'v> BoundSlot<'v> {
     pub(super) fn of(view: &'v View, task: &Task) -> Option<Self> {
-        Slot::of_task(view, task).map(|slot| Self { data: slot.bindings(), slot })
+        let slot = Slot::of_task(view, task)?;
+        // Most services have nothing that could decide their node, and thousands of their tasks are placed at once.
+        let is_labelled = slot.current.labels.contains_key(KEEP_DATA_LABEL) || slot.current.home().is_some();
+        (is_labelled || !slot.mounts.is_empty() || may_have_data(view, slot.current))
+            .then(|| Self { data: slot.bindings(), slot })
     }
 
     /// The node to which the task must go, if any.
     ///
     /// # Errors
     /// Why it has to wait.
-    pub(super) fn home(&self, view: &'v View, now: Timestamp) -> Result<Option<Home>, TaskError> {
-        if let Some(path) = self.holding_path(view).filter(|path| path.holds_at(now)) {
-            return Ok(Some((path.record.node, path.record.name.clone())));
-        }
+    pub(super) fn home(&self, view: &View) -> Result<Option<Home>, TaskError> {
         Ok(home_of(view, &self.data)?.zip(self.data.first().map(|first| first.name.clone())))
-    }
-
-    /// A slot with volumes goes where those are, and leaves its paths behind.
-    pub(super) fn holding_path(&self, view: &'v View) -> Option<HoldingPath<'v>> {
-        if self.data.is_empty() { HoldingPath::of(view, &self.slot) } else { None }
     }
 
     /// The volumes for which the slot gets a record: new ones, and those that it takes over from other services.
@@ -111,14 +107,19 @@ impl<'v> Binder<'v> {
                 .flat_map(|partner| partner.spec.binding_volumes(partner.id, bound.slot.number))
                 .any(|name| is_new(&name))
         };
-        !self.new.is_empty() && (bound.unrecorded().any(is_new) || (bound.data.is_empty() && of_partners()))
+        let follows_replica =
+            |name: &String| self.new.contains_key(name) && bound.slot.shares_with_replicas(name);
+        !self.new.is_empty()
+            && (bound.unrecorded().any(is_new)
+                || bound.unbound().any(follows_replica)
+                || (bound.data.is_empty() && of_partners()))
     }
 
     /// Like [`BoundSlot::home`], but also waits for operations.
     pub(super) fn home(&self, bound: &BoundSlot<'v>) -> Result<Option<Home>, TaskError> {
         match bound.data.iter().find_map(|record| self.holds().get(record.node, &record.name)) {
             Some(reason) => Err(reason.clone()),
-            None => bound.home(self.view, self.now),
+            None => bound.home(self.view),
         }
     }
 

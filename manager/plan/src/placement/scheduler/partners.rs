@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use skep_model::{Service, ServiceSpec, Task, Timestamp};
+use skep_model::{MountRole, Service, ServiceSpec, Task, Timestamp};
 use skep_store::View;
 
 use super::group::Group;
@@ -17,7 +17,7 @@ pub(super) struct VolumeUsers<'v>(BTreeMap<&'v str, Vec<&'v Arc<Service>>>);
 /// The volumes that the spec could share with another service: local ones whose names depend on neither the service nor
 /// the node.
 fn shareable_volumes(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
-    let plain = spec.named_volumes().filter(|(_, volume)| volume.options.is_empty());
+    let plain = spec.named_volumes().filter(|(mount, _)| spec.role_of(mount) == MountRole::NamedVolume);
     plain
         .map(|(_, volume)| volume.name.as_str())
         .filter(|name| !name.contains(".Service.") && !name.contains(".Node."))

@@ -73,15 +73,15 @@ impl<'v> Round<'v> {
         let marks = view.waiting_marks(waiting.service, waiting.version);
         let of_mark = |mark| view.waiting_for(waiting.service, waiting.version, mark);
         let may_have_data = waiting.spec.has_named_volumes()
-            || view
-                .owner(waiting.service)
-                .is_some_and(|owner| owner.spec.is_placed_by_data() || owner.spec.home().is_some());
+            || view.owner(waiting.service).is_some_and(|owner| {
+                crate::volumes::may_have_data(view, &owner.spec) || owner.spec.home().is_some()
+            });
         if (may_have_data || shares_network) && group.blocked().is_none() {
             // Tasks whose volume already exists on a node come first, so that no other task takes their
             // place. Each has its own reason for waiting.
             let (homed, new): (Vec<&Arc<Task>>, Vec<&Arc<Task>>) =
                 marks.flat_map(of_mark).partition(|task| {
-                    BoundSlot::of(view, task).is_some_and(|bound| bound.home(view, self.now) != Ok(None))
+                    BoundSlot::of(view, task).is_some_and(|bound| bound.home(view) != Ok(None))
                 });
             return self.place_all(&mut group, &networks, None, homed.into_iter().chain(new));
         }
@@ -106,10 +106,6 @@ impl<'v> Round<'v> {
             let bound = BoundSlot::of(self.nodes.view, task);
             if bound.as_ref().is_some_and(|bound| self.binder.must_wait_for_next_run(task, bound)) {
                 continue;
-            }
-            let holding_path = bound.as_ref().and_then(|bound| bound.holding_path(self.nodes.view));
-            if let Some(end) = holding_path.and_then(|path| path.wait_end(self.now)) {
-                self.plan.wake(end);
             }
             match self.place(group, networks, task, bound.as_ref()) {
                 Ok(placed) => self.placed.push(placed),
@@ -203,7 +199,7 @@ impl<'v> Round<'v> {
         task: &Task,
         bound: Option<&BoundSlot<'v>>,
     ) -> Result<usize, TaskError> {
-        let fixed = match (group.home_of_sharers(&mut self.nodes, task, self.now), bound) {
+        let fixed = match (group.home_of_sharers(&mut self.nodes, task), bound) {
             (Some(home), _) => Some(group.send_home(&mut self.nodes, home)?),
             (None, Some(bound)) => self.binder.first_position(group, &mut self.nodes, task, &bound.slot)?,
             (None, None) => None,

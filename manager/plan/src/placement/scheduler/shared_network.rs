@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use skep_model::{ServiceSpec, Task, TaskError, Timestamp};
+use skep_model::{ServiceSpec, Task, TaskError};
 use skep_store::View;
 
 use super::binding::BoundSlot;
@@ -82,12 +82,7 @@ impl Group {
     }
 
     /// The node that has the volumes of a task that is to share this one's network.
-    pub(super) fn home_of_sharers(
-        &mut self,
-        nodes: &mut NodeSet<'_>,
-        task: &Task,
-        now: Timestamp,
-    ) -> Option<Home> {
+    pub(super) fn home_of_sharers(&mut self, nodes: &mut NodeSet<'_>, task: &Task) -> Option<Home> {
         let view = nodes.view;
         let sharers = view.network_sharers(&view.task_spec(task)?.name);
         let mut tasks = sharers
@@ -96,7 +91,7 @@ impl Group {
             let bound = BoundSlot::of(view, sharer)?;
             // A copy of which nothing is recorded belongs to the first slot.
             bound
-                .home(view, now)
+                .home(view)
                 .ok()?
                 .or_else(|| if task.slot == 1 { self.next_copy(nodes, &bound.slot.mounts) } else { None })
         })

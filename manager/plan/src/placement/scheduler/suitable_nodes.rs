@@ -15,7 +15,6 @@ use super::node_set::{NodeInfo, NodeSet};
 pub(crate) struct SuitableNodes<'v> {
     nodes: NodeSet<'v>,
     group: Group,
-    now: Timestamp,
     /// Whether each node is suitable, by position.
     open: Vec<bool>,
 }
@@ -35,7 +34,7 @@ impl<'v> SuitableNodes<'v> {
             (0..nodes.all.len()).map(|position| group.may_fit(&mut nodes, position)).collect();
         let large = nodes.all.iter().map(|info| is_large_enough(info, &group));
         let open = large.zip(fits).map(|(large, fits)| large && fits && !waits).collect();
-        Self { nodes, group, now, open }
+        Self { nodes, group, open }
     }
 
     /// Whether there are such nodes, but other tasks leave no room on them.
@@ -54,7 +53,7 @@ impl<'v> SuitableNodes<'v> {
     /// Whether there is a suitable node for this task. The task need not exist yet.
     pub(crate) fn has_one_for(&self, task: &Task) -> bool {
         let view = self.nodes.view;
-        let Ok(home) = BoundSlot::of(view, task).map_or(Ok(None), |bound| bound.home(view, self.now)) else {
+        let Ok(home) = BoundSlot::of(view, task).map_or(Ok(None), |bound| bound.home(view)) else {
             return false;
         };
         let only = task.node.or(home.map(|home| home.0));

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{DataMount, NodeId, PROJECT_PATHS_LABEL, Task, TaskError, TaskState};
+use skep_model::{DataMount, NodeId, NodeState, PROJECT_PATHS_LABEL, Task, TaskError, TaskState};
 
 use super::filter::Candidate;
 use super::group::{Group, hostname};
@@ -15,8 +15,8 @@ use super::refusal::Refusal;
 use super::refusals::Refusals;
 use super::suitable_nodes::is_large_enough;
 use crate::placement::project_home::{has_started, last_node};
+use crate::volumes::Slot;
 use crate::volumes::groups::stays_for_move;
-use crate::volumes::{Slot, still_holds_data};
 
 /// A node, and the name of a volume on it.
 pub(super) type Home = (NodeId, String);
@@ -46,7 +46,10 @@ impl Group {
             .and_then(|node| node.volume(&volume))
             .is_some_and(|volume| volume.directory.is_empty());
         let movable = is_movable && matches!(refusal, Refusal::Constraint(_));
-        let host = hostname(nodes, position).into();
+        let host: String = hostname(nodes, position).into();
+        if nodes.view.node(home).is_some_and(|node| node.status.state == NodeState::Down) {
+            return Err(TaskError::VolumeNodeDown { volume, host });
+        }
         let refusal = refusal.to_string();
         Err(TaskError::VolumeNodeUnsuitable { volume, host, refusal, movable })
     }
@@ -84,8 +87,7 @@ impl Group {
             .iter()
             .any(|info| is_allowed(info) && mounts.iter().any(|mount| info.node.has_volume(&mount.name)));
         let all = nodes.all.iter().zip(&self.node_loads).enumerate().rev();
-        let all =
-            all.filter(|(_, (info, _))| still_holds_data(info.node) && (!has_other || is_allowed(info)));
+        let all = all.filter(|(_, (info, _))| !has_other || is_allowed(info));
         let held = all.filter_map(|(position, (info, load))| {
             let there = mounts.iter().filter(|mount| Slot::is_unclaimed(view, mount, info.node));
             // Other slots do not take a node from one whose volume has a name of its own.
@@ -125,6 +127,9 @@ impl Group {
         earlier.sort_by_key(|task| std::cmp::Reverse(task.meta.created_at));
         let (rejected, rest) = earlier
             .split_at(earlier.iter().take_while(|task| task.status.state == TaskState::Rejected).count());
+        // Another release may lack what a node has objected to.
+        let rejected =
+            Vec::from_iter(rejected.iter().filter(|other| other.spec_version == task.spec_version));
         let follows_home = spec.stays_home() && spec.uses_only_sent_files();
         let has_files = |last: &&&Arc<Task>| {
             let data = last.node.and_then(|id| view.node(id)?.description.data.as_ref());
@@ -144,7 +149,8 @@ impl Group {
         let was_rejected = !rejected.is_empty();
         let is_first_task = slot.number == 1 && rest.is_empty();
         let project = if is_first_task || was_rejected { spec.project_node() } else { None };
-        let home = if spec.stays_home() || was_rejected { spec.home() } else { None };
+        let shares_volume = slot.mounts.iter().any(|mount| slot.shares_with_replicas(&mount.name));
+        let home = if spec.stays_home() || shares_volume || was_rejected { spec.home() } else { None };
         let candidates = if follows_home {
             [with_files, home, of_host, project]
         } else {
@@ -172,6 +178,11 @@ impl Group {
                 });
             }
         }
-        Ok(None)
+        // Even after a rejection, no other node will do: one that has such a path has other files there.
+        if !spec.stays_home() || !slot.may_write_host_paths() {
+            return Ok(None);
+        }
+        let position = spec.home().and_then(|node| nodes.position(node));
+        Ok(position.filter(|position| self.refusal(nodes, *position).is_none()))
     }
 }

@@ -49,7 +49,11 @@ fn a_task_waits_for_the_node_with_its_volume_until_that_is_given_up() {
     world.change_node(2, |node| node.status.state = NodeState::Down);
     let task = world.pending(1)[0];
     assert_eq!(world.schedule(), 0);
-    assert_eq!(world.error(task), "no suitable node (volume data is on host2, which is down)");
+    assert!(
+        world
+            .error(task)
+            .starts_with("no suitable node (volume data is on host2, which is down): wait for that host")
+    );
     world.change_node(2, |node| {
         node.status.state = NodeState::Ready;
         node.description.memory_bytes = 512 << 20;
@@ -59,7 +63,9 @@ fn a_task_waits_for_the_node_with_its_volume_until_that_is_given_up() {
     assert_eq!(world.error(task), text);
     world.change_node(2, |node| node.spec.availability = Availability::Drain);
     assert_eq!(world.schedule(), 0);
-    world.change_node(2, |node| (node.status.state, node.status.given_up) = (NodeState::Down, true));
+    world.change_node(2, |node| node.status.state = NodeState::Down);
+    assert_eq!(world.schedule(), 0);
+    world.change_node(2, |node| drop(node.description.remove_volume("data")));
     assert_eq!(world.schedule(), 1);
     assert_eq!(world.node_of(task), Some(1));
 }

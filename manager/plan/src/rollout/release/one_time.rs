@@ -1,7 +1,5 @@
 //! Recognises programs that are meant to run once: migrations, seeds, and jobs without a schedule.
 
-use std::time::Duration;
-
 use skep_model::{
     DependencyCondition, NodeState, OneTimeRun, RestartCondition, RunResult, Service, ServiceMode,
     ServiceSpec, Task, TaskError, TaskState,
@@ -12,9 +10,6 @@ use super::rotations::with_rotated_secrets;
 use crate::orchestration::runs::result_of_run;
 use crate::rollout::update::{is_interchangeable, may_have_stale_tasks};
 use crate::tasks::slots::in_same_slot;
-
-/// A program that has been running for longer is taken for a worker, which has to leave a lost node.
-const SCRIPT_TIME_MAX: Duration = Duration::from_secs(3600);
 
 /// Whether it is no job, but is meant to end, and another service of its stack waits for that.
 pub(crate) fn is_migration(view: &View, spec: &ServiceSpec) -> bool {
@@ -59,11 +54,11 @@ pub(crate) fn has_finished(view: &View, service: &Service) -> bool {
         && !may_have_stale_tasks(view, service)
 }
 
-/// Why this task must wait, if it would repeat a script that is not to be restarted and may still be running on a node that
+/// Why this task must wait, if it would repeat a migration that is not to be restarted and may still be running on a node that
 /// is down. When that node returns, it keeps its task.
 pub(crate) fn lost_run(view: &View, next: &Task) -> Option<TaskError> {
     let spec = view.task_spec(next)?;
-    if spec.task.restart.condition != RestartCondition::None || !may_end(spec) {
+    if spec.task.restart.condition != RestartCondition::None || !is_migration(view, spec) {
         return None;
     }
     in_same_slot(view, next).find_map(|old| {
@@ -76,25 +71,9 @@ pub(crate) fn lost_run(view: &View, next: &Task) -> Option<TaskError> {
         }
         let rotated = |spec: &ServiceSpec| with_rotated_secrets(view, spec.clone());
         let is_repeat = is_interchangeable(&rotated(view.task_spec(old)?), &rotated(spec));
-        let is_young = node.status.since.since(old.status.at) < SCRIPT_TIME_MAX;
-        let is_script = is_migration(view, spec) || (is_young && serves_nobody(view, spec));
         let host = node.description.hostname.clone();
-        (is_repeat && is_script).then(|| TaskError::RunLost { host, service: spec.name.clone() })
+        is_repeat.then(|| TaskError::RunLost { host, service: spec.name.clone() })
     })
-}
-
-/// Whether it is a service of `skep up` of which nothing says that it is a server.
-fn serves_nobody(view: &View, spec: &ServiceSpec) -> bool {
-    let is_needed = || {
-        view.services()
-            .flat_map(|other| &other.spec.depends_on)
-            .any(|dependency| dependency.service == spec.name)
-    };
-    let is_server = !spec.endpoint.ports.is_empty()
-        || !spec.routes.is_empty()
-        || spec.volume_policies.iter().any(|policy| !policy.is_for_all_data())
-        || spec.task.container.health.is_some();
-    spec.conventions().may_be_script && !is_server && !is_needed()
 }
 
 fn may_end(spec: &ServiceSpec) -> bool {

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    MountRole, RestartCondition, RunResult, Service, Task, TaskErrorKind, TaskMessageKind, TaskState,
-    TaskStatus, Timestamp, UpdateState, Volume, directory_volume,
+    RestartCondition, RunResult, Service, Task, TaskErrorKind, TaskMessageKind, TaskState, TaskStatus,
+    Timestamp, UpdateState, Volume,
 };
 use skep_store::View;
 
@@ -177,10 +177,9 @@ fn is_recent(service: &Service, task: &Task, now: Timestamp) -> bool {
 /// The first task that does not get to run, for a reason that will not pass by itself.
 fn stuck_task(view: &View, service: &Service) -> Option<Problem> {
     let is_lasting = |kind: TaskErrorKind| match kind {
-        TaskErrorKind::DependencyMissing
-        | TaskErrorKind::DependencyRolledBack
-        | TaskErrorKind::RunLost
-        | TaskErrorKind::VolumeBeingRecovered => true,
+        TaskErrorKind::DependencyMissing | TaskErrorKind::DependencyRolledBack | TaskErrorKind::RunLost => {
+            true
+        }
         TaskErrorKind::StepFailed => false,
         kind => !kind.is_waiting(),
     };
@@ -241,11 +240,9 @@ pub fn volume_records<'a>(
     service: &'a Service,
 ) -> impl Iterator<Item = (&'a Arc<Task>, &'a Arc<Volume>)> {
     let spec = &service.spec;
-    let tasks = (spec.has_named_volumes() || spec.is_placed_by_data()).then(|| view.wanted_tasks(service.id));
+    let tasks = crate::volumes::may_have_data(view, spec).then(|| view.wanted_tasks(service.id));
     tasks.into_iter().flatten().flat_map(move |task| {
-        let mounts = spec.data_mounts(service.id, task.slot, spec).into_iter().map(|mount| mount.name);
-        let paths = spec.writable_paths(service.id, task.slot, spec, MountRole::HostPath).into_iter();
-        let names = mounts.chain(paths.map(|path| directory_volume(&path)));
+        let names = spec.data_mounts(service.id, task.slot, spec).into_iter().map(|mount| mount.name);
         let named = names.filter_map(move |name| view.slot_volume(&spec.name, task.slot, &name));
         named.chain(view.anonymous_volumes(&spec.name, task.slot)).map(move |record| (task, record))
     })

@@ -18,7 +18,7 @@ mod planner;
 mod rules;
 mod service;
 
-pub(crate) use node::{awaits_dependants, has_data, has_volumes, stays_for_now};
+pub(crate) use node::{awaits_dependants, has_data, stays_for_now};
 pub use planner::Handovers;
 pub use rules::data_prevents_overlap;
 pub(crate) use rules::{order_of_moves, proof_time, update_config_of};

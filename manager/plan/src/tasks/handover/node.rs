@@ -10,8 +10,8 @@ use crate::rollout::release::depends_on;
 use crate::rounds::reconciler::Plan;
 use crate::tasks::new_task::dismiss;
 use crate::tasks::slots::{may_be_running, reason_to_leave};
+use crate::volumes::Slot;
 use crate::volumes::groups::stays_for_move;
-use crate::volumes::{HoldingPath, Slot};
 
 /// Whether the task goes on for the moment, although its node does not keep it.
 pub(crate) fn stays_for_now(view: &View, task: &Task) -> bool {
@@ -112,11 +112,5 @@ fn draining_node<'v>(view: &'v View, task: &Task) -> Option<&'v Node> {
 
 /// Whether data keeps the task's slot on a node.
 pub(crate) fn has_data(view: &View, task: &Task) -> bool {
-    let Some(slot) = Slot::of_task(view, task) else { return false };
-    !slot.bindings().is_empty() || HoldingPath::of(view, &slot).is_some()
-}
-
-/// Whether the task has data that a drain would not leave behind.
-pub(crate) fn has_volumes(view: &View, task: &Task) -> bool {
     Slot::of_task(view, task).is_some_and(|slot| !slot.bindings().is_empty())
 }

@@ -292,8 +292,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
     /// No task starts on a volume while another stops there, so the services that share one take turns.
     fn shares_busy_volume(&self, old: &Task, next: &Task) -> bool {
         let view = self.view;
-        let has_data = self.service.spec.has_named_volumes() || self.service.spec.is_placed_by_data();
-        if !has_data {
+        if !crate::volumes::may_have_data(view, &self.service.spec) {
             return false;
         }
         let Some(node) = next.node.or(old.node) else { return false };

@@ -1,4 +1,4 @@
-//! The operations that managers start by themselves: for a drained node, a lost one, and one that was given up.
+//! The operations that managers choose: for a drained node, for `failover: auto`, and for a user who asks for a recovery.
 
 use std::time::Duration;
 
@@ -42,7 +42,6 @@ impl GroupPlan<'_> {
             // One at a time: each is down for less, and the next one sees what the last one has reserved.
             Some(_) if self.view.volume_groups().any(|group| is_busy_neighbour(group)) => return None,
             Some(to) => self.operation(OperationKind::Move, to),
-            None if self.needs_recovery() => self.recovery()?,
             None => self.failover().ok().flatten()?,
         };
         let is_too_soon =
@@ -50,9 +49,9 @@ impl GroupPlan<'_> {
         (!is_too_soon).then_some(VolumeOperation { automatic: true, ..operation })
     }
 
-    /// Whether the node with the data was given up, and the tasks can have something better than empty volumes.
+    /// Whether the node with the data was removed, and its tasks could start from a copy or a backup.
     pub(super) fn needs_recovery(&self) -> bool {
-        self.is_given_up() && self.used().any(|volume| is_recoverable(self.view, &self.group, volume))
+        self.home().is_none() && self.used().any(|volume| is_recoverable(self.view, &self.group, volume))
     }
 
     pub(super) fn used(&self) -> impl Iterator<Item = &GroupVolume> {
@@ -75,15 +74,15 @@ impl GroupPlan<'_> {
             .map(|time| time.min(volume.backup.restorable_at()))
     }
 
-    /// The failover or restore that recovers the data of a node that was given up. It takes the newer of copy and backup, and
+    /// The failover or restore that recovers the data of a node that was removed. It takes the newer of copy and backup, and
     /// waits for a node with a newer copy even if that is down. A volume that the chosen one lacks gets an operation of its
     /// own afterwards.
-    fn recovery(&self) -> Option<VolumeOperation> {
+    pub(super) fn recovery(&self) -> Option<VolumeOperation> {
         // After a restore of the swarm, any node may have a newer copy than the managers know of.
         if self.members.policy().copies > 0 && self.view.nodes().any(|node| is_awaited(node)) {
             return None;
         }
-        let is_left = |node| self.view.node(node).is_some_and(|node| crate::volumes::still_holds_data(node));
+        let is_left = |node| self.view.node(node).is_some();
         let has_newer_copy = |volume: &GroupVolume| {
             let saved_at = is_restorable(self.view, volume).then_some(volume.backup.restorable_at());
             self.group
@@ -116,10 +115,10 @@ impl GroupPlan<'_> {
     /// Why it is wanted but does not take place, for users.
     pub(super) fn failover(&self) -> Result<Option<VolumeOperation>, String> {
         let policy = self.members.policy();
-        let Some(home) = self.home().filter(|home| policy.auto_failover && home.status.lease_expired) else {
+        if !policy.auto_failover || self.home().is_some_and(|home| !home.status.lease_expired) {
             return Ok(None);
-        };
-        let users = tasks_using(self.view, home.id, &self.group.names());
+        }
+        let users = tasks_using(self.view, self.group.node, &self.group.names());
         let mut specs = users.iter().filter_map(|task| self.view.task_spec(task));
         if let Some(spec) = specs.find(|spec| !spec.is_leased()) {
             return Err(format!("a task of {} has no lease, so it may still be running", spec.name));
@@ -138,8 +137,9 @@ impl GroupPlan<'_> {
 
     /// Checks that a copy is whole and new enough to be used without an operator. The error is worded for the newest one.
     fn check_for_failover(&self, (data_at, holder): (Timestamp, NodeId)) -> Result<(), String> {
+        let mut copied = self.used().filter(|volume| volume.directory.is_empty());
         if let Some(volume) =
-            self.used().find(|volume| !self.group.copies_of(&volume.name).any(|copy| copy.node == holder))
+            copied.find(|volume| !self.group.copies_of(&volume.name).any(|copy| copy.node == holder))
         {
             return Err(format!("the newest copy does not have volume {}", volume.name));
         }

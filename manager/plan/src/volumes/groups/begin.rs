@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use skep_model::{
-    BackupPlace, Change, GroupVolume, Node, NodeId, ObjectKey, OperationKind, Timestamp, VolumeGroup,
+    BackupPlace, Change, GroupVolume, Node, NodeId, ObjectKey, OperationKind, Timestamp, Volume, VolumeGroup,
     VolumeOperation, VolumeOrder, VolumeStep,
 };
 use skep_store::View;
@@ -11,7 +11,7 @@ use skep_store::View;
 use super::group_plan::GroupPlan;
 use super::health::rounded;
 use super::holders::{behind_copy, copies_ahead, unfit_for_backup, usable_copies};
-use super::members::{Members, has_running_task, tasks_using};
+use super::members::{Members, has_running_task, is_single_file, tasks_using};
 use super::planner::{is_restorable, new_group};
 use crate::volumes::home::is_missing;
 
@@ -37,6 +37,8 @@ pub enum Request {
         /// The node that gets the data. If none, it is the volume's own, unless that is down.
         to: Option<NodeId>,
     },
+    /// For the data of a removed node: a failover or a restore, whichever loses less.
+    Recover,
     /// Goes on with a volume that is behind its copy.
     Keep,
     /// To the target with this name; the volume's own if empty.
@@ -84,6 +86,7 @@ pub fn requested(
         Request::Restore { place, at, others, found, to } => {
             plan.asked_to_restore(place, *at, others, found, *to)?
         }
+        Request::Recover => plan.asked_to_recover(volume)?,
         Request::Keep => plan.asked_to_keep(volume)?,
         Request::Backup(target) => plan.asked_to_back_up(volume, target)?,
         Request::GiveUp => plan.asked_to_give_up(volume)?,
@@ -147,6 +150,7 @@ impl GroupPlan<'_> {
             self.group.whole_copies().find(|copy| step == VolumeStep::Presend && copy.node == operation.to);
         let data_at = copy.map_or(operation.data_at, |copy| copy.taken_at);
         self.group.operation = Some(operation);
+        self.group.order = None;
         self.group.order = Some(VolumeOrder { data_at, ..self.order(step, node) });
     }
 
@@ -158,21 +162,30 @@ impl GroupPlan<'_> {
         }
     }
 
-    /// Why the volumes cannot move. A directory of the host stays, because other programs may use it.
+    /// Why the volumes cannot move.
     pub(super) fn why_unmovable(&self) -> Option<String> {
         if let Some(reason) = behind_copy(self.view, &self.group) {
             return Some(reason.to_string());
         }
-        let is_wanted = |volume: &&GroupVolume| {
-            self.members.used.contains(&volume.name) || self.carried_volumes().is_empty()
-        };
-        let GroupVolume { name, directory, .. } =
-            self.group.volumes.iter().filter(|volume| !volume.directory.is_empty()).find(is_wanted)?;
+        let staying = Vec::from_iter(
+            self.group.volumes.iter().filter_map(|volume| Some((volume, self.why_it_stays(volume)?))),
+        );
+        let do_all_stay = staying.len() == self.group.volumes.len();
+        let (GroupVolume { name, directory, .. }, why) = staying
+            .into_iter()
+            .find(|(volume, _)| do_all_stay || self.members.used.contains(&volume.name))?;
         Some(format!(
-            "volume {name} is the directory {directory} of {}, and Skep does not move those: see \"Directories of the host\" in \
-             docs/volumes.md",
+            "volume {name} is {directory} on {}, and {why}: see \"Directories of the host\" in docs/volumes.md",
             self.group.hostname
         ))
+    }
+
+    fn asked_to_recover(&mut self, volume: &str) -> Result<(), String> {
+        let operation = self.needs_recovery().then(|| self.recovery()).flatten();
+        let operation = operation
+            .ok_or_else(|| format!("volume {volume} cannot be recovered now: see \"skep doctor\""))?;
+        self.begin(VolumeOperation { automatic: true, ..operation });
+        Ok(())
     }
 
     fn asked_to_give_up(&mut self, volume: &str) -> Result<(), String> {
@@ -189,10 +202,13 @@ impl GroupPlan<'_> {
                 self.changes.push(Change::Update(node.into()));
             }
         }
-        self.changes.extend(records.iter().map(|record| Change::Remove {
-            key: ObjectKey::Volume(record.id),
-            version: record.meta.version,
-        }));
+        let is_single_file = |record: &Volume| is_single_file(self.view, record);
+        let given_up =
+            records.iter().map(|record| match record.directory.is_empty() || is_single_file(record) {
+                true => Change::Remove { key: ObjectKey::Volume(record.id), version: record.meta.version },
+                false => Change::Update(record.given_up().into()),
+            });
+        self.changes.extend(Vec::from_iter(given_up));
         self.group.volumes.retain(|member| member.name != volume);
         Ok(())
     }

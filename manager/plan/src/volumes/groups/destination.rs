@@ -12,6 +12,9 @@ use crate::placement::node_matcher::NodeMatcher;
 use crate::placement::scheduler::explain;
 use crate::volumes::user_of;
 
+/// The first version whose nodes put a directory that they receive in its place.
+const MOVES_DIRECTORIES: &str = "0.7.0";
+
 /// Why a drain would find no node for this volume and those that go with it.
 pub(crate) fn why_no_node_takes(view: &View, now: Timestamp, record: &Volume) -> Option<String> {
     let group = match view.group_of(record.node, &record.name) {
@@ -106,6 +109,11 @@ impl GroupPlan<'_> {
         fits && !is_lost && node.spec.availability != Availability::Drain && self.taken_name(node).is_none()
     }
 
+    /// Whether a move would take a directory along.
+    fn has_directories(&self) -> bool {
+        self.is_there(self.group.node) && self.used().any(|volume| !volume.directory.is_empty())
+    }
+
     fn judge(&self, node: &Node, others: &[&VolumeGroup]) -> Result<usize, String> {
         let shares_name = |names: &[String]| names.iter().any(|name| self.group.volume(name).is_some());
         let all = || others.iter().copied().chain([&self.group]);
@@ -117,6 +125,10 @@ impl GroupPlan<'_> {
             "is drained or paused".into()
         } else if node.status.shutting_down {
             "is shutting down".into()
+        } else if self.has_directories()
+            && skep_model::version::is_older(&node.description.engine_version, MOVES_DIRECTORIES)
+        {
+            "is too old to take a directory: upgrade it".into()
         } else if node.description.disk_full {
             "has a full disk".into()
         } else if let Some(reason) = self.taken_name(node) {

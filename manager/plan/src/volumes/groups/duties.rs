@@ -1,9 +1,9 @@
 //! Collects what one node has to do for all groups.
 
 use skep_model::{
-    AdoptedTask, Content, HOME_LABEL, InboundVolumes, MountRole, NeededImage, NodeId, OperationKind,
-    OrderReport, Service, ServiceSpec, TaskState, VolumeCopy, VolumeDuties, VolumeGroup, VolumeGroupId,
-    VolumeOrder, VolumeStep, directory_volume,
+    AdoptedTask, Content, HOME_LABEL, InboundVolumes, KEEP_DATA_LABEL, MountRole, NeededImage, NodeId,
+    OperationKind, OrderReport, Service, ServiceSpec, TaskState, VolumeCopy, VolumeDuties, VolumeGroup,
+    VolumeGroupId, VolumeOrder, VolumeStep, directory_volume,
 };
 use skep_store::View;
 
@@ -112,24 +112,24 @@ fn images(view: &View, group: &VolumeGroup, login: fn(&Service, &str) -> Content
 }
 
 /// The node's tasks that were made before their service kept all the data that it keeps now: before it began to keep any, or
-/// by a version without homes, which watched fewer places. A service also gets backups without new tasks.
+/// by a version that watched fewer places. A service also gets backups without new tasks.
 fn adopted(view: &View, node: NodeId) -> Vec<AdoptedTask> {
     let mut all = Vec::new();
     for (id, version, _) in view.specs_on_node(node) {
         let Some(service) = view.service(id).filter(|service| service.spec.keeps_data()) else { continue };
+        let (current, label) = (&service.spec, service.spec.labels.get(KEEP_DATA_LABEL));
         let kept_less = |spec: &ServiceSpec| {
-            !spec.keeps_data() || (spec.is_placed_by_data() && !spec.labels.contains_key(HOME_LABEL))
+            spec.labels.get(KEEP_DATA_LABEL) != label
+                || (label.is_some() && spec.is_placed_by_data() && !spec.labels.contains_key(HOME_LABEL))
         };
         let is_unreported =
             |path: &String| view.node(node).is_some_and(|node| !node.has_volume(&directory_volume(path)));
-        let has_unsaved_directory = service.spec.policy_for_all_data().is_some()
-            && service
-                .spec
-                .writable_paths(id, 1, &service.spec, MountRole::ProjectPath)
-                .iter()
-                .any(is_unreported);
-        if has_unsaved_directory || view.release(id, version).is_some_and(|release| kept_less(&release.spec))
-        {
+        let mut paths = current.saved_paths(id, 1, current);
+        if label.is_none() {
+            paths.extend(current.writable_paths(id, 1, current, MountRole::HostPath));
+        }
+        let has_unwatched_path = paths.iter().any(is_unreported);
+        if has_unwatched_path || view.release(id, version).is_some_and(|release| kept_less(&release.spec)) {
             let tasks =
                 view.node_tasks(node).filter(|task| (task.service, task.spec_version) == (id, version));
             all.extend(tasks.filter(|task| !task.status.state.is_ended()).map(|task| AdoptedTask {

@@ -10,7 +10,7 @@ use skep_store::View;
 
 use super::members::Members;
 use crate::tasks::new_task::derive_id_value;
-use crate::volumes::still_holds_data;
+use crate::volumes::{user_of, why_directory_stays};
 
 /// A group as it will be written, and what goes with that.
 #[derive(Debug)]
@@ -40,9 +40,16 @@ impl<'v> GroupPlan<'v> {
         self.view.node(node).is_some_and(|node| node.may_be_up())
     }
 
-    /// Whether the operator has given up the node with the data.
-    pub(super) fn is_given_up(&self) -> bool {
-        self.home().is_none_or(|node| !still_holds_data(node))
+    /// Why this volume's directory cannot move; none if it can, or if it is a plain volume.
+    pub(super) fn why_it_stays(&self, volume: &GroupVolume) -> Option<String> {
+        if volume.directory.is_empty() {
+            return None;
+        }
+        let mut records = self.view.volumes_named(&volume.name, Some(self.group.node));
+        match records.find(|record| user_of(self.view, record).is_some()) {
+            Some(record) => why_directory_stays(self.view, record, &volume.directory),
+            None => Some("no task uses it".into()),
+        }
     }
 
     /// Whether services use the volumes, and their node is to be emptied.
@@ -79,7 +86,10 @@ impl<'v> GroupPlan<'v> {
             Some(operation) if operation.kind == OperationKind::Failover => {
                 self.group.copies.iter().any(|copy| copy.node == operation.to && copy.has(&volume.name))
             }
-            _ => volume.directory.is_empty(),
+            // What has been sent does not change with the services.
+            Some(_) if let Some(order) = &self.group.order => order.volumes.contains(&volume.name),
+            Some(_) => self.why_it_stays(volume).is_none(),
+            None => volume.directory.is_empty(),
         };
         self.group.volumes.iter().filter(is_carried).map(|volume| volume.name.clone()).collect()
     }

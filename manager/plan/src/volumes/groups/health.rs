@@ -228,24 +228,7 @@ impl GroupPlan<'_> {
                 way_past_damage(name, host, intact_at),
             )
         } else if self.needs_recovery() {
-            let cause = match usable_copies(self.view, &self.group, name).next() {
-                Some(copy) if self.newest_copy().is_none() && !self.is_there(copy.node) => {
-                    format!("its copy is on {}, which is down", self.hostname(copy.node))
-                }
-                Some(copy) if self.newest_copy().is_none() => {
-                    format!("its copy is on {}, which cannot run the task", self.hostname(copy.node))
-                }
-                _ => {
-                    error.or_else(|| self.destinations().is_empty().then(|| self.why_no_destination(name)))?
-                }
-            };
-            let has_backup = self.group.volume(name).is_some_and(|volume| is_restorable(self.view, volume));
-            let restore =
-                if has_backup { format!(" run \"skep volume restore {name}\",") } else { String::new() };
-            let fix = format!(
-                "fix the cause,{restore} or give up its data with \"skep volume rm --force --node {host} {name}\""
-            );
-            (format!("volume {name} was lost with {host}, and is not recovered yet"), cause, fix)
+            self.way_to_recover(name, error)
         } else {
             let (cause, fix) = match self.failover() {
                 Err(cause) => (cause, format!("bring {host} back, or run \"skep volume failover {name}\"")),
@@ -258,6 +241,31 @@ impl GroupPlan<'_> {
             (format!("volume {name} does not fail over from {host}"), cause, fix)
         };
         Some(Finding::fault(Check::Services, title).cause(cause).fix(fix))
+    }
+
+    /// The title, the cause and the fix for a volume whose node was removed.
+    fn way_to_recover(&self, name: &str, error: Option<String>) -> (String, String, String) {
+        let host = &self.group.hostname;
+        let copy = usable_copies(self.view, &self.group, name).next();
+        let obstacle = match (copy, self.newest_copy()) {
+            (Some(copy), None) if self.is_there(copy.node) => {
+                Some(format!("its copy is on {}, which cannot run the task", self.hostname(copy.node)))
+            }
+            (Some(copy), None) => Some(format!("its copy is on {}, which is down", self.hostname(copy.node))),
+            _ => error.or_else(|| self.destinations().is_empty().then(|| self.why_no_destination(name))),
+        };
+        let has_backup = self.group.volume(name).is_some_and(|volume| is_restorable(self.view, volume));
+        let commands =
+            [(copy.is_some(), "failover"), (has_backup, "restore")].into_iter().filter(|(can, _)| *can);
+        let commands =
+            String::from_iter(commands.map(|(_, verb)| format!("run \"skep volume {verb} {name}\", ")));
+        (
+            format!("volume {name} was lost with {host}, and is not recovered yet"),
+            obstacle.unwrap_or_else(|| {
+                "its copies and backups lack the last writes, so you have to choose one".into()
+            }),
+            format!("{commands}or give up its data with \"skep volume rm --force --node {host} {name}\""),
+        )
     }
 
     fn backup_problem(&self, volume: &GroupVolume, due_at: Timestamp) -> Option<Finding> {
@@ -328,6 +336,7 @@ impl GroupPlan<'_> {
         let policy = self.members.policy();
         if let Some(volume) = self.used().find(|volume| volume.name == name && !volume.directory.is_empty())
             && policy.copies > 0
+            && !policy.auto_failover
         {
             let finding = Finding::warning(
                 Check::Services,

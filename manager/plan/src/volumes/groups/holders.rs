@@ -9,7 +9,6 @@ use skep_model::{
 use skep_store::View;
 
 use super::members::{Members, has_running_task};
-use crate::volumes::still_holds_data;
 
 /// Corrects the records of a node's copies. It belongs in the write that makes the node ready, so that no planner sees one without the other.
 pub fn reported_copies(view: &View, node: &Node) -> Vec<Change> {
@@ -137,7 +136,7 @@ pub(super) fn copies_ahead<'g>(view: &View, group: &'g VolumeGroup, name: &'g st
             && !volume.lineage.includes(*held)
             && !is_overruled(group, *held)
     };
-    let counts = |copy: &&VolumeCopy| view.node(copy.node).is_some_and(|holder| still_holds_data(holder));
+    let counts = |copy: &&VolumeCopy| view.node(copy.node).is_some();
     group.copies_of(name).filter(|copy| copy.generations.iter().any(is_ahead)).filter(counts).collect()
 }
 
@@ -201,8 +200,7 @@ fn may_have(node: &Node, held: Generation) -> bool {
     let volumes = node.description.data.iter().flat_map(|data| &data.volumes);
     let mut related = volumes.filter(|volume| volume.id.history == held.data.history);
     let is_away = node.status.state != NodeState::Ready;
-    is_awaited(node)
-        || (still_holds_data(node) && related.any(|volume| is_away || volume.lineage.runs.is_empty()))
+    is_awaited(node) || related.any(|volume| is_away || volume.lineage.runs.is_empty())
 }
 
 /// How much of the snapshot's run lives on in some volume, or was removed by a user. None if the snapshot itself is not part of that.

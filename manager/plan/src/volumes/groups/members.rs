@@ -159,7 +159,9 @@ pub(super) fn policies_of<'v>(
 ) -> impl Iterator<Item = &'v VolumePolicy> {
     let of_volume = service.spec.volume_policy(service.id, record.slot, &record.name);
     let of_service = match service.spec.policy_for_all_data() {
-        Some(policy) if !is_single_file(view, record) => Some(policy),
+        Some(policy) if !is_single_file(view, record) && service.spec.saves(service.id, record) => {
+            Some(policy)
+        }
         _ => None,
     };
     of_volume.into_iter().chain(of_service)

@@ -2,18 +2,19 @@
 //! stay down even when their old node is back.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 
 use skep_model::{
-    Content, ExpectedPorts, MountKind, Node, NodeId, OperationKind, Service, TaskAssignment, TaskData,
-    TaskId, TaskState, TaskTemplate, VolumeGroup, VolumeOrder, VolumeStep, template,
+    Content, ExpectedPorts, GroupVolume, MountKind, Node, NodeId, OperationKind, Service, TaskAssignment,
+    TaskData, TaskId, TaskState, TaskTemplate, VolumeGroup, VolumeOrder, VolumeStep, template,
 };
 use skep_store::View;
 
 use super::members::Members;
-use crate::volumes::{Slot, new_directories, still_holds_data, user_of};
+use crate::volumes::{Slot, new_directories, user_of};
 
-/// What the group's tasks would use of this node's host.
+/// What the group's tasks would use of this node's host, apart from the directories that are on their way there.
 pub(super) fn of_tasks(view: &View, group: &VolumeGroup, node: NodeId) -> Vec<String> {
     let Some(node) = view.node(node) else { return Vec::new() };
     let mut paths = BTreeSet::new();
@@ -27,6 +28,12 @@ pub(super) fn of_tasks(view: &View, group: &VolumeGroup, node: NodeId) -> Vec<St
         });
         paths.extend(sources.filter_map(|source| filled_in(source, service, slot, node)));
         paths.extend(container.devices.iter().map(|device| device.source.clone()));
+    }
+    let is_sent = |volume: &&GroupVolume| {
+        !volume.directory.is_empty() && group.order.iter().any(|order| order.volumes.contains(&volume.name))
+    };
+    for volume in group.volumes.iter().filter(is_sent) {
+        paths.retain(|path| !Path::new(path).starts_with(&volume.directory));
     }
     paths.into_iter().collect()
 }
@@ -72,12 +79,12 @@ fn filled_in(path: &str, service: &Service, slot: u32, node: &Node) -> Option<St
     values.expand(path).ok()
 }
 
-/// Only an automatic failover asks for any. An operator who fails over, or gives up a node, gets the data in any case.
+/// Only an automatic failover asks for any. An operator who fails over, or removes the node, gets the data in any case.
 pub(super) fn of_order(view: &View, group: &VolumeGroup, order: &VolumeOrder) -> Vec<String> {
     let is_automatic = group
         .active()
         .is_some_and(|operation| operation.kind == OperationKind::Failover && operation.automatic);
-    let may_return = view.node(group.node).is_some_and(|home| still_holds_data(home));
+    let may_return = view.node(group.node).is_some();
     if order.step != VolumeStep::Promote || !is_automatic || !may_return {
         return Vec::new();
     }

@@ -53,7 +53,7 @@ impl GroupPlan<'_> {
         if !self.is_there(to) {
             // That node may now have the only data there is, so wait for it while nothing else is possible.
             let has_no_other = to == home || (!self.is_there(home) && self.newest_copy().is_none());
-            let is_left = self.view.node(to).is_some_and(|node| crate::volumes::still_holds_data(node));
+            let is_left = self.view.node(to).is_some();
             return if is_placing && has_no_other && is_left { None } else { down(to) };
         }
         let has_returned =

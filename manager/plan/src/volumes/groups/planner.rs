@@ -13,7 +13,7 @@ use super::holders::usable_copies;
 use super::members::{Members, policies_of};
 use crate::rounds::reconciler::{Plan, Reconciler};
 use crate::tasks::new_task::derive_id_value;
-use crate::volumes::{still_holds_data, user_of};
+use crate::volumes::user_of;
 
 /// How long the result of an operation is kept for a group that is not needed otherwise.
 const RESULT_KEPT: Duration = Duration::from_secs(3600);
@@ -100,8 +100,7 @@ fn needs_group(view: &View, record: &Volume) -> bool {
 
 /// Whether the volume has a copy or a backup, which would outlast its node.
 pub fn is_recoverable(view: &View, group: &VolumeGroup, volume: &GroupVolume) -> bool {
-    let mut holders = group.copies_of(&volume.name).filter_map(|copy| view.node(copy.node));
-    is_restorable(view, volume) || holders.any(|node| still_holds_data(node))
+    is_restorable(view, volume) || usable_copies(view, group, &volume.name).next().is_some()
 }
 
 pub(super) fn is_saved(view: &View, volume: &GroupVolume) -> bool {
@@ -173,7 +172,6 @@ impl GroupPlan<'_> {
         let group = &self.group;
         let is_saved = group.volumes.iter().any(|volume| volume.backup != Default::default());
         let is_drained = self.is_drained();
-        // A node that was given up may come back with its copy.
         let has_copy = |volume: &GroupVolume| usable_copies(self.view, group, &volume.name).next().is_some();
         let is_recoverable =
             group.volumes.iter().any(|volume| has_copy(volume) || self::is_saved(self.view, volume));

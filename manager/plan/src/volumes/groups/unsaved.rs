@@ -4,7 +4,7 @@ use skep_model::{Check, Finding, Volume};
 use skep_store::View;
 
 use super::members::{Members, is_single_file};
-use crate::volumes::{Slot, is_host_path, user_of};
+use crate::volumes::{Slot, user_of};
 
 /// The places that a service's `backup` cannot cover, and those beside a volume whose backup is empty.
 pub fn unsaved_data(view: &View) -> Vec<Finding> {
@@ -14,10 +14,12 @@ pub fn unsaved_data(view: &View) -> Vec<Finding> {
 fn unsaved(view: &View, record: &Volume) -> Option<Finding> {
     let service =
         view.service_named(&record.service).filter(|service| !service.spec.volume_policies.is_empty())?;
-    let is_outside = is_host_path(view, record);
     let has_backups =
         |name: &String| Members::of(view, record.node, vec![name.clone()]).backup(name).is_some();
-    if (!is_outside && user_of(view, record).is_none()) || has_backups(&record.name) {
+    if user_of(view, record).is_none()
+        || has_backups(&record.name)
+        || service.spec.excludes(service.id, record)
+    {
         return None;
     }
     let (cause, fix) = if service.spec.policy_for_all_data().is_none() {
@@ -40,7 +42,7 @@ fn unsaved(view: &View, record: &Volume) -> Option<Finding> {
     } else {
         (
             "it is a path of the host that is not part of the project".into(),
-            "declare it as a volume: see \"Back up a service or a stack\" in docs/backups.md",
+            "list its path in the container under the service's x-skep.backup_include or x-skep.backup_exclude",
         )
     };
     let place =

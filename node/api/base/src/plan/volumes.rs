@@ -55,11 +55,12 @@ fn places(service: &Service) -> Vec<String> {
                 "is a directory of the host: the task stays there, unless it is on a shared file system"
             }
             (MountRole::ProjectPath, _) => {
-                "is data in the project, and is not sent: the task stays on the host where it writes to it"
+                "is data in the project, and is not sent: the task stays with it, and a drain moves both"
             }
             (MountRole::HostPath, _) => {
-                "is a path of the host: once it is written, the task stays there, but a drain or the loss of the host leaves it behind"
+                "is a path of the host: once it is written, the task stays there, and the node cannot be drained"
             }
+            (MountRole::Unkept, _) if spec.is_disposable(&mount.target) => "is disposable: a task may leave it behind",
             (MountRole::Unkept, MountKind::Volume(volume)) if volume.name.is_empty() => {
                 "is an anonymous volume: each new task starts with an empty one"
             }

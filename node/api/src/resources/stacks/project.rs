@@ -1,6 +1,7 @@
 //! Reads what a client has sent about its project, and asks the nodes what the managers need besides.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use skep_api_base::context::api::Api;
 use skep_api_base::host::images::ImageHost;
@@ -16,6 +17,9 @@ use skep_rest::StackProject;
 
 use super::paths::on_nodes;
 
+const REPORT_DELAY: Duration = Duration::from_secs(3);
+const LOOK: Duration = Duration::from_millis(50);
+
 pub(super) async fn read(
     api: &Api,
     image_host: &dyn ImageHost,
@@ -25,6 +29,11 @@ pub(super) async fn read(
 ) -> Result<Project, Refusal> {
     let mut project = converted(sent, stack)?;
     let managing = api.reading().await?;
+    // A node reports a volume a moment after its creation.
+    let end = api.env.uptime() + REPORT_DELAY;
+    while Project::lacks_volume(&managing.control.view(), stack) && api.env.uptime() < end {
+        api.env.sleep(LOOK).await;
+    }
     let open = project.open_paths(&managing.control.view(), &stack.name, origin);
     let mut nodes = NodeAnswers { node: Some(managing.node), ..NodeAnswers::default() };
     for some in open.on_hosts.chunks(limits::ASKED_PATHS_MAX) {
@@ -55,7 +64,7 @@ fn converted(sent: StackProject, stack: &StackSpec) -> Result<Project, Refusal> 
         paths,
         other_services,
         without_restart,
-        uses_restart,
+        default_stack,
         tags,
         refuses_new_images,
     } = sent;
@@ -78,7 +87,7 @@ fn converted(sent: StackProject, stack: &StackSpec) -> Result<Project, Refusal> 
         paths: paths.into_iter().map(|path| converted_path(path, stack)).collect::<Result<_, _>>()?,
         declared,
         without_restart,
-        uses_restart,
+        default_stack,
         tags: tags.into_iter().map(of_service).collect::<Result<_, Refusal>>()?,
         refuses_new_images,
         nodes: NodeAnswers::default(),
@@ -92,6 +101,7 @@ fn converted_path(sent: skep_rest::ProjectPath, stack: &StackSpec) -> Result<Pro
         relative,
         has_content,
         has_writer,
+        former_source,
         is_file,
         mode,
         uid,
@@ -113,7 +123,7 @@ fn converted_path(sent: skep_rest::ProjectPath, stack: &StackSpec) -> Result<Pro
     };
     let (path, empty) =
         (DataPath { service, mount, relative: relative.into() }, NewSubpath { is_file, mode, uid, gid });
-    Ok(ProjectPath { path, has_content, has_writer, empty, copy })
+    Ok(ProjectPath { path, has_content, has_writer, former_source, empty, copy })
 }
 
 /// What this node has pulled under the tag.

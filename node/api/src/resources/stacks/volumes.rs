@@ -13,7 +13,7 @@ use skep_api_base::http::refusal::unavailable;
 use skep_api_base::relay::reports::{command, read};
 
 use skep_manager::access::{Disposal, StackVolume};
-use skep_manager::is_kept;
+use skep_manager::groups::Request;
 use skep_model::{NodeId, NodeRole, limits};
 use skep_rest::{StackVolumes, SwarmVolume, Volumes};
 use skep_store::View;
@@ -68,31 +68,31 @@ pub(crate) async fn remove<const IS_PLAN: bool>(
         ));
     }
     for (node, volume) in &mut listed {
-        if !IS_PLAN
-            && volume.warning.is_empty()
-            && let Err(refusal) = delete(&api, *node, &volume.name).await
-        {
-            volume.warning = refusal.message;
+        if IS_PLAN || !volume.warning.is_empty() {
+            continue;
         }
+        // Otherwise the next deployment would wait for the data of a removed node.
+        let deleted = match view.node(*node) {
+            Some(_) => delete(&api, *node, &volume.name).await,
+            None => control
+                .work_on_volume(*node, &volume.name, Request::GiveUp)
+                .await
+                .map(drop)
+                .map_err(Refusal::from),
+        };
+        volume.warning = deleted.err().map(|refusal| refusal.message).unwrap_or_default();
     }
     Ok(Json(listed.into_iter().map(|(_, volume)| volume).collect()))
 }
 
-/// The volume of a removed node, if the next deployment would get its data back.
 fn left_by_removed_node(
     view: &View,
     node: NodeId,
     name: String,
     kept: Option<String>,
 ) -> Option<SwarmVolume> {
-    let hostname =
-        view.volumes_named(&name, Some(node)).find(|record| is_kept(view, record))?.hostname.clone();
-    let warning = kept.unwrap_or_else(|| {
-        format!(
-            "its node was removed, and the next deployment would recover it from a copy or a backup. To prevent that: skep \
-             volume rm --force --node {hostname} {name}"
-        )
-    });
+    let (hostname, warning) =
+        (view.volumes_named(&name, Some(node)).next()?.hostname.clone(), kept.unwrap_or_default());
     Some(SwarmVolume { name, node_id: node.to_string(), hostname, warning, ..SwarmVolume::default() })
 }
 

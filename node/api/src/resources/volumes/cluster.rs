@@ -35,13 +35,16 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<SwarmVolum
         dispensable: view.node(node).and_then(|node| node.volume(name)).is_some_and(|it| it.dispensable),
         ..volume
     };
-    let mut all: Vec<_> =
-        view.volumes().map(|record| protected(record.node, &record.name, recorded(&view, record))).collect();
+    let mut all: Vec<_> = view
+        .volumes()
+        .filter(|record| !record.is_given_up())
+        .map(|record| protected(record.node, &record.name, recorded(&view, record)))
+        .collect();
     all.extend(
         unrecorded.map(|(node, name)| protected(node.id, name, on(node, name, global.get(name).copied()))),
     );
     for (node, record) in &of_global_services {
-        // It has no particular task, and no drain takes a task away from its path.
+        // It has no particular task, and no drain is refused for its path.
         let volume = SwarmVolume { task_id: String::new(), host_path: false, ..recorded(&view, record) };
         all.push(protected(node.id, &record.name, volume));
     }
@@ -74,7 +77,7 @@ fn global_records(view: &View) -> Vec<(&Node, &Volume)> {
     with_nodes.filter(|(node, record)| node.has_volume(&record.name)).collect()
 }
 
-/// The global service that mounts each named volume. Those of `stack deploy` have no records.
+/// The global service that mounts each named volume. Those that keep no data have no records.
 fn global_users(view: &View) -> BTreeMap<String, &str> {
     let mut users = BTreeMap::new();
     for service in view.services().filter(|service| service.spec.mode.is_global()) {
@@ -104,9 +107,13 @@ fn shown(id: DataId) -> String {
 }
 
 fn is_pending(view: &View, record: &Volume) -> bool {
-    user_of(view, record)
-        .is_some_and(|own| own.spec.backup_policy(own.id, record.slot, &record.name).is_some())
-        && !is_single_file(view, record)
+    user_of(view, record).is_some_and(|own| {
+        let has_own = own
+            .spec
+            .volume_policy(own.id, record.slot, &record.name)
+            .is_some_and(|policy| policy.backup.is_some());
+        has_own || (own.spec.policy_for_all_data().is_some() && own.spec.saves(own.id, record))
+    }) && !is_single_file(view, record)
         && view.task(record.task).is_some_and(|task| {
             (task.is_wanted() && task.status.state == TaskState::Running)
                 || task.status.state == TaskState::Complete

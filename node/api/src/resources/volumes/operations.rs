@@ -61,6 +61,16 @@ pub(crate) async fn keep(
     begin(&managing, home(&managing.view(), &name, &body)?, &name, Request::Keep).await
 }
 
+/// `POST /swarm/volumes/{name}/recover`.
+pub(crate) async fn recover(
+    api: Api,
+    Path(name): Path<String>,
+    JsonBody(body): JsonBody<VolumeRequest>,
+) -> StartedOperation {
+    let managing = api.reading().await?;
+    begin(&managing, home(&managing.view(), &name, &body)?, &name, Request::Recover).await
+}
+
 /// `POST /swarm/volumes/{name}/cancel`.
 pub(crate) async fn cancel(
     api: Api,

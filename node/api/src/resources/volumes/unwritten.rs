@@ -3,7 +3,7 @@
 use axum::Json;
 use skep_api_base::context::api::Api;
 use skep_api_base::http::refusal::Refusal;
-use skep_model::{MountRole, Node, Service, TaskState, directory_volume};
+use skep_model::{Node, Service, TaskState, directory_volume};
 use skep_rest::SwarmVolume;
 
 /// `GET /swarm/unwritten-volumes`.
@@ -25,7 +25,7 @@ pub(crate) async fn list(api: Api) -> Result<Json<Vec<SwarmVolume>>, Refusal> {
     Ok(Json(all))
 }
 
-/// The slot's anonymous volumes, and its directories of the project.
+/// The slot's anonymous volumes, and the directories that are to be saved.
 fn places(service: &Service, slot: u32, node: &Node) -> Vec<SwarmVolume> {
     let spec = &service.spec;
     let place = |name: String| SwarmVolume {
@@ -37,7 +37,7 @@ fn places(service: &Service, slot: u32, node: &Node) -> Vec<SwarmVolume> {
         ..SwarmVolume::default()
     };
     let mut places = Vec::new();
-    for directory in spec.writable_paths(service.id, slot, spec, MountRole::ProjectPath) {
+    for directory in spec.saved_paths(service.id, slot, spec) {
         let name = directory_volume(&directory);
         places.push(SwarmVolume { directory, ..place(name) });
     }

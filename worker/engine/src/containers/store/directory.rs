@@ -141,6 +141,18 @@ impl Directory {
         })
     }
 
+    /// Exchanges what two containers that do not run have written outside their mounts.
+    pub(crate) fn exchange_writable_layer(&self, other: &Self) -> Result<(), EngineError> {
+        let (own, theirs) = (self.path("upper"), other.path("upper"));
+        match renameat_with(CWD, &own, CWD, &theirs, RenameFlags::EXCHANGE) {
+            // The other one has just been removed.
+            Err(rustix::io::Errno::NOENT) => Ok(()),
+            done => {
+                done.map_err(io::Error::from).map_err(EngineError::file(format!("move {}", theirs.display())))
+            }
+        }
+    }
+
     /// Leaves a marker for the next daemon.
     pub(crate) fn mark(&self, name: &str) -> Result<(), EngineError> {
         let path = self.path(name);

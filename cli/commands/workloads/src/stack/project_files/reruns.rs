@@ -9,6 +9,7 @@ use skep_client::{Failure, Filters, Query};
 use skep_model::{DependencyCondition, Mount, MountRole, RestartCondition, ServiceSpec, shown_relative};
 use skep_rest::{Service, StackDeployed, Task};
 use skep_terminal::output;
+use skep_terminal::stack_services::of_stack;
 
 use super::inputs::{Input, digest_of, is_script};
 use super::project_paths::ProjectPaths;
@@ -55,9 +56,14 @@ impl ProjectPaths<'_> {
         {
             return Ok(None);
         }
-        let filters = Filters::default().with("service", &spec.name).json();
-        let tasks: Vec<Task> =
+        // These two lists have been read already.
+        let services = of_stack(self.client, self.stack).await?;
+        let filters = Filters::default().with_stack(self.stack).json();
+        let mut tasks: Vec<Task> =
             self.client.get(Query::new("/tasks").with_some("filters", filters.as_deref()).as_str()).await?;
+        tasks.retain(|task| {
+            services.iter().any(|service| service.id == task.service_id && service.spec.name == spec.name)
+        });
         let runs = Runs::of(&tasks, self.clock_lead);
         let is_one_time = runs.is_done() || (runs.is_running() && self.is_awaited(&spec.name));
         Ok(is_one_time.then_some(runs))
@@ -187,11 +193,10 @@ impl ProjectPaths<'_> {
             .any(|it| it.service == service && it.condition == DependencyCondition::CompletedSuccessfully)
     }
 
-    /// The managers give a service without a restart policy the one that it has had, or one that suits its file.
+    /// Whether its file lets it end.
     fn may_run_once(&self, spec: &ServiceSpec) -> bool {
-        let can_end = |spec: &ServiceSpec| spec.task.restart.condition != RestartCondition::Any;
-        let by_default = self.facts.without_restart.contains(&spec.name)
-            && self.deployed.get(&spec.name).map_or(self.facts.uses_restart, can_end);
-        spec.mode.replicas().is_some() && !spec.mode.is_job() && (can_end(spec) || by_default)
+        let can_end = spec.task.restart.condition != RestartCondition::Any
+            || self.facts.without_restart.contains(&spec.name);
+        spec.mode.replicas().is_some() && !spec.mode.is_job() && can_end
     }
 }

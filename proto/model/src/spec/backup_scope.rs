@@ -1,0 +1,99 @@
+//! Which of its data the `backup` of a service or a stack covers.
+
+use crate::{Mount, MountKind, MountRole, ServiceId, ServiceSpec, Volume};
+
+/// The paths in a service's containers that its `backup` covers although they are outside the project, separated by colons.
+pub const BACKUP_INCLUDE_LABEL: &str = "skep.backup-include";
+/// Those that it leaves out.
+pub const BACKUP_EXCLUDE_LABEL: &str = "skep.backup-exclude";
+
+impl ServiceSpec {
+    /// Whether it says that its `backup` leaves out the data of a record of its own.
+    pub fn excludes(&self, service: ServiceId, record: &Volume) -> bool {
+        let target = self.mount_of(service, record).map_or(&record.target, |mount| &mount.target);
+        self.lists_path(BACKUP_EXCLUDE_LABEL, target)
+    }
+
+    /// Whether its `backup`, if it has one, covers the data of a record of its own.
+    pub fn saves(&self, service: ServiceId, record: &Volume) -> bool {
+        self.mount_of(service, record)
+            .map_or_else(|| !self.excludes(service, record), |mount| self.covers(mount))
+    }
+
+    /// The paths of the host that are backed up for a slot. `current` is as in [`Self::data_mounts`].
+    pub fn saved_paths(&self, service: ServiceId, slot: u32, current: &Self) -> Vec<String> {
+        let is_saved = |mount: &&Mount| {
+            current.policy_for_all_data().is_some()
+                && !mount.read_only
+                && matches!(current.role_of(mount), MountRole::ProjectPath | MountRole::HostPath)
+                && current.covers(mount)
+        };
+        let mounts = self.task.container.mounts.iter();
+        mounts
+            .filter(is_saved)
+            .filter_map(|mount| self.expand_for_slot(service, slot, mount.bind_source()?))
+            .collect()
+    }
+
+    /// The writable mounts that its `backup` would leave out although it does not say so. They may hold terabytes, so no default is
+    /// right for them.
+    pub fn undecided_mounts(&self) -> impl Iterator<Item = &Mount> {
+        self.data_writing_mounts().filter(|mount| {
+            self.policy_for_all_data().is_some()
+                && !self.lists_path(BACKUP_EXCLUDE_LABEL, &mount.target)
+                && !self.covers(mount)
+        })
+    }
+
+    fn covers(&self, mount: &Mount) -> bool {
+        let is_in_memory = |kind: &String| kind == "tmpfs";
+        let by_default = match (self.role_of(mount), &mount.kind) {
+            (MountRole::HostPath, _) => self.lists_path(BACKUP_INCLUDE_LABEL, &mount.target),
+            // What is only in memory is not missed.
+            (MountRole::Unkept, MountKind::Volume(volume)) => {
+                volume.options.get("type").is_some_and(is_in_memory)
+            }
+            _ => true,
+        };
+        by_default && !self.lists_path(BACKUP_EXCLUDE_LABEL, &mount.target)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{PROJECT_PATHS_LABEL, VolumeMount, VolumePolicy};
+
+    #[test]
+    fn a_path_outside_the_project_and_a_file_server_must_say_whether_they_are_saved() {
+        let on_server = VolumeMount {
+            name: "media".into(),
+            options: [("type".into(), "nfs".into())].into(),
+            ..VolumeMount::default()
+        };
+        let mut spec = ServiceSpec {
+            labels: [(PROJECT_PATHS_LABEL.into(), "/a".into())].into(),
+            ..ServiceSpec::default()
+        };
+        for (target, kind) in [
+            ("/a", MountKind::bind("/shop/data")),
+            ("/b", MountKind::bind("/srv/pg")),
+            ("/c", MountKind::Volume(on_server)),
+            ("/d", MountKind::bind("/var/log")),
+        ] {
+            spec.task.container.mounts.push(Mount { target: target.into(), kind, read_only: false });
+        }
+        let outcome = |spec: &ServiceSpec| {
+            let undecided = Vec::from_iter(spec.undecided_mounts().map(|mount| mount.target.as_str()));
+            [spec.saved_paths(ServiceId::new(1), 1, spec).join(" "), undecided.join(" ")]
+        };
+        assert_eq!(outcome(&spec), ["", ""]);
+        spec.volume_policies
+            .push(VolumePolicy { volume: VolumePolicy::ALL_DATA.into(), ..VolumePolicy::default() });
+        assert_eq!(outcome(&spec), ["/shop/data", "/b /c"]);
+        spec.labels.insert(BACKUP_INCLUDE_LABEL.into(), "/b:/c".into());
+        assert_eq!(outcome(&spec), ["/shop/data /srv/pg", "/c"]);
+        spec.labels.insert(BACKUP_EXCLUDE_LABEL.into(), "/a:/c".into());
+        assert_eq!(outcome(&spec), ["/srv/pg", ""]);
+    }
+}
