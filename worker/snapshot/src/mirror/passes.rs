@@ -11,7 +11,7 @@ use rustix::fs::{Mode, OFlags, openat};
 use super::copy::{self, Comparison};
 use super::hashes::{self, BlockHashes, HASHED_FILE_BYTES_MIN, HashedNodes, HashesId};
 use crate::error::ActionContext;
-use crate::room::SpaceNeeded;
+use crate::room::{Reserve, SpaceNeeded};
 use crate::tree::{Listing, Navigator, Pool, SourceFiles, UpdatePlan, Writers, arrange, mount_epoch, scan};
 use crate::{Error, Result, Roots, Stop, record};
 
@@ -140,7 +140,8 @@ impl Mirror {
         let mut new = scan(sources, writers, old, stop)?;
         let plan = UpdatePlan::new(old, &BTreeSet::new(), &mut new);
         let need = plan.need(old, &new);
-        SpaceNeeded { bytes: if self.reflinks { 0 } else { need.bytes }, ..need }.check(&self.directory)?;
+        SpaceNeeded { bytes: if self.reflinks { 0 } else { need.bytes }, ..need }
+            .check(&self.directory, Reserve::Small)?;
         record::remove(&self.directory.join("listing"))?;
         let (old, old_hashes) = (self.listing.take().unwrap_or_default(), std::mem::take(&mut self.hashed));
         let pool = Pool::open(&self.directory.join("pool"))?;

@@ -9,7 +9,7 @@ use super::hashes::Hashes;
 use super::journal::{Journal, write_verified};
 use crate::error::ActionContext;
 use crate::hash::{BLOCK_BYTES, Block, Hash, blocks_of, digest};
-use crate::room::SpaceNeeded;
+use crate::room::{Reserve, SpaceNeeded};
 use crate::sync::{Link, Message};
 use crate::tree::{Flush, Listing, Pool, UpdatePlan};
 use crate::{Error, Result, Stop};
@@ -172,7 +172,8 @@ impl<'a> Incoming<'a> {
 
     /// The journal must not be committed unless there is room to apply it.
     fn check_room(&self) -> Result<()> {
-        SpaceNeeded { bytes: self.journal.data_bytes, inodes: 0 }.check(&self.replica.directory)
+        SpaceNeeded { bytes: self.journal.data_bytes, inodes: 0 }
+            .check(&self.replica.directory, Reserve::Large)
     }
 
     fn writing(&self, node: usize) -> String {

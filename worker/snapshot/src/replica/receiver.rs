@@ -8,6 +8,7 @@ use super::store::ReplicaState;
 use super::survey::ListingDrift;
 use super::{CompleteCopy, Replica};
 use crate::error::OTHER_TREES;
+use crate::room::Reserve;
 use crate::sync::{Hello, Link, Message, VERSION, listings};
 use crate::tree::{Listing, UpdatePlan};
 use crate::{Error, Result, Stop};
@@ -63,7 +64,7 @@ impl Replica {
         if survey.example.is_some() {
             plan.changes.directories = (0..listing.directories.len()).collect();
         }
-        plan.need(&self.state.listing, &listing).check(&self.directory)?;
+        plan.need(&self.state.listing, &listing).check(&self.directory, Reserve::Large)?;
         let generation = self.state.generation + 1;
         let hashes = Incoming::new(&self, generation, &mut listing, &mut plan)?.receive(link, stop)?;
         let whole = label.map(|label| CompleteCopy { label, note });
