@@ -12,6 +12,7 @@ use super::resets::Resets;
 use crate::caller::{Caller, Dialect, Source};
 use crate::dotenv::{Syntax, read_file};
 use crate::interpolate::metered;
+use crate::keys::EXTENSION;
 use crate::long_form::LoadOptions;
 use crate::problem::{Diagnostics, Position};
 use crate::reader::Field;
@@ -54,6 +55,7 @@ fn include_all(merger: &mut Merger<'_>, tree: &mut Node, resets: &Resets, option
     for item in Field::of(&list, "").items(merger.out) {
         let Some(mut project) = included(merger, &item, options) else { continue };
         resets.apply(&mut project);
+        hand_down_backup(merger, &mut project, &item);
         for section in SECTIONS {
             let Some(MappingEntry { at, value, .. }) = project.take(section) else { continue };
             Field { node: &value, at, path: section.to_owned(), key: section }.entries(merger.out);
@@ -68,6 +70,17 @@ fn include_all(merger: &mut Merger<'_>, tree: &mut Node, resets: &Resets, option
                 let over = std::mem::replace(&mut known.value, base.value);
                 overlay_entry(&mut known.value, over, section);
             });
+        }
+    }
+}
+
+/// Gives the `backup` at the top of an included project to those of its services that have none.
+fn hand_down_backup(merger: &mut Merger<'_>, project: &mut Node, item: &Field<'_>) {
+    let Some(backup) = project.take(EXTENSION).and_then(|mut own| own.value.take("backup")) else { return };
+    for service in project.section_mut("services") {
+        let Some(copy) = merger.copy(&backup.value, item) else { return };
+        if let Some(own) = service.value.get_or_insert(EXTENSION, Node::mapping(backup.at, [])) {
+            own.get_or_insert("backup", copy);
         }
     }
 }

@@ -104,6 +104,16 @@ services: {db: {ports: !reset []}, web: {image: 'a${WHO:-}'}}";
 }
 
 #[test]
+fn the_backup_at_the_top_of_an_included_file_covers_its_services() {
+    let included =
+        "x-skep: {backup: daily}\nservices: {db: {image: a}, cache: {image: a, x-skep: {backup: none}}}";
+    let world = with_files(&[("/srv/app/db.yml", included)]);
+    let loaded = world.up(&["include: [db.yml]\nservices: {web: {image: a}}"]).unwrap();
+    let is_saved = |name| service(&loaded, name).policy_for_all_data().is_some();
+    assert_eq!(["db", "cache", "web"].map(is_saved), [true, false, false]);
+}
+
+#[test]
 fn what_cannot_be_followed_is_refused_with_its_place() {
     let world = with_files(&[
         (
