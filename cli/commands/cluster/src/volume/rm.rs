@@ -15,7 +15,7 @@ const REPORT_WAIT: Duration = Duration::from_secs(2);
 /// Remove one or more volumes and their data. A volume that a container uses is not removed.
 #[derive(Debug, Args)]
 pub struct Rm {
-    /// Do not error if the volume does not exist. With --node: also if a service needs it, or its node is down.
+    /// Also remove it if a service needs it or, with --node, its node is down. Do not error if it does not exist.
     #[arg(short, long)]
     force: bool,
     /// Remove it from this node of the swarm. Needs a manager.
