@@ -25,6 +25,8 @@ pub enum FindingCode {
     MissingVolume,
     /// A `backup` would leave out a mount, and the file does not say so.
     UnsavedData,
+    /// A path that has files on the client would start empty on the node.
+    EmptyPath,
     /// A service writes where another one does, but they are not the same program on the same data.
     SharedData,
     /// Data stays where it is, but no task has it any more.
@@ -65,6 +67,7 @@ impl FindingCode {
                 | Self::LostData
                 | Self::MissingVolume
                 | Self::UnsavedData
+                | Self::EmptyPath
         )
     }
 
@@ -82,6 +85,7 @@ impl FindingCode {
             Self::LostData => "lost-data",
             Self::MissingVolume => "missing-volume",
             Self::UnsavedData => "unsaved-data",
+            Self::EmptyPath => "empty-path",
             Self::SharedData => "shared-data",
             Self::LeftData => "left-data",
             Self::SplitData => "split-data",

@@ -7,7 +7,7 @@ use skep_model::{
     ServiceSpec, VolumeMount, project_volume,
 };
 
-use super::places::Place;
+use super::places::{Place, has_volume};
 use super::request::{ProjectPath, ProjectState};
 use super::stored_data::records;
 use crate::{ControlError, Finding, FindingCode};
@@ -118,7 +118,12 @@ fn move_to_volume(
             "{relative} may be written, so it is data, and what the client has there is not sent. It is kept in volume {volume}, \
              where \"skep service cp\" can put files."
         );
-        unsent(text, "If no service writes there, give all its mounts :ro")
+        // A deploy token is not told what the volume has, so a project that comes back is taken to have its paths.
+        let exists = deployed.is_in_volume(path)
+            || (state.deployed.is_empty() && has_volume(state))
+            || state.project.nodes.in_volume.contains(&path.subpath().display().to_string());
+        let code = if exists { FindingCode::UnsentPath } else { FindingCode::EmptyPath };
+        Finding { code, ..unsent(text, "If no service writes there, give all its mounts :ro") }
     } else {
         Finding::new(
             FindingCode::DataPlace,

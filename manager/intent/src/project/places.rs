@@ -152,7 +152,7 @@ fn find_on_hosts(
     Ok(())
 }
 
-fn has_volume(state: &ProjectState<'_>) -> bool {
+pub(super) fn has_volume(state: &ProjectState<'_>) -> bool {
     let name = project_volume(&state.stack);
     state.view.nodes().any(|node| node.has_volume(&name))
         || state.view.volumes_named(&name, None).next().is_some()

@@ -141,7 +141,7 @@ fn a_migration_gets_no_empty_directory_and_a_reader_no_data_of_the_laptop() {
         service("db", "host0", "volumes: ['./data:/data']"),
     ];
     write(&ci.host, "data/of-laptop", "1");
-    ci.skep(&["up", &project(&both)]).ok();
+    ci.skep(&["up", "--consent", "empty-path:shop_backup,empty-path:shop_db", &project(&both)]).ok();
     for _ in 0..2 {
         ci.skep(&["up", "--remove-orphans", &project(&both[..1])]).ok();
     }
@@ -170,7 +170,8 @@ fn every_checkout_has_the_same_data_and_none_overwrites_what_a_task_wrote() {
         write(&ci.host, name, "1");
     }
     let first = ci.skep(&["up", &shop]);
-    assert!(first.code == 0 && first.err.contains("what the client has there is not sent"), "{first:?}");
+    assert!(first.code == 8 && first.err.contains("what the client has there is not sent"), "{first:?}");
+    ci.skep(&["up", "--consent", "empty-path:shop_web", &shop]).ok();
     let inside = |script: &str| ci.skep(&["service", "exec", "shop_web", "sh", "-c", script]).ok();
     assert_eq!(inside("cat /rows.db; echo /data/*").trim(), "/data/db");
     inside("for file in /db/rows /rows.db /app.d/edited /app.d/saved; do printf t >$file; done");

@@ -139,7 +139,9 @@ fn explained(mut refusal: Refusal, intent: &DeployStack, view: &View) -> Refusal
     if refusal.is_denial()
         && let Ok((_, findings)) = intent.completed_spec(view)
     {
-        let unsent = findings.iter().filter(|finding| finding.code == FindingCode::UnsentPath);
+        let unsent = findings
+            .iter()
+            .filter(|finding| matches!(finding.code, FindingCode::UnsentPath | FindingCode::EmptyPath));
         refusal.message.extend(unsent.map(|finding| format!("\n{finding}")));
     }
     refusal
