@@ -66,8 +66,8 @@ pub use restarts::supervisor::{Restart, dismiss_dead_replicas, failed_for_good, 
 pub use rollout::history::kept_revision;
 pub use rollout::history::{
     NewRevision, Pruning, RolledBack, StackHistory, StackState, current_revision, default_target,
-    is_pruned_at_once, keeps_history, last_good, original, record, recorded_spec, roll_back, service_changes,
-    stack_state,
+    is_pruned_at_once, keeps_history, last_good, original, record, recorded_spec, roll_back,
+    roll_back_except, service_changes, stack_state,
 };
 pub use rollout::obstacles::{missing_reference, taken_port};
 pub use rollout::release::{

@@ -20,3 +20,4 @@ mod request;
 mod stored_data;
 
 pub use request::{HostAnswer, NodeAnswers, OpenPaths, PinnedImage, Project, ProjectPath, ServiceTags};
+pub(crate) use stored_data::has_data;

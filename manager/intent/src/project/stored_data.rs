@@ -15,7 +15,7 @@ pub(super) fn records(view: &View) -> impl Iterator<Item = &Volume> {
     view.data_records().map(AsRef::as_ref).filter(exists)
 }
 
-pub(super) fn has_data(view: &View, spec: &ServiceSpec) -> bool {
+pub(crate) fn has_data(view: &View, spec: &ServiceSpec) -> bool {
     // The swarm records anonymous volumes and all other paths as soon as they are written.
     let is_unnamed = |record: &Volume| {
         !record.is_left_behind()

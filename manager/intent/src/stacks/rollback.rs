@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, Invalid, RevisionCause, StackRevision, Timestamp, limits};
+use skep_model::{Change, Invalid, RevisionCause, Service, StackRevision, Timestamp, limits};
 use skep_plan::{
-    NewRevision, RollbackOptions, RolledBack, current_revision, default_target, roll_back, service_changes,
+    NewRevision, RollbackOptions, RolledBack, current_revision, default_target, roll_back_except,
+    service_changes,
 };
 use skep_store::{Scratch, View};
 
+use crate::project::has_data;
 use crate::services::rollback_asks_for;
 use crate::{Context, ControlError, Finding, Intent};
 
@@ -22,6 +24,8 @@ pub struct RevisionRequest {
     pub ticket: Option<super::Ticket>,
     /// Only for rollbacks.
     pub options: RollbackOptions,
+    /// The services that a rollback leaves as they are, with or without the stack's name.
+    pub except: Vec<String>,
 }
 
 /// The result of a rollback.
@@ -81,19 +85,52 @@ impl Intent for RollBackStack {
             at: context.now,
             ..NewRevision::default()
         };
-        let RolledBack { changes, revision, warnings } = roll_back(view, target, new, request.options)
-            .map_err(|obstacle| {
+        let except = request
+            .except
+            .iter()
+            .map(|service| full_name(view, name, service))
+            .collect::<Result<Vec<_>, _>>()?;
+        let RolledBack { changes, revision, mut warnings } =
+            roll_back_except(view, target, new, request.options, &except).map_err(|obstacle| {
                 ControlError::Precondition(format!(
                     "stack {name} cannot be rolled back to revision {}: {obstacle}",
                     target.revision
                 ))
             })?;
+        warnings.extend(older_images_on_data(view, name, &changes));
         Ok((changes, StackRolledBack { revision, restores: target.revision, warnings }))
     }
 
     fn asks_for(&self, finding: &Finding) -> bool {
         rollback_asks_for(finding.code)
     }
+}
+
+fn full_name(view: &View, stack: &str, service: &str) -> Result<String, ControlError> {
+    let is_of_stack =
+        |name: &String| view.service_named(name).is_some_and(|found| found.spec.stack() == Some(stack));
+    let found = [format!("{stack}_{service}"), service.to_owned()].into_iter().find(is_of_stack);
+    found.ok_or_else(|| ControlError::NotFound(format!("stack {stack} has no service {service}")))
+}
+
+/// A newer version may have converted its data, and a rollback does not undo that.
+fn older_images_on_data(view: &View, stack: &str, changes: &[Change]) -> Vec<String> {
+    let mut after = Scratch::new(view.clone());
+    after.apply(changes.to_vec());
+    let after = after.view();
+    let goes_back = |service: &&Arc<Service>| {
+        after
+            .service(service.id)
+            .is_some_and(|next| next.spec.task.container.image != service.spec.task.container.image)
+    };
+    let services = view.stack_services(stack).into_iter().filter(goes_back);
+    let names = services.filter(|service| has_data(view, &service.spec)).map(|service| &service.spec.name);
+    let warning = |name| {
+        format!(
+            "service {name} goes back to an earlier image, but keeps the data that the later one has written. To leave it as it              is, add --except {name}"
+        )
+    };
+    names.map(warning).collect()
 }
 
 /// Finds a revision of a stack.

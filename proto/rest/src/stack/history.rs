@@ -58,6 +58,9 @@ pub struct StackRollback {
     /// Also bring back the contents of secrets that were rotated since.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub restore_secrets: bool,
+    /// The services that stay as they are.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub except: Vec<String>,
 }
 
 /// The answer to it.

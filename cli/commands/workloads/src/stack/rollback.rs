@@ -25,6 +25,9 @@ pub struct Rollback {
     waiting: WaitFlags,
     #[command(flatten)]
     undoing: RollbackFlags,
+    /// Leave this service as it is, such as a database that has converted its data. Can be repeated.
+    #[arg(long, value_name = "SERVICE")]
+    except: Vec<String>,
     /// Name of the stack.
     stack: String,
     /// A number from skep stack history [default: the last earlier one that succeeded, and that no rollback has left].
@@ -33,7 +36,7 @@ pub struct Rollback {
 
 impl Rollback {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let Self { release, waiting, undoing, stack, revision } = self;
+        let Self { release, waiting, undoing, except, stack, revision } = self;
         let RollbackFlags { lift_restrictions, restore_secrets } = undoing;
         release.check()?;
         let mut goal = Goal::stack(client, &stack, waiting.timeout, waiting.quiet).await?;
@@ -45,6 +48,7 @@ impl Rollback {
             dry_run,
             lift_restrictions,
             restore_secrets,
+            except,
         };
         let path = format!("{}/rollback", stack_path(&stack));
         // With its target named, a rollback can be sent again when a manager is lost, and does not go back twice.

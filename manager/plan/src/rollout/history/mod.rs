@@ -26,6 +26,6 @@ pub(crate) use pruning::migrating_predecessor;
 pub use pruning::{Pruning, is_pruned_at_once};
 pub use record::kept_revision;
 pub use record::{NewRevision, current_revision, keeps_history, record, recorded_spec, service_changes};
-pub use rollback::{RolledBack, roll_back};
+pub use rollback::{RolledBack, roll_back, roll_back_except};
 pub use state::{StackState, stack_state};
 pub use target::{default_target, last_good, original};

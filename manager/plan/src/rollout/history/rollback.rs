@@ -42,6 +42,20 @@ pub fn roll_back(
     new: NewRevision,
     options: RollbackOptions,
 ) -> Result<RolledBack, String> {
+    roll_back_except(view, target, new, options, &[])
+}
+
+/// The same, but the services with these names stay as they are.
+///
+/// # Errors
+/// As for [`roll_back`].
+pub fn roll_back_except(
+    view: &View,
+    target: &StackRevision,
+    new: NewRevision,
+    options: RollbackOptions,
+    except: &[String],
+) -> Result<RolledBack, String> {
     let name = &target.name;
     let now = new.at;
     let mut rollback = Rollback {
@@ -49,6 +63,7 @@ pub fn roll_back(
         target,
         new: &new,
         options,
+        except,
         has_kept_rotation: false,
         keeps_routes: false,
         route_secrets: BTreeSet::new(),
@@ -157,6 +172,7 @@ struct Rollback<'a> {
     target: &'a StackRevision,
     new: &'a NewRevision,
     options: RollbackOptions,
+    except: &'a [String],
     has_kept_rotation: bool,
     /// Whether the present routes stay until the rollback has succeeded.
     keeps_routes: bool,
@@ -169,11 +185,12 @@ struct Rollback<'a> {
 impl Rollback<'_> {
     /// Removes, creates and updates the services. Returns the URLs and ports that keep a restriction.
     fn services(&mut self) -> Result<BTreeSet<String>, String> {
-        let Self { view, target, new, options, .. } = *self;
+        let Self { view, target, new, options, except, .. } = *self;
         let name = &target.name;
         let networks = self.networks()?;
         let is_undone = |service: &str| {
-            new.cause != RevisionCause::AutomaticRollback || was_released(view, target, service)
+            !except.iter().any(|name| name == service)
+                && (new.cause != RevisionCause::AutomaticRollback || was_released(view, target, service))
         };
         let added = view
             .stack_services(name)

@@ -70,14 +70,14 @@ pub(crate) async fn rollback(
     JsonBody(request): JsonBody<StackRollback>,
 ) -> Result<Json<StackRolledBack>, Refusal> {
     let managing = api.reading().await?;
-    let StackRollback { revision, message, if_revision, dry_run, lift_restrictions, restore_secrets } =
+    let StackRollback { revision, message, if_revision, dry_run, lift_restrictions, restore_secrets, except } =
         request;
     let options = RollbackOptions { lift_restrictions, restore_secrets };
     if let Some(call) = api.call.as_ref().filter(|_| dry_run) {
         call.mark_recorded();
     }
     run.is_dry = dry_run;
-    let request = RevisionRequest { message, if_revision, ticket: None, options };
+    let request = RevisionRequest { message, if_revision, ticket: None, options, except };
     let intent = RollBackStack { name: name.clone(), revision, request };
     let Decision { before, after, findings, outcome: done, .. } = run.of(&managing.control, &intent).await?;
     Ok(Json(StackRolledBack {
