@@ -1,8 +1,12 @@
 //! Finds backups and copies that fail or are late, and failovers that nobody has watched.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{BackupTarget, Check, Finding, HeldCopy, Node, OperationKind, Timestamp, VolumeGroup};
+use skep_model::{
+    BackupTarget, Check, Finding, HeldCopy, Node, OperationKind, Timestamp, Volume, VolumeGroup,
+};
 use skep_plan::groups::{describe_operation, protection, unsaved_data};
 use skep_store::View;
 
@@ -16,6 +20,7 @@ pub(super) fn findings(view: &View, now: Timestamp) -> Vec<Finding> {
     let volumes = volumes
         .chain(unsaved_data(view))
         .chain(skep_plan::split_volumes(view))
+        .chain(survivors(view))
         .chain(view.nodes().flat_map(|node| copies_set_aside(node)));
     let volumes =
         volumes.chain(view.volume_groups().filter_map(|group| automatic_failover(view, group, now)));
@@ -48,6 +53,40 @@ fn automatic_failover(view: &View, group: &VolumeGroup, now: Timestamp) -> Optio
     Some(finding.at(name).about(format!("failover-{}", operation.id)))
 }
 
+/// A host that was removed, and has joined again, may have what its service wrote after the backup or copy that it now runs on.
+fn survivors(view: &View) -> Vec<Finding> {
+    let is_used = |record: &&Arc<Volume>| skep_plan::user_of(view, record).is_some();
+    let leftovers = view.volume_groups().flat_map(|group| &group.leftovers);
+    let outdated =
+        BTreeSet::from_iter(leftovers.flat_map(|order| order.volumes.iter().map(|name| (order.node, name))));
+    let used: BTreeMap<u64, &Arc<Volume>> =
+        view.volumes().filter(is_used).map(|record| (record.data.history, record)).collect();
+    let mut findings = Vec::new();
+    for node in view.nodes() {
+        for own in node.description.data.iter().flat_map(|data| &data.volumes) {
+            let (name, host) = (&own.name, &node.description.hostname);
+            let Some(record) = used.get(&own.id.history) else { continue };
+            let is_survivor = record.name == *name
+                && record.data.supersedes(own.id)
+                && !outdated.contains(&(node.id, name))
+                && !view.volumes_named(name, Some(node.id)).any(|record| is_used(&record));
+            if is_survivor {
+                let finding = Finding::warning(
+                    Check::Services,
+                    format!("{host} has a volume {name} that may have writes which {} lacks", record.service),
+                )
+                .cause(format!("the service has gone on from a backup or a copy, on {}", record.hostname))
+                .fix(format!(
+                    "to go back to it, run \"skep volume restore --node {host} --source {name} {name}\". Otherwise take what you \
+                     need from it, and run \"skep volume rm --node {host} {name}\""
+                ));
+                findings.push(finding.at(name).about(format!("survivor-{host}")).on([node.id]));
+            }
+        }
+    }
+    findings
+}
+
 fn copies_set_aside(node: &Node) -> impl Iterator<Item = Finding> {
     let host = &node.description.hostname;
     node.description.volumes.iter().filter_map(move |name| {
@@ -58,7 +97,8 @@ fn copies_set_aside(node: &Node) -> impl Iterator<Item = Finding> {
         )
         .cause("no volume descends from that copy, so it may have writes that exist nowhere else")
         .fix(format!(
-            "take what you need from it, then rename it or run \"skep volume rm --node {host} {name}\""
+            "to go back to it, run \"skep volume restore --source {name} {original}\". Otherwise take what you need from it, and run \
+             \"skep volume rm --node {host} {name}\""
         ));
         Some(finding.at(name).about(format!("set-aside-{host}")).on([node.id]))
     })

@@ -244,9 +244,26 @@ impl DataWorker {
         let is_missing = |place: &BackupPlace| {
             names.contains(&place.volume) && !self.downloads().contains_key(&key(place))
         };
+        for place in order.backups.iter().filter(|place| is_missing(place)) {
+            let volume = bound(order, &place.volume);
+            if let Some(source) = place.source_volume() {
+                let staging =
+                    self.data.staging_from(source, &volume).await.map_err(|error| error.to_string())?;
+                self.downloads().insert(key(place), (staging, Timestamp::NEVER));
+            } else if place.lost.is_known()
+                && let Some(files) = self.data.surviving_files(&volume, place.lost).await
+            {
+                return Err(format!(
+                    "{} has files in {files}, which may be newer than the backup",
+                    self.hostname
+                ));
+            }
+        }
+        let mut saved = order.clone();
+        saved.backups.retain(|place| place.source_volume().is_none());
         let chosen =
-            if order.backups.iter().any(is_missing) { self.choose(order).await? } else { Vec::new() };
-        for (place, snapshot) in order.backups.iter().zip(chosen).filter(|(place, _)| is_missing(place)) {
+            if saved.backups.iter().any(is_missing) { self.choose(&saved).await? } else { Vec::new() };
+        for (place, snapshot) in saved.backups.iter().zip(chosen).filter(|(place, _)| is_missing(place)) {
             let mut staging =
                 self.data.staging(&bound(order, &place.volume)).await.map_err(|error| error.to_string())?;
             staging.backup.clone_from(&snapshot.id);

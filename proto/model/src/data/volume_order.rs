@@ -170,6 +170,19 @@ pub struct NeededImage {
 }
 
 impl BackupPlace {
+    /// How a `repository` begins that is another volume of the node.
+    const VOLUME: &str = "volume:";
+
+    /// For a restore that copies the node's volume `source`, and reads no backup.
+    pub fn of_volume(volume: &str, source: &str) -> Self {
+        Self { volume: volume.to_owned(), repository: [Self::VOLUME, source].concat(), ..Self::default() }
+    }
+
+    /// See [`Self::of_volume`].
+    pub fn source_volume(&self) -> Option<&str> {
+        self.repository.strip_prefix(Self::VOLUME)
+    }
+
     pub fn is_dump(&self) -> bool {
         !self.command.is_empty()
     }

@@ -99,7 +99,10 @@ pub struct VolumeRequest {
     /// The name of a new volume to restore into.
     #[serde(rename = "As")]
     pub new_name: String,
-    /// The only file or directory to restore into it.
+    /// A volume whose files a restore takes in place of a backup's. It is on `node`, and stays as it is.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub source: String,
+    /// The only file or directory to restore into the new volume.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub path: String,
 }

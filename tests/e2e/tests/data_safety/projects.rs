@@ -1,11 +1,12 @@
-//! Tests that a project's data stays with its services through drains, other checkouts and `down --volumes`.
+//! Tests that a project's data stays with its services through drains, other checkouts, restores and `down --volumes`.
 
 use std::fs;
 use std::os::unix::fs::symlink;
 
-use skep_harness::{Cluster, REDIS, until};
+use skep_harness::{Bucket, Cluster, Host, REDIS, until};
 
 use crate::comeback::tests::{host_with_busybox, skep, up};
+use crate::data_safety::journal::on;
 
 const WRITER: &str = "<<: *quick, command: [sh, -c, 'printf x >> /rows/starts; exec sleep 600']";
 
@@ -97,8 +98,8 @@ fn down_saves_a_volume_before_it_deletes_it_and_keeps_what_was_left_behind() {
 #[test]
 fn a_backup_of_the_stack_saves_a_path_outside_the_project_once_the_file_says_so() {
     let (host, outside) = (host_with_busybox(), tempfile::tempdir().unwrap());
-    skep(&host, "swarm init").ok();
-    skep(&host, &format!("backup target add {}", host.path("backups").display())).ok();
+    on(&host, "swarm init").ok();
+    on(&host, &format!("backup target add {}", host.path("backups").display())).ok();
     up(&host, &format!(" {{db: {{{WRITER}, volumes: ['{}:/rows']}}}}", outside.path().display()));
     let change = |text: &str| fs::write(host.path("shop/compose.override.yml"), text).unwrap();
     change("x-skep: {backup: yearly}");
@@ -107,4 +108,112 @@ fn a_backup_of_the_stack_saves_a_path_outside_the_project_once_the_file_says_so(
     skep(&host, "up").ok();
     assert!(skep(&host, "backup now").ok().contains(": saved\n"));
     assert!(skep(&host, "backup status").ok().contains("yearly"));
+}
+
+/// Waits until the service `shop_db` runs, and returns its rows.
+fn rows(host: &Host) -> String {
+    until("it runs", || Some(on(host, "service exec shop_db cat /rows/file")).filter(|ran| ran.code == 0)).out
+}
+
+fn write_rows(host: &Host, text: &str) {
+    host.skep(&["service", "exec", "shop_db", "sh", "-c", &format!("printf {text} > /rows/file")]).ok();
+}
+
+/// Deploys `shop_db` from `top/shop`, saves the rows "old" to `top/backups`, and writes "new". Returns the target's key.
+fn with_older_backup(host: &Host, top: &str, settings: &str) -> String {
+    let file = format!(
+        "x-skep: {{backup: yearly}}\nvolumes: {{rows: }}\nservices:\n  db: {{image: 'bb:1', command: [sleep, '1000'], \
+         stop_signal: KILL, {settings}}}\n"
+    );
+    fs::create_dir(format!("{top}/shop")).unwrap();
+    fs::write(format!("{top}/shop/compose.yml"), file).unwrap();
+    on(host, &format!("up {top}/shop")).ok();
+    write_rows(host, "old");
+    let key = on(host, &format!("backup target add {top}/backups")).ok();
+    on(host, "backup now").ok();
+    write_rows(host, "new");
+    key.trim().to_owned()
+}
+
+#[test]
+fn a_restored_swarm_that_meets_files_offers_them_and_the_backup() {
+    for (offer, expected) in [("to go on with", "new"), ("to use the backup", "old")] {
+        let (mut cluster, directory) = (Cluster::new(1, 0), tempfile::tempdir().unwrap());
+        let top = directory.path().display().to_string();
+        cluster.host(0).import_busybox("bb:1");
+        let key = with_older_backup(cluster.host(0), &top, "volumes: ['./data:/rows']");
+        cluster.host_mut(0).kill_everything();
+        let spare = cluster.add_host();
+        let spare = cluster.host(spare);
+        let said =
+            Bucket::skep(spare, &key, &["swarm", "restore", "--from", &format!("{top}/backups")]).failed();
+        assert!(said.contains("may be newer than the backup"), "{said}");
+        assert_eq!(fs::read_to_string(format!("{top}/shop/data/file")).unwrap(), "new");
+        let line = said.lines().find(|line| line.contains(offer)).unwrap();
+        on(spare, line.split_once(": skep ").unwrap().1).ok();
+        assert_eq!(rows(spare), expected);
+    }
+}
+
+#[test]
+fn one_command_goes_back_to_what_a_restore_has_set_aside() {
+    let (cluster, directory) = (Cluster::new(1, 0), tempfile::tempdir().unwrap());
+    let host = cluster.host(0);
+    host.import_busybox("bb:1");
+    with_older_backup(host, &directory.path().display().to_string(), "volumes: ['rows:/rows']");
+    let said = on(host, "volume restore shop_rows").ok();
+    assert_eq!(rows(host), "old");
+    let back = said.lines().find_map(|line| line.split_once("To go back to it: skep ")).unwrap().1;
+    on(host, back).ok();
+    assert_eq!(rows(host), "new");
+    assert!(
+        on(host, "volume restore --source nothing shop_rows")
+            .failed()
+            .contains("no node has a volume nothing")
+    );
+    on(host, "stop shop_db").ok();
+    assert!(on(host, "volume rm shop_rows").failed().contains("volume is in use"));
+}
+
+#[test]
+fn doctor_names_the_newer_volume_of_a_host_that_joins_a_restored_swarm() {
+    let (mut cluster, directory) = (Cluster::new(1, 1), tempfile::tempdir().unwrap());
+    let top = directory.path().display().to_string();
+    cluster.each_at_once(|host| host.import_busybox("bb:1"));
+    let settings = "volumes: ['rows:/rows'], deploy: {placement: {constraints: ['node.hostname != host0']}}";
+    let key = with_older_backup(cluster.host(0), &top, settings);
+    cluster.host_mut(0).kill_everything();
+    let spare = cluster.add_host();
+    let (spare, survivor) = (cluster.host(spare), cluster.host(1));
+    Bucket::skep(spare, &key, &["swarm", "restore", "--from", &format!("{top}/backups")]).ok();
+    assert_eq!(rows(spare), "old");
+    on(survivor, "swarm leave --force").ok();
+    let invitation = on(spare, "swarm join-token worker").ok();
+    let join = invitation.lines().find_map(|line| line.trim().strip_prefix("skep ")).unwrap();
+    on(survivor, join).ok();
+    let back = "volume restore --node host1 --source shop_rows shop_rows";
+    until("doctor names it", || on(spare, "doctor").out.contains(back).then_some(()));
+    on(spare, back).ok();
+    assert_eq!(rows(spare), "new");
+}
+
+#[test]
+fn a_rollback_names_a_service_with_data_and_can_leave_it_out() {
+    let host = host_with_busybox();
+    host.import_busybox("newer");
+    for image in ["busybox", "newer"] {
+        let common = format!("{WRITER}, image: {image}");
+        let web = format!("<<: *quick, command: [sleep, '600'], image: {image}");
+        up(
+            &host,
+            &format!(" {{db: {{{common}, volumes: ['rows:/rows']}}, web: {{{web}}}}}\nvolumes: {{rows: }}"),
+        );
+    }
+    let plan = skep(&host, "stack rollback --dry-run shop").err;
+    assert!(plan.contains("--except shop_db") && !plan.contains("shop_web"), "{plan}");
+    assert!(skep(&host, "stack rollback --except bd shop").failed().contains("has no service bd"));
+    skep(&host, "stack rollback --except db shop").ok();
+    let images = skep(&host, "service ls --format {{.Image}}").ok();
+    let [db, web] = Vec::from_iter(images.lines())[..] else { panic!("{images}") };
+    assert!(db.contains("newer") && web.contains("busybox"), "{images}");
 }

@@ -270,7 +270,7 @@ impl VolumeData {
     }
 
     /// Where a volume's files are read.
-    fn root_of(&self, name: &str) -> Result<PathBuf> {
+    pub(super) fn root_of(&self, name: &str) -> Result<PathBuf> {
         let volume = self.volumes.get(name).unwrap_or_default();
         match volume.directory() {
             Some(directory) if self.volumes.root().starts_with(directory) => Err(EngineError::Invalid(

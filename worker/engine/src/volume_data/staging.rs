@@ -4,10 +4,11 @@ use std::fs::{self, DirBuilder};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-use skep_model::BoundVolume;
+use skep_model::{BoundVolume, DataId};
 
 use super::VolumeData;
 use super::data::{Result, are_unrelated};
+use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 use crate::volumes::{Replacement, Swap, discard_staging};
 
@@ -75,6 +76,40 @@ impl VolumeData {
             Ok(staging)
         })
         .await
+    }
+
+    /// Like [`Self::staging`], but filled with the files of the volume `source`.
+    ///
+    /// # Errors
+    /// Also when the source is missing, or a running container uses it.
+    pub async fn staging_from(&self, source: &str, volume: &BoundVolume) -> Result<Staging> {
+        let sources = [self.source(source)?.name];
+        let closed = self.volumes.gates.close(&sources).await;
+        if let Some(user) = self.users(&sources).iter().find(|user| user.state.get().phase == Phase::Running)
+        {
+            let name = &user.info.name;
+            return Err(EngineError::State(format!("container {name} uses volume {source}: stop it first")));
+        }
+        let staging = self.staging(volume).await?;
+        self.blocking(move |data, stop| {
+            let ([source], _closed) = (sources, closed);
+            Swap::copy(&data.root_of(&source)?, staging.path(), stop).map(|()| staging)
+        })
+        .await
+    }
+
+    /// The place where this node has files that may be the data which a backup is to replace, because it counts as `lost`.
+    pub async fn surviving_files(&self, volume: &BoundVolume, lost: DataId) -> Option<String> {
+        if volume.directory.is_empty() {
+            let own = self.volumes.get(&volume.name).filter(|own| own.id.is_or_supersedes(lost));
+            return own.map(|own| format!("volume {}", own.name));
+        }
+        let directory = volume.directory.clone();
+        let look = move |_: &Self, _: &_| {
+            let has_files = fs::read_dir(&directory).is_ok_and(|mut entries| entries.next().is_some());
+            Ok(has_files.then_some(directory))
+        };
+        self.blocking(look).await.ok().flatten()
     }
 
     /// Makes restored data the volume. An existing one is set aside first, and its new name is returned; the new

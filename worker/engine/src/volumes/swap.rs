@@ -74,12 +74,17 @@ impl Swap {
         if fs::rename(&own, &data).is_ok() {
             return create();
         }
+        Self::copy(tree, &data, stop)
+    }
+
+    /// Copies a tree in the place of `data`, an empty directory that is staged.
+    pub(crate) fn copy(tree: &Path, data: &Path, stop: &Stop) -> Result<(), EngineError> {
         let beside = data.with_file_name("copy");
         let mut copy = Mirror::open(&beside)?;
         copy.capture(&Roots::from([("data".to_owned(), tree.to_owned())]), stop, || ())?;
         skep_files::sync_file_system(&beside)
             .map_err(EngineError::file(format!("sync {}", beside.display())))?;
-        rename_synced(&copy.path("data"), &data)?;
+        rename_synced(&copy.path("data"), data)?;
         delete(&beside)
     }
 

@@ -1,7 +1,6 @@
 //! `skep swarm restore --from`: brings a swarm back from a backup target and its key.
 //!
-//! It loads the images, restores the state, and removes the old nodes. The managers then restore each volume by themselves,
-//! as they do whenever a node with backups is given up.
+//! It loads the images, restores the state, removes the old nodes, and has the managers recover each volume.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -190,16 +189,26 @@ async fn volumes_restored(client: &Client, before: &[SwarmVolume]) -> Result<(),
                 .filter(|volume| volume.in_use || !used.contains(&(&volume.node_id, &volume.name)))
                 .filter(|volume| !is_saved(volume) && volume.slot > 0)
                 .for_each(|it| warn_of_missing(it, &dumped));
-            let reasons: Vec<String> =
-                left.iter().filter_map(|(_, own)| own.problems.first().cloned()).collect();
-            let text = format!(
-                "{}\nThe tasks wait. Fix the cause, and run \"skep volume restore NAME\".",
-                reasons.join("\n")
-            );
+            let text = Vec::from_iter(left.iter().map(|(volume, own)| not_restored(volume, own))).join("\n");
             return if left.is_empty() { Ok(()) } else { Err(Failure::Invalid(text)) };
         }
         tokio::time::sleep(VOLUME_POLL).await;
     }
+}
+
+/// Says why a volume with a backup is not back, and offers the ways to go on.
+fn not_restored(volume: &SwarmVolume, own: &skep_rest::VolumeProtection) -> String {
+    let SwarmVolume { name, service, slot, hostname, directory, .. } = volume;
+    let error = own.operation.as_ref().map(|operation| &operation.error).filter(|error| !error.is_empty());
+    let mut lines = vec![format!("Volume {name} is not restored, so {service}.{slot} waits.")];
+    lines.extend(error.or(own.problems.first()).map(|reason| format!("  cause: {reason}")));
+    lines.push(format!("  to use the backup: skep volume restore {name}"));
+    if !directory.is_empty() {
+        lines.push(format!(
+            "  to go on with what this host has in {directory}: skep volume rm --force --node {hostname} {name}"
+        ));
+    }
+    lines.join("\n")
 }
 
 fn warn_of_missing(

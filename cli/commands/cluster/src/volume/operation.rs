@@ -150,7 +150,11 @@ fn previous_data(
             "The previous data stays on {from}, as {name}{kept_suffix} with a number appended."
         ));
     }
-    Some(format!(
-        "The previous data stays on {from}. To delete it: skep volume rm --node {from} {name}{kept_suffix}"
-    ))
+    let kept = format!("{name}{kept_suffix}");
+    let mut text =
+        format!("The previous data stays on {from}. To delete it: skep volume rm --node {from} {kept}");
+    if operation.kind != "move" {
+        text += &format!("\nTo go back to it: skep volume restore --source {kept} {name}");
+    }
+    Some(text)
 }

@@ -12,7 +12,7 @@ use skep_terminal::progress::volume::swarm_volumes;
 use super::failover::cut_off_warning;
 use super::operation::OperationFlags;
 
-/// Restore a volume from a backup. Its tasks run on during the download, and are then restarted. The data that is replaced
+/// Restore a volume from a backup, or from another volume. Its tasks run on during the download, and are then restarted. The data that is replaced
 /// is kept under another name.
 #[derive(Debug, Args)]
 pub struct Restore {
@@ -27,6 +27,9 @@ pub struct Restore {
     /// With --as: restore only this file or directory, given from the top of the volume.
     #[arg(long, value_name = "PATH", requires = "new_name")]
     path: Option<String>,
+    /// Take the files of this volume, such as one that was set aside, in place of a backup.
+    #[arg(long, value_name = "VOLUME", conflicts_with_all = ["at", "new_name", "target", "others"])]
+    source: Option<String>,
     /// The node to restore it on; its tasks follow. By default the one that has it.
     #[arg(long, value_name = "NODE")]
     node: Option<String>,
@@ -42,8 +45,9 @@ pub struct Restore {
 
 impl Restore {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let [at, new_name, path, node, target] =
-            [self.at, self.new_name, self.path, self.node, self.target].map(Option::unwrap_or_default);
+        let [at, new_name, path, source, node, target] =
+            [self.at, self.new_name, self.path, self.source, self.node, self.target]
+                .map(Option::unwrap_or_default);
         if new_name.is_empty() {
             let all = swarm_volumes(client).await?;
             warn_of_others(&all, &self.volume, &self.others);
@@ -53,6 +57,7 @@ impl Restore {
             at,
             new_name,
             path,
+            source,
             node,
             target,
             others: self.others,
@@ -77,9 +82,9 @@ fn warn_of_others(all: &[SwarmVolume], volume: &str, chosen: &[String]) {
             (false, false) => "is not restored; name it too if they belong together",
             (true, false) => "is restored too, because its node is down",
             (true, true) if other.node_state == "down" => {
-                "has no backup, so the task waits until its node is removed, or is back and you fetch it with \"skep volume move\""
+                "has no backup, so the task waits until you give it up, or its node is back and you fetch it with \"skep volume move\""
             }
-            (true, true) => "has no backup and its node was removed, so the task starts with an EMPTY one",
+            (true, true) => "has no backup and its node was removed, so the task waits until you give it up: see \"skep why\"",
         };
         Some(format!("WARNING: volume {} of the same task {outcome}", other.name))
     });

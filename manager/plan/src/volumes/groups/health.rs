@@ -96,7 +96,10 @@ pub fn describe_operation(view: &View, group: &VolumeGroup, operation: &VolumeOp
     if !operation.error.is_empty() {
         return format!("the {} failed: {}", operation.kind, operation.error);
     }
+    let source = operation.backups.iter().find_map(|place| place.source_volume());
     match (group.active().and(group.step()), operation.kind) {
+        (Some(VolumeStep::Download), _) if let Some(source) = source => format!("copying {source} on {to}"),
+        (None, _) if let Some(source) = source => format!("restored on {to}, from volume {source}"),
         (Some(VolumeStep::Presend), _) => format!("copying from {from} to {to}"),
         (Some(VolumeStep::Download), _) => format!("downloading the backup to {to}"),
         (Some(VolumeStep::Stop), OperationKind::Failover) if awaits_lease() => {

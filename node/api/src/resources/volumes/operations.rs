@@ -10,7 +10,7 @@ use skep_api_base::http::refusal::Refusal;
 use skep_api_base::views::protection::operation_id;
 use skep_manager::find_volume;
 use skep_manager::groups::Request;
-use skep_model::{BackupPlace, NodeId, validate_volume_name};
+use skep_model::{BackupPlace, NodeId, Timestamp, validate_volume_name};
 use skep_rest::{VolumeOperation, VolumeRequest};
 use skep_store::View;
 
@@ -98,6 +98,17 @@ pub(crate) async fn restore(
         .into_iter()
         .try_for_each(|own| validate_volume_name("name", own).map_err(Refusal::malformed))?;
     let (home, chosen) = (find(&view, &name, &body)?, node(&view, &body)?);
+    if !body.source.is_empty() {
+        let holder = source_holder(&view, &name, home, &body)?;
+        let request = Request::Restore {
+            place: BackupPlace::of_volume(&name, &body.source).into(),
+            at: Timestamp::NEVER,
+            others: Vec::new(),
+            found: Vec::new(),
+            to: Some(holder),
+        };
+        return begin(&managing, home.unwrap_or(holder), &name, request).await;
+    }
     let node = if body.new_name.is_empty() {
         home.or(chosen).unwrap_or(managing.node)
     } else {
@@ -119,6 +130,36 @@ pub(crate) async fn restore(
         Request::Restore { place: place.into(), at, others: body.others, found: others, to: chosen };
     let begun = begin(&managing, node, into, request).await?;
     Ok(Json(VolumeOperation { message: warnings.join(". "), ..begun.0 }))
+}
+
+/// The node with the volume whose files are to replace those of `name`, which is on `home`.
+fn source_holder(
+    view: &View,
+    name: &str,
+    home: Option<NodeId>,
+    body: &VolumeRequest,
+) -> Result<NodeId, Refusal> {
+    let VolumeRequest { source, at, new_name, path, target, others, .. } = body;
+    if [at, new_name, path, target].into_iter().chain(others).any(|field| !field.is_empty()) {
+        return Err(Refusal::malformed("Source cannot be combined with At, As, Path, Target or Others"));
+    }
+    let chosen = node(view, body)?;
+    let holders = view.nodes().filter(|node| {
+        let is_the_volume_itself = source == name && Some(node.id) == home;
+        node.has_volume(source) && !is_the_volume_itself && chosen.is_none_or(|chosen| chosen == node.id)
+    });
+    match Vec::from_iter(holders).as_slice() {
+        [] if body.node.is_empty() => {
+            Err(Refusal::not_found(format!("no node has a volume {source} to restore from")))
+        }
+        [] => Err(Refusal::not_found(format!("node {} has no volume {source} to restore from", body.node))),
+        [only] if only.may_be_up() => Ok(only.id),
+        [only] => Err(Refusal::malformed(format!(
+            "volume {source} is on {}, which is down",
+            only.description.hostname
+        ))),
+        _ => Err(Refusal::malformed(format!("several nodes have a volume {source}: choose one with --node"))),
+    }
 }
 
 async fn begin(managing: &Managing, node: NodeId, name: &str, request: Request) -> StartedOperation {
