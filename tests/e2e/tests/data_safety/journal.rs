@@ -56,8 +56,9 @@ impl Journal {
     pub(super) fn deploy(&self, policy: &str) {
         let witness = self.witness.path().display();
         let file = format!(
-            "services:\n  db:\n    image: bb:1\n    command: [sh, /witness/writer]\n    deploy: {{restart_policy: {{delay: 100ms}}}}\n    \
-             healthcheck: {{test: [CMD, 'true'], interval: 200ms}}\n    volumes: ['data:/data', '{witness}:/witness']\n    x-skep: {{disposable: [/witness]}}\n\
+            "services:\n  db:\n    image: bb:1\n    command: [sh, /witness/writer]\n    \
+             deploy: {{restart_policy: {{delay: 100ms}}, labels: {{skep.disposable: /witness}}}}\n    \
+             healthcheck: {{test: [CMD, 'true'], interval: 200ms}}\n    volumes: ['data:/data', '{witness}:/witness']\n\
              volumes:\n  data: {{x-skep: {{{policy}}}}}\n"
         );
         fs::write(format!("{witness}/compose.yml"), file).unwrap();
