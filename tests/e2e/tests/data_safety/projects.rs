@@ -122,7 +122,7 @@ fn write_rows(host: &Host, text: &str) {
 /// Deploys `shop_db` from `top/shop`, saves the rows "old" to `top/backups`, and writes "new". Returns the target's key.
 fn with_older_backup(host: &Host, top: &str, settings: &str) -> String {
     let file = format!(
-        "x-skep: {{backup: yearly}}\nvolumes: {{rows: }}\nservices:\n  db: {{image: 'bb:1', command: [sleep, '1000'], \
+        "x-skep: {{backup: yearly}}\nvolumes: {{rows: , log: }}\nservices:\n  db: {{image: 'bb:1', command: [sleep, '1000'], \
          stop_signal: KILL, {settings}}}\n"
     );
     fs::create_dir(format!("{top}/shop")).unwrap();
@@ -180,7 +180,8 @@ fn doctor_names_the_newer_volume_of_a_host_that_joins_a_restored_swarm() {
     let (mut cluster, directory) = (Cluster::new(1, 1), tempfile::tempdir().unwrap());
     let top = directory.path().display().to_string();
     cluster.each_at_once(|host| host.import_busybox("bb:1"));
-    let settings = "volumes: ['rows:/rows'], deploy: {placement: {constraints: ['node.hostname != host0']}}";
+    let settings =
+        "volumes: ['rows:/rows', 'log:/log'], deploy: {placement: {constraints: ['node.hostname != host0']}}";
     let key = with_older_backup(cluster.host(0), &top, settings);
     cluster.host_mut(0).kill_everything();
     let spare = cluster.add_host();

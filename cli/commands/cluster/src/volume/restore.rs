@@ -50,7 +50,9 @@ impl Restore {
                 .map(Option::unwrap_or_default);
         if new_name.is_empty() {
             let all = swarm_volumes(client).await?;
-            warn_of_others(&all, &self.volume, &self.others);
+            if source != self.volume {
+                warn_of_others(&all, &self.volume, &self.others);
+            }
             cut_off_warning(&all, &self.volume).iter().for_each(|text| output::warning(text));
         }
         let request = VolumeRequest {

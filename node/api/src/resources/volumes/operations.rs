@@ -100,11 +100,15 @@ pub(crate) async fn restore(
     let (home, chosen) = (find(&view, &name, &body)?, node(&view, &body)?);
     if !body.source.is_empty() {
         let holder = source_holder(&view, &name, home, &body)?;
+        // A host that has survived has the other volumes of these tasks too, and they only fit each other.
+        let group = home.and_then(|home| view.group_of(home, &name)).filter(|_| body.source == name);
+        let mut others = group.map(|group| group.names()).unwrap_or_default();
+        others.retain(|other| *other != name && view.node(holder).is_some_and(|node| node.has_volume(other)));
         let request = Request::Restore {
             place: BackupPlace::of_volume(&name, &body.source).into(),
             at: Timestamp::NEVER,
-            others: Vec::new(),
-            found: Vec::new(),
+            found: others.iter().map(|other| BackupPlace::of_volume(other, other)).collect(),
+            others,
             to: Some(holder),
         };
         return begin(&managing, home.unwrap_or(holder), &name, request).await;
