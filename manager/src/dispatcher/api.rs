@@ -211,6 +211,11 @@ impl Dispatcher {
         needed::volumes(&self.writer.view(), node)
     }
 
+    /// Those that hold a service's data.
+    pub(crate) fn data_volumes(&self, node: NodeId) -> Vec<String> {
+        needed::data_volumes(&self.writer.view(), node)
+    }
+
     /// Keeps a session alive. Returns the time until the next heartbeat.
     ///
     /// # Errors

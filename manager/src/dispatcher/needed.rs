@@ -26,6 +26,8 @@ pub struct Needed {
     pub data_images: Vec<String>,
     /// Names of volumes.
     pub volumes: Vec<String>,
+    /// Those that hold a service's data on this node. The others may be leftovers that only have its name.
+    pub data_volumes: Vec<String>,
 }
 
 /// The images of all specs that may run again.
@@ -60,6 +62,12 @@ pub(super) fn volumes(view: &View, node: NodeId) -> Vec<String> {
     BTreeSet::from_iter(names.chain(global.map(|volume| volume.name.clone()))).into_iter().collect()
 }
 
+/// See [`Needed::data_volumes`].
+pub(super) fn data_volumes(view: &View, node: NodeId) -> Vec<String> {
+    let used = view.data_records().filter(|own| own.node == node && skep_plan::user_of(view, own).is_some());
+    used.map(|own| own.name.clone()).collect()
+}
+
 /// Asks the leader.
 ///
 /// # Errors
@@ -69,8 +77,8 @@ pub async fn needed(contacts: &Contacts) -> Result<Needed, NoLeader> {
         let mut request = Request::new(v1::NamedImagesRequest {});
         request.set_timeout(CALL_TIMEOUT);
         let answer = DispatcherClient::new(channel).named_images(request).await?.into_inner();
-        let v1::NamedImagesResponse { images, spare_images, data_images, volumes } = answer;
-        Ok(Needed { images, spare_images, data_images, volumes })
+        let v1::NamedImagesResponse { images, spare_images, data_images, volumes, data_volumes } = answer;
+        Ok(Needed { images, spare_images, data_images, volumes, data_volumes })
     });
     asked.await
 }

@@ -200,6 +200,13 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         let (images, volumes) = (dispatcher.named_images(), dispatcher.named_volumes(peer.node));
         let spare_images = dispatcher.spare_images(peer.node);
         let data_images = dispatcher.data_images();
-        Ok(Response::new(v1::NamedImagesResponse { images, volumes, spare_images, data_images }))
+        let data_volumes = dispatcher.data_volumes(peer.node);
+        Ok(Response::new(v1::NamedImagesResponse {
+            images,
+            volumes,
+            spare_images,
+            data_images,
+            data_volumes,
+        }))
     }
 }

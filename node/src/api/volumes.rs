@@ -65,16 +65,24 @@ impl VolumeHost for NodeVolumes {
         engine.volumes.prune(|volume| wanted.contains(&volume.name)).await.map_err(refused)
     }
 
-    async fn volumes_needed(&self) -> Result<std::collections::BTreeSet<String>, HostError> {
-        let Some(contacts) = self.state.member(Member::contacts) else { return Ok(BTreeSet::new()) };
-        let needed = skep_manager::needed(&contacts).await.map_err(|error| {
-            HostError::new(
-                HostErrorKind::Unavailable,
-                format!("no manager can say which volumes services need, so none is removed: {error}"),
-            )
-        })?;
-        Ok(needed.volumes.into_iter().collect())
+    async fn volumes_needed(&self) -> Result<BTreeSet<String>, HostError> {
+        Ok(needed(self.state.member(Member::contacts)).await?.volumes.into_iter().collect())
     }
+
+    async fn volume_has_service(&self, name: &str) -> Result<bool, HostError> {
+        Ok(needed(self.state.member(Member::contacts)).await?.data_volumes.iter().any(|own| own == name))
+    }
+}
+
+/// Asks the managers, if the node is in a swarm.
+async fn needed(contacts: Option<skep_manager::Contacts>) -> Result<skep_manager::Needed, HostError> {
+    let Some(contacts) = contacts else { return Ok(skep_manager::Needed::default()) };
+    skep_manager::needed(&contacts).await.map_err(|error| {
+        HostError::new(
+            HostErrorKind::Unavailable,
+            format!("no manager can say which volumes services need, so none is removed: {error}"),
+        )
+    })
 }
 
 fn shown(engine: &Engine, volume: skep_engine::Volume) -> Volume {

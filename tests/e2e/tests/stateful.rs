@@ -125,6 +125,7 @@ mod tests {
         skep(worker, "volume rm records").ok();
         assert!(skep(manager, "volume rm records").failed().contains("in use"));
         skep(manager, "stop db").ok();
-        assert!(skep(manager, "volume rm records").err.contains("starts with an empty one"));
+        assert!(skep(manager, "volume rm records").failed().contains("in use by a service"));
+        assert!(skep(manager, "volume rm --force records").err.contains("starts with an empty one"));
     }
 }

@@ -45,4 +45,10 @@ pub trait VolumeHost: Debug + Send + Sync {
     /// # Errors
     /// If the node is in a swarm and no manager answers.
     async fn volumes_needed(&self) -> Result<BTreeSet<String>, HostError>;
+
+    /// Whether the volume holds the data of a service, running or not.
+    ///
+    /// # Errors
+    /// As for [`Self::volumes_needed`].
+    async fn volume_has_service(&self, name: &str) -> Result<bool, HostError>;
 }

@@ -71,12 +71,10 @@ pub(crate) async fn remove(
     let force = params.flag("force");
     // A stopped service has no container that would hold it. Those that exist give the usual answer.
     let is_idle = volume_host.volumes().await.iter().any(|(volume, used)| volume.name == name && !used);
-    if is_idle && !force && volume_host.volumes_needed().await?.contains(&name) {
+    if is_idle && !force && volume_host.volume_has_service(&name).await? {
         return Err(Refusal::new(
             StatusCode::CONFLICT,
-            format!(
-                "remove {name}: volume is in use by a service, or needed for its rollback: to delete its data anyway, add --force"
-            ),
+            format!("remove {name}: volume is in use by a service: to delete its data anyway, add --force"),
         ));
     }
     volume_host.volume_remove(&name, force).await?;

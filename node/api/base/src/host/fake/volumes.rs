@@ -51,4 +51,8 @@ impl VolumeHost for FakeHost {
     async fn volumes_needed(&self) -> Result<BTreeSet<String>, HostError> {
         Ok(BTreeSet::new())
     }
+
+    async fn volume_has_service(&self, _name: &str) -> Result<bool, HostError> {
+        Ok(false)
+    }
 }
