@@ -127,7 +127,8 @@ fn older_images_on_data(view: &View, stack: &str, changes: &[Change]) -> Vec<Str
     let names = services.filter(|service| has_data(view, &service.spec)).map(|service| &service.spec.name);
     let warning = |name| {
         format!(
-            "service {name} goes back to an earlier image, but keeps the data that the later one has written. To leave it as it              is, add --except {name}"
+            "service {name} goes back to an earlier image, but keeps the data that the later one has written. To leave it as it \
+             is, add --except {name}"
         )
     };
     names.map(warning).collect()
