@@ -38,3 +38,4 @@ pub use build::{StackBuild, retain_builds};
 pub(crate) use isolation::pull_policy_named;
 pub(crate) use stack::{builds, convert};
 pub(crate) use volume_names::own_volumes;
+pub(crate) use volume_policy::refuse_before;

@@ -42,25 +42,32 @@ pub(super) fn add_backups(
     let mut of_stack = None;
     if let Some(field) = backup_key(root) {
         of_stack = for_all_data(&field, out);
-        if of_stack.take_if(|_| field.node.entry("before").is_some()).is_some() {
-            field.refuse(
-                out,
-                "'before' would run in every service: put it below the x-skep of a service or volume",
-            );
-        }
+        refuse_before(&field, out);
     }
     for (field, spec) in services {
-        let policy = match backup_key(field) {
-            Some(own) => for_all_data(&own, out),
-            None if spec.mode.is_global() => {
-                if of_stack.is_some() && spec.task.container.mounts.iter().any(|mount| !mount.read_only) {
-                    field.warn(out, "is global, so its data is not backed up: to accept that, add 'x-skep: {backup: none}'");
-                }
-                None
-            }
-            None => of_stack.clone(),
-        };
+        let mut policy = backup_key(field).map_or_else(|| of_stack.clone(), |own| for_all_data(&own, out));
+        if policy.take_if(|_| spec.mode.is_global()).is_some()
+            && let Some(mount) = spec.mounts_to_save().next()
+        {
+            let target = &mount.target;
+            field.refuse(
+                out,
+                format!(
+                    "is a global service, so no backup can cover its data at {target}: to accept that, add 'x-skep: {{backup: none}}'"
+                ),
+            );
+        }
         spec.volume_policies.extend(policy);
+    }
+}
+
+/// For the `backup` at the top of a file.
+pub(crate) fn refuse_before(backup: &Field<'_>, out: &mut Diagnostics) {
+    if backup.node.entry("before").is_some() {
+        backup.refuse(
+            out,
+            "'before' would run in every service: put it below the x-skep of a service or volume",
+        );
     }
 }
 

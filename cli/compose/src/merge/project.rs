@@ -77,6 +77,9 @@ fn include_all(merger: &mut Merger<'_>, tree: &mut Node, resets: &Resets, option
 /// Gives the `backup` at the top of an included project to those of its services that have none.
 fn hand_down_backup(merger: &mut Merger<'_>, project: &mut Node, item: &Field<'_>) {
     let Some(backup) = project.take(EXTENSION).and_then(|mut own| own.value.take("backup")) else { return };
+    let field =
+        Field { node: &backup.value, at: backup.at, path: format!("{EXTENSION}.backup"), key: "backup" };
+    crate::convert::refuse_before(&field, merger.out);
     for service in project.section_mut("services") {
         let Some(copy) = merger.copy(&backup.value, item) else { return };
         if let Some(own) = service.value.get_or_insert(EXTENSION, Node::mapping(backup.at, [])) {

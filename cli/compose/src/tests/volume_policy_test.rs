@@ -62,7 +62,7 @@ fn a_service_gets_the_backup_of_the_stack_unless_it_has_its_own() {
     for (right, wrong, said) in [
         ("daily", "{before: x}", "every service"),
         ("hourly", "{command: x}", "one volume"),
-        ("global}", "global}, x-skep: {backup: daily}", "global service"),
+        ("global}", "global}, volumes: ['/srv/rows:/rows']", "its data at /rows"),
     ] {
         let error = World::default().load(&[&file.replace(right, wrong)]).unwrap_err();
         assert!(format!("{error:?}").contains(said), "{error:?}");

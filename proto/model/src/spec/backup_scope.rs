@@ -20,11 +20,13 @@ impl ServiceSpec {
             .map_or_else(|| !self.excludes(service, record), |mount| self.covers(mount))
     }
 
-    /// The paths of the host that are backed up for a slot. `current` is as in [`Self::data_mounts`].
+    /// The paths of the host that are backed up for a slot, written or not. A release has the files of those that it has sent.
+    /// `current` is as in [`Self::data_mounts`].
     pub fn saved_paths(&self, service: ServiceId, slot: u32, current: &Self) -> Vec<String> {
         let is_saved = |mount: &&Mount| {
             current.policy_for_all_data().is_some()
                 && !mount.read_only
+                && !self.task.container.has_copy_of(mount)
                 && matches!(current.role_of(mount), MountRole::ProjectPath | MountRole::HostPath)
                 && current.covers(mount)
         };
@@ -38,11 +40,12 @@ impl ServiceSpec {
     /// The writable mounts that its `backup` would leave out although it does not say so. They may hold terabytes, so no default is
     /// right for them.
     pub fn undecided_mounts(&self) -> impl Iterator<Item = &Mount> {
-        self.data_writing_mounts().filter(|mount| {
-            self.policy_for_all_data().is_some()
-                && !self.lists_path(BACKUP_EXCLUDE_LABEL, &mount.target)
-                && !self.covers(mount)
-        })
+        self.mounts_to_save().filter(|mount| self.policy_for_all_data().is_some() && !self.covers(mount))
+    }
+
+    /// The mounts with data that it does not list as left out of its `backup`.
+    pub fn mounts_to_save(&self) -> impl Iterator<Item = &Mount> {
+        self.data_writing_mounts().filter(|mount| !self.lists_path(BACKUP_EXCLUDE_LABEL, &mount.target))
     }
 
     fn covers(&self, mount: &Mount) -> bool {
