@@ -46,6 +46,11 @@ class Day:
         if self.record and not self.failed:
             self.answers_file.write_text(json.dumps(self.changes, indent=2) + "\n")
 
+    def after_drain(self) -> None:
+        """Compose has no drain, so the answers must stay as they were."""
+        self.changes["drain"] = {}
+        self.step("drain", lambda: None)
+
     def first_start(self):
         self.call("up", "-d")
         if "install" in self.script:

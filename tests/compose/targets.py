@@ -3,6 +3,7 @@
 import contextlib
 import os
 import subprocess
+from collections.abc import Iterator
 
 from hosts import DOCKER, Failure, Host, form_swarm, run
 from images import IMAGES
@@ -34,6 +35,14 @@ class Target:
             host.cut_power()
         for host in self.hosts:
             host.boot()
+
+    def drains(self) -> Iterator[None]:
+        """Drains each host in turn, if there are several, and yields while it is empty."""
+        manager = self.hosts[0]
+        for host in self.hosts if len(self.hosts) > 1 else []:
+            manager.call("node", "drain", host.name)
+            yield
+            manager.call("node", "update", "--availability", "active", host.name)
 
     def diagnose(self, directory):
         for arguments in self.diagnostics(directory.name):
