@@ -57,6 +57,7 @@ mod tier;
 mod transport;
 mod upstream;
 mod visitor;
+mod wiki;
 mod wire;
 mod world;
 

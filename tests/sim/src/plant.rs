@@ -39,4 +39,10 @@ pub(crate) enum Plant {
     RefusedButWritten,
     /// A consent covers every harm to every service.
     AnyConsent,
+    /// A renamed database starts beside its former self.
+    SecondWriter,
+    /// The replicas of a project get a volume on each node.
+    SplitVolume,
+    /// A service with data gets the newer image of its tag.
+    FollowedTag,
 }

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_runtime::sim::spawn_outside;
 use tokio::task::JoinHandle;
 
@@ -25,6 +26,7 @@ use crate::restarter;
 use crate::rival::Rival;
 use crate::scenario::Scenario;
 use crate::visitor::visit;
+use crate::wiki::{WikiLedger, keep_wiki};
 use crate::world::World;
 
 /// Number of users with their own services.
@@ -70,7 +72,8 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
     birth::begin(world).await?;
     let faults_end = world.events.elapsed() + STEP * u32::try_from(steps).unwrap_or(u32::MAX);
     world.faults.switch(!world.scenario.is_calm());
-    let mut busy = start_users(world, faults_end);
+    let wiki = Arc::new(Mutex::new(WikiLedger::default()));
+    let mut busy = start_users(world, &wiki, faults_end);
     let (mut always, mut programs) = (Always::default(), Programs::new(world));
     let (mut healing, mut surviving, mut epoch) = (None, SurvivingWrites::default(), 0);
     loop {
@@ -82,6 +85,9 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
             if epoch != world.managers.epoch() {
                 (always, epoch) = (Always::default(), world.managers.epoch());
             }
+        }
+        if world.scenario == Scenario::Projects {
+            wiki.lock().check(world, &programs)?;
         }
         always.check(world, &programs)?;
         if let Some(panic) = PANICS.with_borrow(|panics| panics.as_ref()?.first().cloned()) {
@@ -105,7 +111,11 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
     }
 }
 
-fn start_users(world: &Arc<World>, faults_end: Duration) -> Vec<JoinHandle<()>> {
+fn start_users(
+    world: &Arc<World>,
+    wiki: &Arc<Mutex<WikiLedger>>,
+    faults_end: Duration,
+) -> Vec<JoinHandle<()>> {
     let nemesis = || (!world.scenario.is_calm()).then(|| spawn_outside(Nemesis::new(world).run(faults_end)));
     if world.scenario == Scenario::Nights {
         // The other user has finished before the failure begins.
@@ -114,6 +124,11 @@ fn start_users(world: &Arc<World>, faults_end: Duration) -> Vec<JoinHandle<()>> 
     }
     if world.scenario == Scenario::Disasters {
         return vec![spawn_outside(crate::disasters::survive(Arc::clone(world)))];
+    }
+    if world.scenario == Scenario::Projects {
+        let client = spawn_outside(Client::new(world, 0).run(faults_end));
+        let user = spawn_outside(keep_wiki(Arc::clone(world), Arc::clone(wiki), faults_end));
+        return [client, user].into_iter().chain(nemesis()).collect();
     }
     if world.scenario.has_operator() {
         let client = spawn_outside(Client::new(world, 0).run(faults_end));

@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 
-/// What happens in a run. All but the last four have the users of `services`.
+/// What happens in a run. All but the last five have the users of `services`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Scenario {
     /// Users create, update and remove services, under all faults.
@@ -31,6 +31,8 @@ pub(crate) enum Scenario {
     Nights,
     /// A database outlasts lost managers, old states, old disks and lost hosts.
     Disasters,
+    /// A project of `skep up` is scaled, renamed, upgraded and drained, under all faults.
+    Projects,
 }
 
 impl Scenario {
@@ -54,7 +56,7 @@ impl Scenario {
 
     /// Whether containers write data.
     pub(crate) fn has_data(self) -> bool {
-        self.has_moves() || self.has_operator() || self == Self::Disasters
+        self.has_moves() || self.has_operator() || matches!(self, Self::Disasters | Self::Projects)
     }
 
     pub(crate) fn has_tokens(self) -> bool {

@@ -11,8 +11,8 @@ use crate::outcome::Outcome;
 use crate::plant::Plant;
 use crate::run::run;
 use crate::scenario::Scenario::{
-    self, Commands, Disasters, Elections, Moves, Nights, Operator, Releases, Restarts, Services, Sessions,
-    Tokens, Upgrades, Volumes,
+    self, Commands, Disasters, Elections, Moves, Nights, Operator, Projects, Releases, Restarts, Services,
+    Sessions, Tokens, Upgrades, Volumes,
 };
 use crate::search::search;
 use crate::tier::Tier::{self, Messages, Wire};
@@ -121,6 +121,9 @@ fn planted_bugs_are_found() {
         (Plant::BlindDryRun, Commands, Messages, 10, "misleading dry run"),
         (Plant::RefusedButWritten, Commands, Messages, 10, "refused but written"),
         (Plant::AnyConsent, Commands, Messages, 10, "written without consent"),
+        (Plant::SecondWriter, Projects, Messages, 10, "second writer"),
+        (Plant::SplitVolume, Projects, Messages, 10, "split volume"),
+        (Plant::FollowedTag, Projects, Messages, 10, "upgraded unasked"),
     ];
     for (plant, scenario, tier, seeds, words) in planted {
         let finds = |seed| {
@@ -182,6 +185,15 @@ fn the_random_operator_loses_no_data_and_meets_each_refusal() {
         let count = lines.iter().filter(|line| line.contains(result) && line.contains(detail)).count();
         println!("{count:5} {result} {detail}");
         assert!(count >= least, "seen only {count} times: {result} {detail}");
+    }
+}
+
+#[test]
+fn a_project_keeps_one_set_of_files_one_writer_and_one_version() {
+    let runs = (1..=8).map(|seed| holds(&Options { steps: 4_000, ..options(Projects, Messages, seed) }));
+    let lines = Vec::from_iter(runs.flat_map(|outcome| outcome.lines).filter(|line| line.contains("wiki: ")));
+    for wanted in ["pulls: true", "4 replicas", "Drain host", "the same program on the same data"] {
+        assert!(lines.iter().any(|line| line.contains(wanted)), "not seen: {wanted}\n{lines:#?}");
     }
 }
 

@@ -43,6 +43,7 @@ pub(crate) enum Stream {
     Shop,
     Visitor,
     Disasters,
+    Wiki,
     Clients = 100,
     Rivals = 200,
     Intents = 1_000,

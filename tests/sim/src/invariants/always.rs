@@ -54,11 +54,16 @@ impl Always {
             committed_is_on_a_majority::check(&running, world.managers.count())?;
         }
         self.newest.iter().try_for_each(|view| no_start_after_end::check(programs, view))?;
-        one_writer::check(programs, world.scenario.has_operator())?;
+        let is_project = world.scenario == crate::scenario::Scenario::Projects;
+        one_writer::check(programs, world.scenario.has_operator() || is_project)?;
         if world.scenario.has_operator() {
             let views = running.iter().map(|manager| manager.core.control().view());
             self.newest = views.chain(self.newest.take()).max_by_key(View::version);
             return self.newest.iter().try_for_each(|view| world.desk().check(world, programs, view));
+        }
+        // Its user has a ledger of its own.
+        if is_project {
+            return Ok(());
         }
         // A recovery may go back to an older state, which lacks what these invariants rely on.
         if world.managers.epoch() == 0 && world.scenario != crate::scenario::Scenario::Disasters {
