@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use skep_model::{AdoptedTask, BoundVolume, ContainerSpec, MountKind, TaskData};
 
@@ -16,9 +15,6 @@ use crate::error::EngineError;
 use crate::volumes::age::FileAge;
 use crate::volumes::stored_mount::StoredMount;
 use crate::volumes::{ANONYMOUS, CopySource, InitialContent, Owner, Volume, WritableCopy};
-
-/// How long the end of a task waits for a look at its data.
-const LAST_LOOK: Duration = Duration::from_millis(500);
 
 /// The versions of a task's writable copies, by their paths in the container.
 pub(crate) type CopySources = BTreeMap<String, CopySource>;
@@ -112,7 +108,7 @@ impl VolumeData {
         self.blocking(move |data, _| Ok(mounts.iter().any(|mount| data.volumes.is_written_now(mount)))).await
     }
 
-    /// Looks for first writes once a container has ended, since a program may save only as it stops. A large tree is not waited for.
+    /// Looks for first writes once a container has ended, since a program may save only as it stops.
     pub(crate) async fn look_at_ended(&self, container: &ContainerInfo) {
         if container.mounts.iter().all(|mount| mount.read_only || mount.volume().is_none()) {
             return;
@@ -121,8 +117,8 @@ impl VolumeData {
         let look = self.blocking(move |data, _| {
             Ok(mounts.iter().filter(|mount| data.volumes.is_written_now(mount)).count())
         });
-        // The watcher finds the rest.
-        drop(self.volumes.store.env.timeout(LAST_LOOK, look).await);
+        // It fails only if the daemon is shutting down, and the next one looks at everything.
+        drop(look.await);
     }
 
     /// The container of the slot that has run last, if the task is to go on with its files.

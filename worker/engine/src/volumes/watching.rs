@@ -32,6 +32,9 @@ pub(super) const TICK_NS: u64 = 10_000_000;
 /// The watcher rests this many times as long as it works.
 const REST: u32 = 100;
 
+/// A path of the host with more files counts as written. The end of each of its tasks would otherwise wait for a long search.
+const FILES_SEARCHED: usize = 100_000;
+
 /// When each volume or directory is looked at again.
 type NextChecks = BTreeMap<String, Instant>;
 
@@ -88,7 +91,12 @@ impl VolumeStore {
     pub(super) fn look_now(&self, name: &str) {
         if let Some(mut volume) = self.get(name)
             && let Some(InitialContent { filled_ns, .. }) = volume.unwritten.take()
-            && is_written(&data_of(self.root(), name), filled_ns, volume.created_ns.saturating_sub(TICK_NS))
+            && is_written(
+                &data_of(self.root(), name),
+                filled_ns,
+                volume.created_ns.saturating_sub(TICK_NS),
+                usize::MAX,
+            )
         {
             volume.labels.remove(ANONYMOUS);
             self.update(volume);
@@ -190,7 +198,7 @@ impl Volumes {
     fn look_at_directory(&self, path: &str, times: (u64, u64)) {
         let name = directory_volume(path);
         let is_held = !self.users.holding_volume(&name).is_empty();
-        if is_written(Path::new(path), times.0.saturating_sub(TICK_NS), u64::MAX) {
+        if is_written(Path::new(path), times.0.saturating_sub(TICK_NS), u64::MAX, FILES_SEARCHED) {
             let created_ns = self.store.env.now().as_nanos();
             let volume = Volume { name, options: bind_options(path), created_ns, ..Volume::default() };
             if self.get(&volume.name).is_none()
@@ -207,13 +215,14 @@ impl Volumes {
     }
 }
 
-/// Whether a regular file has a later ctime or mtime than these. A tree that cannot be read may have one.
-fn is_written(directory: &Path, changed_ns: u64, modified_ns: u64) -> bool {
-    find_written(directory, changed_ns.into(), modified_ns.into())
+/// Whether a regular file has a later ctime or mtime than these. A tree that cannot be read, or has more files than the
+/// limit, may have one.
+fn is_written(directory: &Path, changed_ns: u64, modified_ns: u64, limit: usize) -> bool {
+    find_written(directory, changed_ns.into(), modified_ns.into(), limit)
         .unwrap_or_else(|error| !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory))
 }
 
-fn find_written(directory: &Path, changed_ns: i128, modified_ns: i128) -> io::Result<bool> {
+fn find_written(directory: &Path, changed_ns: i128, modified_ns: i128, mut limit: usize) -> io::Result<bool> {
     let nanos = |seconds: i64, part: u64| i128::from(seconds) * 1_000_000_000 + i128::from(part);
     let is_written_file = |found: &Stat| {
         FileType::from_raw_mode(found.st_mode) == FileType::RegularFile
@@ -229,7 +238,9 @@ fn find_written(directory: &Path, changed_ns: i128, modified_ns: i128) -> io::Re
     let device = fstat(walk.here())?.st_dev;
     while let Some(step) = walk.step()? {
         match step {
+            WalkEvent::File(_) if limit == 0 => return Ok(true),
             WalkEvent::File(name) => {
+                limit -= 1;
                 let found = match statat(walk.here(), &name, AtFlags::SYMLINK_NOFOLLOW) {
                     Err(Errno::NOENT) => continue,
                     found => found?,
@@ -243,4 +254,21 @@ fn find_written(directory: &Path, changed_ns: i128, modified_ns: i128) -> io::Re
         }
     }
     Ok(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tree_that_is_too_large_to_search_counts_as_written() {
+        let directory = tempfile::tempdir().unwrap();
+        for name in ["a", "b"] {
+            std::fs::write(directory.path().join(name), "").unwrap();
+        }
+        assert_eq!(
+            [2, 1].map(|limit| is_written(directory.path(), u64::MAX, u64::MAX, limit)),
+            [false, true]
+        );
+    }
 }
