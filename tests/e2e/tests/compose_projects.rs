@@ -33,6 +33,7 @@ mod tests {
         write(&shop, ".env", "COMPOSE_PROJECT_NAME=live");
         let refused = host.skep(&["up", &project]).failed();
         assert!(refused.contains("deployed as shop") && refused.contains("--name shop"), "{refused}");
+        assert!(host.skep(&["down", &project]).failed().contains("skep down shop"));
         assert!(host.skep(&["up", "--name", "shop", &project]).ok().contains("Service shop_db is unchanged"));
         assert!(
             host.skep(&["stack", "deploy", "-c", &project, "shop"]).ok().contains("shop_db is unchanged")

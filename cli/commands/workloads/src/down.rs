@@ -14,7 +14,7 @@ use skep_terminal::stack_services::of_stack;
 
 use super::down_volumes;
 use super::migration::{self, DOCKER_SOCKET};
-use super::stack::{ProjectFlags, invalid_file, remove, remove_services};
+use super::stack::{Project, ProjectFlags, invalid_file, remove, remove_services};
 
 /// Remove a stack and wait until its tasks are gone.
 #[derive(Debug, Args)]
@@ -87,6 +87,9 @@ impl Down {
                 return match self.whole(client, name).await {
                     // Its volumes may be left.
                     Err(failure) if failure.is_not_found() && self.volumes => Ok(()),
+                    Err(failure) if failure.is_not_found() => {
+                        Err(with_former_name(client, &project, failure).await)
+                    }
                     done => done,
                 };
             }
@@ -145,6 +148,21 @@ impl Down {
             Box::pin(down_volumes::save(client, &doomed)).await?;
         }
         removal.await.inspect_err(|_| output::warning("No volume was deleted."))?;
+        if !self.no_backup {
+            Box::pin(down_volumes::save_last_writes(client, &doomed)).await?;
+        }
         down_volumes::delete(client, name, volumes).await
+    }
+}
+
+/// A `name` that was added to the file has left the deployed stack behind.
+async fn with_former_name(client: &Client, project: &Project, not_found: Failure) -> Failure {
+    match &project.default_name {
+        Some(former) if of_stack(client, former).await.is_ok_and(|services| !services.is_empty()) => {
+            Failure::Invalid(format!(
+                "{not_found}\nThis project was deployed as {former}. To remove that: skep down {former}"
+            ))
+        }
+        _ => not_found,
     }
 }

@@ -1,7 +1,7 @@
 //! `skep down --volumes`.
 
 use skep_client::{Client, Failure};
-use skep_cluster_commands::backup::save_scheduled;
+use skep_cluster_commands::backup::{save_again, save_scheduled};
 use skep_model::{STACK_LABEL, ServiceSpec, StackSpec};
 use skep_rest::{Service, StackVolumes, SwarmVolume};
 use skep_terminal::stack_services::stack_path;
@@ -62,7 +62,8 @@ pub(super) fn ask(client: &Client, doomed: &[SwarmVolume]) -> Result<(), Failure
     }
 }
 
-/// Gives those that have backups a last one. A deploy token deletes only what an admin has declared disposable.
+/// Saves those that have a schedule while their services run: dumps need that, and a failure then changes nothing. A deploy token deletes
+/// only what an admin has declared disposable.
 pub(super) async fn save(client: &Client, doomed: &[SwarmVolume]) -> Result<(), Failure> {
     if doomed.is_empty() || client.is_confined().await {
         return Ok(());
@@ -70,6 +71,18 @@ pub(super) async fn save(client: &Client, doomed: &[SwarmVolume]) -> Result<(), 
     save_scheduled(client, doomed).await.map_err(|failure| {
         Failure::Invalid(format!(
             "{failure}\nNothing was removed. To delete the volumes without a last backup, add --no-backup."
+        ))
+    })
+}
+
+/// Saves what the services have written until they ended.
+pub(super) async fn save_last_writes(client: &Client, doomed: &[SwarmVolume]) -> Result<(), Failure> {
+    if doomed.is_empty() || client.is_confined().await {
+        return Ok(());
+    }
+    save_again(client, doomed).await.map_err(|failure| {
+        Failure::Invalid(format!(
+            "{failure}\nNo volume was deleted. To delete them without their last writes, add --no-backup."
         ))
     })
 }

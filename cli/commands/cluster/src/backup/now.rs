@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use skep_client::{Client, Failure, Nothing};
 use skep_model::limits;
-use skep_rest::{BackupStatus, BackupTarget, SwarmVolume, VolumeOperation, VolumeRequest};
+use skep_rest::{BackupStatus, BackupTarget, SwarmVolume, VolumeOperation, VolumeProtection, VolumeRequest};
 use skep_terminal::progress::volume::{VOLUME_POLL, amount, swarm_volumes};
 use skep_terminal::progress::{ProgressDisplay, get_patiently};
 
@@ -45,15 +45,47 @@ fn is_chosen(own: &SwarmVolume, (name, slot, node): &Chosen) -> bool {
 
 impl Now {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let (mut errors, mut asked) = (Vec::new(), BTreeSet::new());
+        let mut errors = Vec::new();
         if self.volumes.is_empty() {
             warn_of_unwritten(&still_unwritten(client).await?);
         }
-        let (volumes, mut groups) = (self.settled_volumes(client).await?, BTreeSet::new());
+        let volumes = self.settled_volumes(client).await?;
         if self.volumes.is_empty() {
             warn_of_unscheduled(&volumes);
         }
-        for chosen in self.chosen(&volumes) {
+        let saved = self.save_volumes(client, &volumes, self.chosen(&volumes), &mut errors).await?;
+        let all: Vec<BackupTarget> = client.get("/backups/targets").await?;
+        let targets: BTreeSet<String> = match (&self.target, self.volumes.is_empty()) {
+            (_, false) => saved,
+            (Some(name), true) => [name.clone()].into(),
+            (None, true) if all.iter().all(|own| own.paused) && errors.is_empty() => {
+                let text = "the swarm has no active backup target: see \"skep backup target ls\" and \"skep backup target add\"";
+                return Err(Failure::Invalid(text.into()));
+            }
+            (None, true) => all.into_iter().filter(|own| !own.paused).map(|own| own.name).collect(),
+        };
+        for name in &targets {
+            let _: Nothing = client.post(&format!("{}/backup", super::access::path(name)), &()).await?;
+        }
+        let of_swarm = async || {
+            let all: Vec<BackupTarget> = get_patiently(client, "/backups/targets").await?;
+            let asked = all.into_iter().filter(|own| targets.contains(&own.name));
+            Ok(asked.map(|own| (format!("the swarm's state (target {})", own.name), own.swarm)).collect())
+        };
+        self.wait(&mut errors, of_swarm).await?;
+        if errors.is_empty() { Ok(()) } else { Err(Failure::Invalid(errors.join("\n"))) }
+    }
+
+    /// Returns the targets of the backups that have succeeded. `volumes` tells which belong together.
+    async fn save_volumes(
+        &self,
+        client: &Client,
+        volumes: &[SwarmVolume],
+        all: BTreeSet<Chosen>,
+        errors: &mut Vec<String>,
+    ) -> Result<BTreeSet<String>, Failure> {
+        let (mut asked, mut groups) = (BTreeSet::new(), BTreeSet::new());
+        for chosen in all {
             // One request saves all volumes of a group that have a schedule.
             let found =
                 volumes.iter().find(|it| is_chosen(it, &chosen)).and_then(|it| it.protection.as_ref());
@@ -78,35 +110,16 @@ impl Now {
                 Err(other) => return Err(other),
             }
         }
-        let saved =
-            self.wait(&mut errors, async || Ok(statuses(swarm_volumes(client).await?, &asked))).await?;
-        let all: Vec<BackupTarget> = client.get("/backups/targets").await?;
-        let targets: BTreeSet<String> = match (&self.target, self.volumes.is_empty()) {
-            (_, false) => saved,
-            (Some(name), true) => [name.clone()].into(),
-            (None, true) if all.iter().all(|own| own.paused) && errors.is_empty() => {
-                let text = "the swarm has no active backup target: see \"skep backup target ls\" and \"skep backup target add\"";
-                return Err(Failure::Invalid(text.into()));
-            }
-            (None, true) => all.into_iter().filter(|own| !own.paused).map(|own| own.name).collect(),
-        };
-        for name in &targets {
-            let _: Nothing = client.post(&format!("{}/backup", super::access::path(name)), &()).await?;
-        }
-        let of_swarm = async || {
-            let all: Vec<BackupTarget> = get_patiently(client, "/backups/targets").await?;
-            let asked = all.into_iter().filter(|own| targets.contains(&own.name));
-            Ok(asked.map(|own| (format!("the swarm's state (target {})", own.name), own.swarm)).collect())
-        };
-        self.wait(&mut errors, of_swarm).await?;
-        if errors.is_empty() { Ok(()) } else { Err(Failure::Invalid(errors.join("\n"))) }
+        self.wait(errors, async || Ok(statuses(swarm_volumes(client).await?, &asked))).await
     }
 
     /// Waits for volumes that were just deployed: a node reports them a moment after their tasks.
     async fn settled_volumes(&self, client: &Client) -> Result<Vec<SwarmVolume>, Failure> {
         let deadline = Instant::now() + limits::VOLUME_REPORT_WAIT;
-        let is_awaited =
-            |own: &SwarmVolume| own.pending && (self.volumes.is_empty() || self.volumes.contains(&own.name));
+        let is_awaited = |own: &SwarmVolume| match self.volumes.contains(&own.name) {
+            true => own.pending || (own.in_use && own.data_id.is_empty() && own.node_state == "ready"),
+            false => own.pending && self.volumes.is_empty(),
+        };
         loop {
             let all = swarm_volumes(client).await?;
             if !all.iter().any(is_awaited) || Instant::now() >= deadline {
@@ -185,6 +198,27 @@ pub async fn save_scheduled(client: &Client, wanted: &[SwarmVolume]) -> Result<(
         return Ok(());
     }
     Now { target: None, slot: None, quiet: false, volumes: Vec::from_iter(volumes) }.run(client).await
+}
+
+/// Backs up the files of those that have been saved before, each to the same target. Their schedules have gone with their services.
+pub async fn save_again(client: &Client, wanted: &[SwarmVolume]) -> Result<(), Failure> {
+    let mut by_target = BTreeMap::<String, BTreeSet<Chosen>>::new();
+    for own in swarm_volumes(client).await? {
+        let is_wanted = wanted.iter().any(|it| (&it.name, &it.node_id) == (&own.name, &own.node_id));
+        let Some(VolumeProtection { backup, .. }) = own.protection else { continue };
+        if is_wanted && own.node_state == "ready" && !backup.last_success.is_empty() && !backup.dump {
+            by_target.entry(backup.target).or_default().insert((own.name, 0, Some(own.node_id)));
+        }
+    }
+    for (target, chosen) in by_target {
+        let now = Now { target: Some(target), slot: None, quiet: true, volumes: Vec::new() };
+        let mut errors = Vec::new();
+        now.save_volumes(client, &[], chosen, &mut errors).await?;
+        if !errors.is_empty() {
+            return Err(Failure::Invalid(errors.join("\n")));
+        }
+    }
+    Ok(())
 }
 
 /// What was written just before this command belongs in its backup.
