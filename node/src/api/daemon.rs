@@ -65,10 +65,12 @@ impl DaemonHost for NodeDaemon {
     }
 
     async fn look_at_path(&self, path: String, modified: Option<u64>) -> NodePath {
+        let volumes = self.node.directories.data_root.join("volumes");
         let look = move || {
             let Ok(real) = std::fs::canonicalize(path) else { return NodePath::default() };
             let archive = modified.and_then(|modified| ProjectArchive::at(&real, modified).ok());
-            NodePath { exists: true, digest: archive.map(|archive| archive.digest).unwrap_or_default() }
+            let digest = archive.map(|archive| archive.digest).unwrap_or_default();
+            NodePath { exists: true, digest, disk: skep_engine::disk_of(&real, &volumes) }
         };
         self.node.env.spawn_blocking("path", look).await.unwrap_or_default()
     }

@@ -91,4 +91,4 @@ pub use volume_data::{
     StoppedVolumes, VolumeData,
 };
 pub use volumes::stored_mount::StoredMount;
-pub use volumes::{KEPT_FROM, Volume, Volumes};
+pub use volumes::{KEPT_FROM, Volume, Volumes, disk_of};

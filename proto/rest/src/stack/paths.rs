@@ -20,4 +20,6 @@ pub struct NodePath {
     pub exists: bool,
     /// The digest that it would have as a project file; empty if that was not asked for, or it cannot be read.
     pub digest: String,
+    /// The number of its file system, or 0 for that of the node's volumes. None if it is missing or on a file server.
+    pub disk: Option<u64>,
 }

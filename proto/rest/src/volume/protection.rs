@@ -17,6 +17,8 @@ pub struct VolumeProtection {
     /// How far back a recovery from backups may take it. That is before its last backup if another volume of its tasks lacks that
     /// snapshot. Empty if it has no backup that a recovery would use.
     pub recovery_point: String,
+    /// Why its backups would not outlast its node; empty if they would, or if that was not asked for.
+    pub backup_flaw: String,
     pub copies_wanted: u32,
     pub copies: Vec<VolumeCopy>,
     pub auto_failover: bool,

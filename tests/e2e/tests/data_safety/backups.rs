@@ -109,7 +109,7 @@ mod tests {
     #[test]
     fn a_backup_that_is_found_damaged_no_longer_counts() {
         let journal = Journal::start(Cluster::new(1, 0), 0, "backup: yearly");
-        let target = tempfile::tempdir().unwrap();
+        let target = tempfile::tempdir_in("/dev/shm").unwrap();
         journal.skep(&format!("backup target add {}", target.path().display())).ok();
         let is_saved = || journal.skep("backup status").ok().contains("backup in default");
         for finder in ["volume restore shop_data", "backup verify shop_data"] {

@@ -12,8 +12,9 @@ mod tests {
     fn the_backup_of_a_stack_brings_back_its_directory_and_its_anonymous_volume() {
         let mut cluster = Cluster::new(1, 0);
         let directory = tempfile::tempdir().unwrap();
-        let [project, target] =
-            ["shop", "backups"].map(|name| format!("{}/{name}", directory.path().display()));
+        let other_disk = tempfile::tempdir_in("/dev/shm").unwrap();
+        let (project, target) =
+            (format!("{}/shop", directory.path().display()), other_disk.path().display().to_string());
         let file = "x-skep: {backup: yearly}\nservices:\n  db: {image: 'bb:1', command: [sleep, '1000'], stop_signal: KILL, \
                     volumes: ['./data:/a', /b, 'named:/c'], deploy: {update_config: {monitor: 1s}}}\nvolumes: {named: {}}\n";
         fs::create_dir(&project).unwrap();
@@ -51,7 +52,8 @@ mod tests {
         fs::create_dir_all(format!("{top}/shop/photos")).unwrap();
         fs::write(format!("{top}/shop/photos/old"), "").unwrap();
         host.import_busybox("bb:1");
-        on(host, &format!("backup target add {top}/backups")).ok();
+        let other_disk = tempfile::tempdir_in("/dev/shm").unwrap();
+        on(host, &format!("backup target add {}", other_disk.path().display())).ok();
         for policy in ["", "x-skep: {backup: yearly}\n"] {
             let services = "services:\n  web: {image: 'bb:1', command: [sleep, '1000'], stop_signal: KILL, volumes: ['./photos:/a', /b], \
                             deploy: {update_config: {monitor: 1s}}}\n";

@@ -21,6 +21,13 @@ pub(super) fn is_on_disk(path: &Path, own: &Path) -> bool {
     is_on_disk_with(&mount_table(), path, own)
 }
 
+/// The number of the local file system that has `path`, or 0 if the node's `own` directory is on it too.
+pub fn disk_of(path: &Path, own: &Path) -> Option<u64> {
+    let device = |path: &Path| fs::metadata(path).ok().map(|found| found.dev());
+    let found = is_on_disk(path, own).then(|| device(path)).flatten()?;
+    Some(if Some(found) == device(own) { 0 } else { found })
+}
+
 /// Whether the path leads to nothing, and not through a file server.
 pub(super) fn is_absent(path: &Path) -> bool {
     resolved(&mount_table(), path).is_some_and(|real| !real.exists())

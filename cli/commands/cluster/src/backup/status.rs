@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use skep_client::{Client, Failure};
-use skep_rest::{BackupTarget, SwarmVolume, from_rfc3339};
+use skep_rest::{SwarmVolume, from_rfc3339};
 use skep_terminal::output;
 use skep_terminal::output::{Listing, ListingFlags, Row, ago};
-use skep_terminal::progress::volume::swarm_volumes;
 
 /// Show each place with data, and how much of it would be lost if its node died now.
 #[derive(Debug, Args)]
@@ -18,7 +17,7 @@ pub struct Status {
 
 impl Status {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let volumes = swarm_volumes(client).await?;
+        let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes?disks=1").await?;
         let columns = &[
             ("VOLUME", "Name"),
             ("PATH", "Path"),
@@ -31,12 +30,17 @@ impl Status {
         let rows = places(&volumes).into_iter().map(|(volume, users)| row(volume, &users)).collect();
         Listing { columns, rows, identity: "Name" }.print(&self.listing)?;
         warn_of_unwritten(&unwritten(client).await?);
-        // Only administrators see the targets.
-        let targets: Vec<BackupTarget> = client.get("/backups/targets").await.unwrap_or_default();
-        for BackupTarget { name, url, .. } in targets.iter().filter(|target| target.url.starts_with('/')) {
+        let flaws =
+            volumes.iter().filter_map(|volume| volume.protection.as_ref()).map(|own| &own.backup_flaw);
+        for flaw in BTreeSet::from_iter(flaws.filter(|flaw| !flaw.is_empty())) {
             output::warning(&format!(
-                "Backups in the target {name} outlast a node only if {url} is not on its disk."
+                "WARNING: {flaw}, so its backups do not count. Use a bucket or a file server."
             ));
+        }
+        if volumes.iter().any(|volume| volume.protection.is_some()) {
+            output::warning(
+                "Only what a program has written to disk counts. Redis, for one, saves as rarely as once an hour.",
+            );
         }
         Ok(())
     }
@@ -97,6 +101,7 @@ fn row(volume: &SwarmVolume, users: &[String]) -> Row {
         (false, false) => "backup",
     };
     let mut sources = vec![(protection.recovered_from().to_owned(), format!("{kind} in {}", backup.target))];
+    sources.retain(|_| protection.backup_flaw.is_empty());
     let copies = protection.copies.iter().filter(|copy| copy.node_state != "down");
     sources.extend(copies.map(|copy| (copy.time.clone(), format!("copy on {}", copy.hostname))));
     sources.retain(|(time, _)| !time.is_empty());
@@ -144,5 +149,7 @@ mod tests {
         assert_eq!(field(&volume, "Source"), "copy on b");
         volume.protection.as_mut().unwrap().copies[0].node_state = "down".into();
         assert_eq!(field(&volume, "Source"), "backup in s3");
+        volume.protection.as_mut().unwrap().backup_flaw = "it is on the same disk".into();
+        assert_eq!(field(&volume, "Loss"), "everything");
     }
 }

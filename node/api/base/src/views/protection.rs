@@ -34,6 +34,7 @@ pub fn shown(view: &View, now: Timestamp, node: NodeId, name: &str) -> Option<Vo
         schedule: judged.schedule,
         backup,
         recovery_point: known_time(judged.recovery_point),
+        backup_flaw: String::new(),
         copies_wanted: judged.copies_wanted,
         copies: copies.collect(),
         auto_failover: judged.auto_failover,

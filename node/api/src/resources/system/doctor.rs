@@ -10,6 +10,7 @@ use skep_api_base::context::uses::Uses;
 use skep_api_base::host::daemon::{DaemonHost, HostCheck};
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
+use skep_api_monitoring::monitoring::local_targets;
 use skep_api_monitoring::monitoring::stale_copies::stale_copies;
 use skep_model::{Inquiry, PortConfig, Protocol, TaskState};
 use skep_rest::{Diagnosis, Finding};
@@ -35,6 +36,7 @@ pub(crate) async fn check(
             view.services().filter(|service| !service.spec.task.container.project_files.is_empty());
         let services: Vec<_> = with_files.map(|service| &**service).collect();
         diagnosis.findings.extend(stale_copies(&api, &view, &services).await);
+        diagnosis.findings.extend(local_targets::findings(&api, &view).await);
     }
     Ok(Json(diagnosis.into()))
 }

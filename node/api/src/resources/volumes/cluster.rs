@@ -7,18 +7,20 @@ use skep_api_base::context::api::Api;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
 use skep_api_base::views::protection;
+use skep_api_monitoring::monitoring::local_targets;
 use skep_manager::groups::is_single_file;
 use skep_manager::{is_host_path, user_of};
 use skep_model::{DataId, Node, TaskState, Volume};
-use skep_rest::SwarmVolume;
+use skep_rest::{SwarmVolume, VolumeProtection};
 use skep_store::View;
 
 /// `GET /swarm/volumes`: the named volumes that nodes have reported, and who has written them. With `node=self`, only
-/// those of this node, without waiting for a leader.
+/// those of this node, without waiting for a leader. With `disks=1`, the nodes are asked where their backups are.
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<SwarmVolume>>, Refusal> {
     let is_own = params.get("node") == Some("self");
     let managing = if is_own { api.managing()? } else { api.reading().await? };
     let (view, now) = (managing.view(), api.env.now());
+    let flaws = if params.flag("disks") { local_targets::flaws(&api, &view).await } else { BTreeMap::new() };
     let reported =
         view.nodes().flat_map(|node| node.description.volumes.iter().map(move |name| (node, name)));
     let (of_global_services, global) = (global_records(&view), global_users(&view));
@@ -30,8 +32,12 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<SwarmVolum
     let unrecorded = reported.filter(|(node, name)| {
         view.volumes_named(name, Some(node.id)).next().is_none() && !listed.contains(&(node.id, *name))
     });
+    let with_flaw = |node, name: &str, shown| VolumeProtection {
+        backup_flaw: flaws.get(&(node, name.to_owned())).cloned().unwrap_or_default(),
+        ..shown
+    };
     let protected = |node, name: &str, volume| SwarmVolume {
-        protection: protection::shown(&view, now, node, name),
+        protection: protection::shown(&view, now, node, name).map(|shown| with_flaw(node, name, shown)),
         dispensable: view.node(node).and_then(|node| node.volume(name)).is_some_and(|it| it.dispensable),
         ..volume
     };
