@@ -159,6 +159,15 @@ done
         let loaded = host.command().args(load.split(' ')).stdin(cat.stdout.take().unwrap()).output().unwrap();
         assert!(cat.wait().unwrap().success() && loaded.status.success(), "{loaded:?}");
         assert_eq!(sql(host, "select count(*) from rows"), "100000");
+
+        // The database starts empty, and is dumped before anybody has loaded it.
+        skep(host, "down ledger");
+        skep(host, "volume rm ledger_db");
+        skep(host, &format!("up {path}"));
+        sql(host, "select 1");
+        skep(host, "backup now");
+        let advice = host.skep(&["volume", "restore", "ledger_db"]).failed();
+        assert!(advice.contains(&format!("you want {:.8}", ids.lines().last().unwrap())), "{advice}");
     }
 
     #[test]

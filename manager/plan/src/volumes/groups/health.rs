@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    BackupTarget, Check, Finding, GroupVolume, OperationKind, Schedule, Ticks, Timestamp, VolumeGroup,
-    VolumeOperation, VolumeStep,
+    BackupTarget, Check, Finding, GroupVolume, OperationKind, Schedule, Ticks, Timestamp, Volume,
+    VolumeGroup, VolumeOperation, VolumeStep,
 };
 use skep_store::View;
 
@@ -164,7 +164,7 @@ pub(super) fn rounded(time: Duration) -> String {
 /// What an operator can do for a lost volume whose last backup cannot be restored.
 fn way_past_damage(name: &str, host: &str, intact_at: Timestamp) -> String {
     let otherwise = if intact_at == Timestamp::NEVER {
-        format!("give up its data with \"skep volume rm --force --node {host} {name}\"")
+        format!("give up its data with \"{}\"", Volume::command_to_give_up_on(host, name))
     } else {
         format!(
             "go back to the newest intact one with \"skep volume restore --at {} {name}\"",
@@ -267,7 +267,7 @@ impl GroupPlan<'_> {
             obstacle.unwrap_or_else(|| {
                 "its copies and backups lack the last writes, so you have to choose one".into()
             }),
-            format!("{commands}or give up its data with \"skep volume rm --force --node {host} {name}\""),
+            format!("{commands}or give up its data with \"{}\"", Volume::command_to_give_up_on(host, name)),
         )
     }
 

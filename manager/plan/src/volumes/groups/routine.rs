@@ -259,6 +259,8 @@ impl GroupPlan<'_> {
             (state.tried_at.min(self.now), &state.requested)
         };
         let mut records = self.view.volumes_named(&volume.name, Some(self.group.node));
+        // A database stays empty until somebody loads its dump, however long that takes.
+        let is_dump = policy.is_some_and(|policy| !policy.command.is_empty());
         let place = BackupPlace {
             command: policy.map(|policy| policy.command.clone()).unwrap_or_default(),
             runs_in: self.members.command_runners(self.view, self.group.node, &volume.name),
@@ -271,7 +273,7 @@ impl GroupPlan<'_> {
             },
             is_first: state.succeeded_at == Timestamp::NEVER
                 && state.requested.is_empty()
-                && records.all(|record| self.now.since(record.meta.created_at) < FRESH),
+                && (is_dump || records.all(|record| self.now.since(record.meta.created_at) < FRESH)),
             ..BackupPlace::default()
         };
         Some((at, place))

@@ -1,14 +1,26 @@
 //! Finds data that has no backup although its owner thinks so.
 
-use skep_model::{Check, Finding, Volume};
+use skep_model::{Check, Finding, Mount, Service, Volume};
 use skep_store::View;
 
 use super::members::{Members, is_single_file};
 use crate::volumes::{Slot, user_of};
 
-/// The places that a service's `backup` cannot cover, and those beside a volume whose backup is empty.
+/// The places that a service's `backup` does not cover. Beside a volume that is saved: anonymous ones, which no file shows, and all
+/// others if its backup is empty.
 pub fn unsaved_data(view: &View) -> Vec<Finding> {
-    view.volumes().filter_map(|record| unsaved(view, record)).collect()
+    let of_services = view.services().filter_map(|service| undecided(service));
+    view.volumes().filter_map(|record| unsaved(view, record)).chain(of_services).collect()
+}
+
+/// An earlier version, or another client, has deployed it without asking.
+fn undecided(service: &Service) -> Option<Finding> {
+    let places = Vec::from_iter(service.spec.undecided_mounts().filter_map(Mount::place)).join(", ");
+    let name = &service.spec.name;
+    let finding = Finding::warning(Check::Services, format!("{name} has data in {places} that is not backed up"))
+        .cause("it is outside the project or on a file server, so the next deployment that changes the service needs to know whether to save it")
+        .fix("list its path in the container under the service's x-skep.backup_include or x-skep.backup_exclude");
+    (!places.is_empty()).then(|| finding.at(name).about("undecided").advice())
 }
 
 fn unsaved(view: &View, record: &Volume) -> Option<Finding> {
@@ -29,21 +41,26 @@ fn unsaved(view: &View, record: &Volume) -> Option<Finding> {
                 .is_some_and(|volume| volume.backup.is_empty)
         };
         let slot = Slot::of_service(view, service, record.slot);
-        let empty = slot.records().find(|other| is_empty(&other.name) && has_backups(&other.name))?;
-        (
-            format!(
+        let mut saved = slot.records().filter(|other| has_backups(&other.name)).peekable();
+        let is_unseen = saved.peek().is_some() && !record.target.is_empty();
+        let cause = match saved.find(|other| is_empty(&other.name)) {
+            Some(empty) => format!(
                 "the last backup of its volume {} is empty: is that mounted at the wrong path?",
                 empty.name
             ),
-            "to save all its data, add \"x-skep: {backup: daily}\" to the service",
+            None if is_unseen => {
+                "only its named volumes are saved: does its image keep the data here now?".to_owned()
+            }
+            None => return None,
+        };
+        (
+            cause,
+            "to save all its data, add \"x-skep: {backup: daily}\" to the service. For a cache, list the path under x-skep.disposable",
         )
     } else if is_single_file(view, record) {
         ("it is a single file, and only directories are backed up".into(), "mount its directory instead")
     } else {
-        (
-            "it is a path of the host that is not part of the project".into(),
-            "list its path in the container under the service's x-skep.backup_include or x-skep.backup_exclude",
-        )
+        return None;
     };
     let place =
         [&record.target, &record.directory].into_iter().find(|path| !path.is_empty()).unwrap_or(&record.name);

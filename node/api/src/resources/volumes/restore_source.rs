@@ -52,7 +52,7 @@ pub(super) async fn sources(
             let missing = format!("volume {name} has {reason} in the target {}", target.name);
             Refusal::not_found(Vec::from_iter([missing].into_iter().chain(found.doubt())).join(". "))
         })?;
-    refuse_dump(name, &chosen)?;
+    refuse_dump(name, &chosen, &found.backups)?;
 
     let mut warnings = Vec::from_iter(warning);
     let mut others = Vec::new();
@@ -115,15 +115,29 @@ fn choose(
     Ok((chosen, warning))
 }
 
-fn refuse_dump(name: &str, chosen: &Backup) -> Result<(), Refusal> {
-    if chosen.dump {
-        return Err(Refusal::malformed(format!(
-            "this backup of {name} is a dump, which only its database can load: pipe \"skep backup cat {:.8}\" into that. See \
-             \"Large databases\" in docs/database.md",
-            chosen.id
-        )));
+/// The database may have been started empty to load a dump, and have been dumped since. So that of its earlier data is named too.
+fn refuse_dump(name: &str, chosen: &Backup, all: &[Backup]) -> Result<(), Refusal> {
+    if !chosen.dump {
+        return Ok(());
     }
-    Ok(())
+    let is_earlier = |other: &&Backup| {
+        other.dump
+            && !other.first
+            && other.origin().0 != chosen.origin().0
+            && time_of(other) < time_of(chosen)
+    };
+    let earlier = all.iter().rfind(is_earlier).map(|other| {
+        format!(
+            " If the volume was replaced since, you want {:.8}, the last dump of the earlier one.",
+            other.id
+        )
+    });
+    Err(Refusal::malformed(format!(
+        "this backup of {name} is a dump, which only its database can load: pipe \"skep backup cat {:.8}\" into that.{} See \
+         \"Large databases\" in docs/database.md",
+        chosen.id,
+        earlier.unwrap_or_default()
+    )))
 }
 
 /// A volume that goes back together with the one that the request is about, because it was named or its node is lost.
