@@ -26,13 +26,18 @@ impl ControlApi {
 
     /// Waits for a state for as long as nodes take to connect, and returns whether it has come.
     async fn until_connected(&self, is_there: impl Fn(&View) -> bool) -> bool {
+        self.until(deadlines::MANAGERS_CONNECTED, is_there).await
+    }
+
+    /// Waits for a state, and returns whether it has come in time.
+    pub async fn until(&self, limit: std::time::Duration, is_there: impl Fn(&View) -> bool) -> bool {
         let reached = async {
             let mut seen = 0;
             while !is_there(&self.view()) {
                 seen = self.store().version().changed(seen).await.0;
             }
         };
-        self.env.timeout(deadlines::MANAGERS_CONNECTED, reached).await.is_ok()
+        self.env.timeout(limit, reached).await.is_ok()
     }
 
     /// A warning about what happens to the swarm if this node leaves; none if the node is not a manager.

@@ -133,8 +133,10 @@ impl VolumeData {
         let staging = self.blocking(sync).await?;
         let (name, order, aside_suffix) = (volume.name.clone(), order.to_owned(), aside_suffix.to_owned());
         let closed = self.volumes.gates.close(std::slice::from_ref(&name)).await;
+        let of_host = volume.directory.clone();
         self.blocking(move |data, _| {
             let (staging, _closed) = (staging, closed);
+            data.volumes.adopt_directory(&name, &of_host)?;
             let (directory, aside_suffix) = (&staging.directory, &aside_suffix);
             let new = Replacement {
                 directory,

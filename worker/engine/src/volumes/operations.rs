@@ -261,6 +261,16 @@ impl Volumes {
         Ok(aside)
     }
 
+    /// Gives a directory of the host a volume if it has files and none, so that it can be named once it is set aside. Blocks.
+    pub(crate) fn adopt_directory(&self, name: &str, path: &str) -> Result<(), EngineError> {
+        let has_files = std::fs::read_dir(path).is_ok_and(|mut entries| entries.next().is_some());
+        if has_files && self.get(name).is_none() {
+            let (options, created_ns) = (super::volume::bind_options(path), self.env.now().as_nanos());
+            self.ensure(Volume { name: name.to_owned(), options, created_ns, ..Volume::default() }, false)?;
+        }
+        Ok(())
+    }
+
     /// Makes a directory a volume, and sets the existing one aside. Blocks.
     pub(crate) fn install(&self, new: Replacement<'_>) -> Result<Origin, EngineError> {
         let (origin, is_new) = self.store.install(new, self.env.now().as_nanos(), &*self.users)?;

@@ -1,11 +1,16 @@
 //! What the commands about a volume of the swarm have in common.
 
+use std::time::{Duration, Instant};
+
 use clap::Args;
 use skep_client::{Client, Failure, Query};
 use skep_rest::{SwarmVolume, VolumeOperation, VolumeRequest};
 use skep_terminal::output;
 use skep_terminal::progress::INTERRUPTED;
-use skep_terminal::progress::volume::{operation_ended, swarm_volumes, tasks_started};
+use skep_terminal::progress::volume::{VOLUME_POLL, operation_ended, swarm_volumes, tasks_started};
+
+/// How long a node usually takes to report a new volume.
+const REPORT_DELAY: Duration = Duration::from_secs(3);
 
 /// The flags of commands that begin an operation on a volume.
 #[derive(Debug, Args)]
@@ -88,6 +93,13 @@ impl OperationFlags {
             for name in names.filter(|_| !self.quiet) {
                 previous_data(name, &operation, &before, &after).map_or(Ok(()), output::line)?;
             }
+            let is_new_directory = |own: &SwarmVolume| {
+                own.name == name && !own.directory.is_empty() && own.hostname != operation.from
+            };
+            let asks = !self.quiet && operation.kind == "restore" && after.iter().any(is_new_directory);
+            if asks {
+                report_displaced_files(client, name, &operation).await?;
+            }
             tasks_started(client, &after, &operation).await
         };
         unless_interrupted(starting, "The data is in place, and its tasks are starting.").await
@@ -109,6 +121,35 @@ async fn unless_interrupted<T>(
     }
 }
 
+fn way_back(name: &str, VolumeOperation { kind, kept_suffix, .. }: &VolumeOperation) -> String {
+    match kind.as_str() {
+        "move" => String::new(),
+        _ => format!("\nTo go back to it: skep volume restore --source {name}{kept_suffix} {name}"),
+    }
+}
+
+/// Says where the files are that the new node has had in the volume's directory, if any. It reports them a moment later.
+async fn report_displaced_files(
+    client: &Client,
+    name: &str,
+    operation: &VolumeOperation,
+) -> Result<(), Failure> {
+    let (kept, end) = (format!("{name}{}", operation.kept_suffix), Instant::now() + REPORT_DELAY);
+    while Instant::now() < end {
+        let all = swarm_volumes(client).await?;
+        if let Some(SwarmVolume { hostname, directory, .. }) =
+            all.iter().find(|own| own.name == kept && own.hostname != operation.from)
+        {
+            return output::line(format!(
+                "What {hostname} had there stays in {directory}.{}",
+                way_back(name, operation)
+            ));
+        }
+        tokio::time::sleep(VOLUME_POLL).await;
+    }
+    Ok(())
+}
+
 /// Says where the data is that an operation has replaced, if there was any. The lists are from before and after it.
 fn previous_data(
     name: &str,
@@ -117,6 +158,7 @@ fn previous_data(
     after: &[SwarmVolume],
 ) -> Option<String> {
     let VolumeOperation { from, kept_suffix, .. } = operation;
+    let (kept, way_back) = (format!("{name}{kept_suffix}"), way_back(name, operation));
     let old =
         before.iter().find(|own| own.name == name && own.hostname == *from && own.node_state != "removed")?;
     let last_operation = old.protection.as_ref().and_then(|protection| protection.operation.as_ref());
@@ -142,7 +184,11 @@ fn previous_data(
         } else {
             ""
         };
-        return Some(format!("The previous data stays on {from}, in {}{suffix}.{advice}", old.directory));
+        let way_back = if is_replaced { &way_back } else { "" };
+        return Some(format!(
+            "The previous data stays on {from}, in {}{suffix}.{advice}{way_back}",
+            old.directory
+        ));
     }
     // After two operations in one second, that name is the earlier one's, and the node has appended a number.
     if last_operation.is_some_and(|last| last.kept_suffix == *kept_suffix) {
@@ -150,11 +196,7 @@ fn previous_data(
             "The previous data stays on {from}, as {name}{kept_suffix} with a number appended."
         ));
     }
-    let kept = format!("{name}{kept_suffix}");
-    let mut text =
-        format!("The previous data stays on {from}. To delete it: skep volume rm --node {from} {kept}");
-    if operation.kind != "move" {
-        text += &format!("\nTo go back to it: skep volume restore --source {kept} {name}");
-    }
-    Some(text)
+    Some(format!(
+        "The previous data stays on {from}. To delete it: skep volume rm --node {from} {kept}{way_back}"
+    ))
 }
