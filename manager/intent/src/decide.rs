@@ -34,7 +34,7 @@ pub trait Intent: Send + Sync {
         None
     }
 
-    /// Whether its client has seen that the directory of this record is now reached by another path.
+    /// Whether the node has seen that the directory of this record is now reached by another path.
     fn has_followed(&self, _record: &Volume) -> bool {
         false
     }

@@ -27,6 +27,8 @@ pub enum FindingCode {
     UnsavedData,
     /// A path that has files on the client would start empty on the node.
     EmptyPath,
+    /// A job would run at once, because it has lost its schedule.
+    UnscheduledRun,
     /// A service writes where another one does, but they are not the same program on the same data.
     SharedData,
     /// Data stays where it is, but no task has it any more.
@@ -68,6 +70,7 @@ impl FindingCode {
                 | Self::MissingVolume
                 | Self::UnsavedData
                 | Self::EmptyPath
+                | Self::UnscheduledRun
         )
     }
 
@@ -86,6 +89,7 @@ impl FindingCode {
             Self::MissingVolume => "missing-volume",
             Self::UnsavedData => "unsaved-data",
             Self::EmptyPath => "empty-path",
+            Self::UnscheduledRun => "unscheduled-run",
             Self::SharedData => "shared-data",
             Self::LeftData => "left-data",
             Self::SplitData => "split-data",

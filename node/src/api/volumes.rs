@@ -35,6 +35,13 @@ impl VolumeHost for NodeVolumes {
         engine.volumes.all().into_iter().map(with_use).collect()
     }
 
+    async fn directories_reached_by(&self, paths: Vec<std::path::PathBuf>) -> Vec<String> {
+        let Some(engine) = self.engine.running() else { return Vec::new() };
+        skep_runtime::spawn_blocking(move || engine.volumes.directories_reached_by(&paths))
+            .await
+            .unwrap_or_default()
+    }
+
     async fn volume_create(&self, request: VolumeCreate) -> Result<Volume, HostError> {
         let engine = self.engine.started().await?;
         let VolumeCreate { name, labels, driver_opts, owner, .. } = request;

@@ -66,7 +66,6 @@ mod tests {
         assert!(said.err.ends_with("To take that: skep up --pull always wiki worker\n"), "{said:?}");
         assert_eq!(versions(), "11", "{said:?}");
         shop.skep("up --pull always wiki").ok();
-        shop.skep("up").ok();
         assert_eq!(versions(), "22");
 
         shop.publish(3);

@@ -95,9 +95,9 @@ pub(crate) const FOR_RUN_LABEL: &str = "skep.only-for-run";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Pull {
-    /// As their pull_policy says. Without one, all but the services with data that others depend on.
+    /// As their pull_policy says. Without one, all but those of a tag that has a service with data.
     Policy,
-    /// All, or those that are named, apart from those with pull_policy: never.
+    /// All, or those with the tags of the named ones, apart from those with pull_policy: never.
     Always,
     /// None.
     Missing,

@@ -19,5 +19,6 @@ mod project_test;
 mod request;
 mod stored_data;
 
+pub(crate) use moved_tags::Followers;
 pub use request::{HostAnswer, NodeAnswers, OpenPaths, PinnedImage, Project, ProjectPath, ServiceTags};
 pub(crate) use stored_data::has_data;

@@ -118,9 +118,8 @@ fn move_to_volume(
             "{relative} may be written, so it is data, and what the client has there is not sent. It is kept in volume {volume}, \
              where \"skep service cp\" can put files."
         );
-        // A deploy token is not told what the volume has, so a project that comes back is taken to have its paths.
         let exists = deployed.is_in_volume(path)
-            || (state.deployed.is_empty() && has_volume(state))
+            || (state.deployed.is_empty() && was_in_volume(state, path))
             || state.project.nodes.in_volume.contains(&path.subpath().display().to_string());
         let code = if exists { FindingCode::UnsentPath } else { FindingCode::EmptyPath };
         Finding { code, ..unsent(text, "If no service writes there, give all its mounts :ro") }
@@ -139,6 +138,15 @@ fn move_to_volume(
     };
     set_kind(spec, path, MountKind::Volume(volume));
     Ok(Some(finding))
+}
+
+/// A deploy token is not told what the project's volume has, so the records answer for it. Those of earlier versions cannot.
+fn was_in_volume(state: &ProjectState<'_>, path: &DataPath) -> bool {
+    let (volume, own) = (project_volume(&state.stack), path.subpath());
+    let mut written = state.view.volumes_named(&volume, None).flat_map(|record| record.subpaths()).peekable();
+    has_volume(state)
+        && (written.peek().is_none()
+            || written.any(|other| own.starts_with(other) || Path::new(other).starts_with(&own)))
 }
 
 /// Without its files, a migration would succeed in doing nothing.

@@ -27,11 +27,15 @@ struct Tagged<'a> {
     is_forgotten: bool,
 }
 
+/// The deployed services that a deployment leaves out, with the images that it gives to others of their tags.
+pub(crate) type Followers = BTreeMap<String, PinnedImage>;
+
 /// Gives the services that are to keep their images those back. They come with the newest digests.
 pub(super) fn choose_images(
     state: &ProjectState<'_>,
     services: &mut [ServiceSpec],
-) -> Result<Vec<Finding>, ControlError> {
+    findings: &mut Vec<Finding>,
+) -> Result<Followers, ControlError> {
     let mut newest_of_tags = BTreeMap::new();
     for spec in services.iter_mut() {
         let Some(tags) = state.project.tags.get(&spec.name) else { continue };
@@ -42,7 +46,7 @@ pub(super) fn choose_images(
             newest_of_tags.insert(tags.image.as_str(), spec.task.container.image.clone());
         }
     }
-    let mut findings = Vec::new();
+    let mut followers = Followers::new();
     for (tag, newest) in newest_of_tags {
         // Those that this deployment leaves out count too.
         let declared = state.project.declared.iter().filter_map(|written| {
@@ -54,8 +58,38 @@ pub(super) fn choose_images(
         });
         let all = Vec::from_iter(declared);
         findings.extend(choose(state, tag, &newest, &all, services)?);
+        for (name, image) in left_behind(state, &newest, &all, services) {
+            let text = format!("It gets the newer image of {tag} too, so that the project runs one version.");
+            findings.push(Finding::new(FindingCode::MovedTag, &name, text));
+            followers.insert(name, image);
+        }
     }
-    Ok(findings)
+    Ok(followers)
+}
+
+/// The services that would stay on an older image while this deployment starts the newest.
+fn left_behind(
+    state: &ProjectState<'_>,
+    newest: &str,
+    all: &[Tagged<'_>],
+    services: &[ServiceSpec],
+) -> Followers {
+    let in_request = |name: &str| services.iter().find(|spec| spec.name == name);
+    let deployed_image = |name: &str| state.deployed.get(name).map(|spec| spec.task.container.image.as_str());
+    let mut upgraded = all.iter().filter_map(|own| in_request(own.name)).filter(|spec| {
+        spec.task.container.image == newest
+            && spec.mode.replicas() != Some(0)
+            && deployed_image(&spec.name) != Some(newest)
+    });
+    let Some(first) = upgraded.next() else { return Followers::new() };
+    let image = PinnedImage { image: newest.to_owned(), platforms: first.task.placement.platforms.clone() };
+    let follows = |own: &&Tagged<'_>| {
+        in_request(own.name).is_none()
+            && !matches!(own.tags.policy, Some(PullPolicy::Missing | PullPolicy::Never))
+            && deployed_image(own.name)
+                .is_some_and(|image| image != newest && ImageReference::is_pin_of(image, &own.tags.image))
+    };
+    all.iter().filter(follows).map(|own| (own.name.to_owned(), image.clone())).collect()
 }
 
 /// Gives each of the services with this tag the image that it is to run.

@@ -84,7 +84,11 @@ fn find_in_directories(state: &ProjectState<'_>, places: &mut [Option<Place>], f
         };
         // The rule for changed mounts finds a service's own data.
         let of_others = unused.into_iter().filter(|record| {
-            !record.is_left_behind() && (record.service != path.service || code == FindingCode::LeftData)
+            let is_followed = Some(record.node) == state.project.nodes.node
+                && state.project.nodes.followed.contains(&record.directory);
+            !record.is_left_behind()
+                && !is_followed
+                && (record.service != path.service || code == FindingCode::LeftData)
         });
         findings.extend(of_others.map(|record| {
             let text = format!(

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use skep_model::{
     COMPOSE_LABEL, Change, Conventions, DataPath, MountKind, NewSubpath, NodeId, ProjectFile, PullPolicy,
-    RestartCondition, ServiceSpec, Volume,
+    RestartCondition, ServiceSpec, Volume, VolumePolicy,
 };
 use skep_plan::ProjectOrigin;
 
@@ -25,14 +25,7 @@ fn up(swarm: &Swarm, services: &[ServiceSpec], change: impl FnOnce(&mut Project)
             let relative = Path::new(source).strip_prefix(CHECKOUT).unwrap().to_owned();
             let path = DataPath { service: spec.name.clone(), mount: mount.clone(), relative };
             let empty = NewSubpath::DIRECTORY;
-            project.paths.push(ProjectPath {
-                path,
-                has_content: false,
-                has_writer: true,
-                former_source: None,
-                empty,
-                copy: None,
-            });
+            project.paths.push(ProjectPath { path, has_content: false, has_writer: true, empty, copy: None });
             project.nodes.on_hosts.insert(source.into(), HostAnswer { is_allowed: true, exists: false });
         }
     }
@@ -210,5 +203,66 @@ fn one_tag_is_one_version_and_waits_for_a_pull_if_one_of_its_services_has_data()
         });
         let images = file('2', places).map(|spec| deployed(&swarm, &intent, &spec.name).task.container.image);
         assert_eq!(images, [expected; 3].map(pinned), "{places:?} {policy:?}");
+    }
+}
+
+#[test]
+fn the_services_that_a_deployment_leaves_out_follow_their_tag_and_change_in_nothing_else() {
+    let pinned = |digit: char| format!("app:1@sha256:{}", digit.to_string().repeat(64));
+    let file =
+        |digit: char| [service("shop_web", &pinned(digit), &[]), service("shop_worker", &pinned(digit), &[])];
+    for (policy, expected) in [(None, '2'), (Some(PullPolicy::Missing), '1')] {
+        let swarm = Swarm::with(&file('1'));
+        let intent = up(&swarm, &file('2')[..1], |project| {
+            project.declared.push(changed(file('2')[1].clone(), |spec| {
+                spec.task.container.command.push("edited".into())
+            }));
+            for (name, policy) in [("shop_web", Some(PullPolicy::Always)), ("shop_worker", policy)] {
+                project.tags.insert(
+                    name.into(),
+                    ServiceTags { image: "app:1".into(), policy, ..ServiceTags::default() },
+                );
+            }
+        });
+        let worker = deployed(&swarm, &intent, "shop_worker").task.container;
+        assert_eq!((worker.image, worker.command), (pinned(expected), Vec::new()));
+    }
+}
+
+#[test]
+fn a_backup_has_to_say_that_it_leaves_out_a_single_file() {
+    let backup = skep_model::BackupPolicy { cron: "@daily".into(), ..Default::default() };
+    let policy = VolumePolicy {
+        volume: VolumePolicy::ALL_DATA.into(),
+        backup: Some(backup.into()),
+        ..Default::default()
+    };
+    let mut spec = ServiceSpec { volume_policies: vec![policy], ..with_data() };
+    spec.labels.insert(skep_model::PROJECT_PATHS_LABEL.into(), "/data0".into());
+    let swarm = Swarm::with(&[]);
+    for (is_file, is_on_host, is_refused) in [(true, true, true), (false, true, false), (true, false, false)]
+    {
+        let intent = up(&swarm, std::slice::from_ref(&spec), |project| {
+            project.paths[0].empty.is_file = is_file;
+            project.nodes.on_hosts.values_mut().for_each(|answer| answer.exists = is_on_host);
+        });
+        assert_eq!(swarm.needs(&intent) == ["unsaved-data:shop_db"], is_refused, "{is_file} {is_on_host}");
+    }
+}
+
+#[test]
+fn after_down_only_a_new_path_with_files_on_the_client_needs_consent_to_start_empty() {
+    for (written, needed) in
+        [("project/data", &[][..]), ("", &[]), ("project/media", &["empty-path:shop_db"])]
+    {
+        let mut swarm = Swarm::with(&[]);
+        let (service, name) = ("shop_web".into(), skep_model::project_volume("shop"));
+        swarm.apply([Change::Create(
+            Volume { service, name, path_in_file: written.into(), ..volume(1) }.into(),
+        )]);
+        assert_eq!(
+            swarm.needs(&up(&swarm, &[with_data()], |project| project.paths[0].has_content = true)),
+            needed
+        );
     }
 }

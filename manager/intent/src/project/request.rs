@@ -10,7 +10,7 @@ use skep_model::{
 use skep_plan::ProjectOrigin;
 use skep_store::View;
 
-use super::{conventions, mounts, moved_tags, names, places};
+use super::{Followers, conventions, mounts, moved_tags, names, places};
 use crate::{ControlError, Finding};
 
 /// What comes with the deployment of a project. All names are full names.
@@ -38,8 +38,6 @@ pub struct ProjectPath {
     pub has_content: bool,
     /// Whether some service may write there.
     pub has_writer: bool,
-    /// The deployed directory, if the client has seen that this path leads to the same one, or that it has been moved here.
-    pub former_source: Option<String>,
     /// An empty one like the client's, since a program may have been given just that owner and mode.
     pub empty: NewSubpath,
     /// For the input of a migration: its copy, or why there is none.
@@ -82,6 +80,8 @@ pub struct NodeAnswers {
     pub in_volume: BTreeSet<String>,
     /// The node that has got the request.
     pub node: Option<NodeId>,
+    /// The directories with data on that node to which the project's paths lead under another name: by a link, or after a rename.
+    pub followed: Vec<String>,
     /// What that node has pulled, by tag.
     pub images: BTreeMap<String, PinnedImage>,
 }
@@ -113,21 +113,22 @@ impl Project {
         !names::missing_volumes(view, stack).is_empty()
     }
 
-    /// Gives the services their conventions, the places of their data and their images. Returns what there is to say about that.
+    /// Gives the services their conventions, the places of their data and their images. Returns what there is to say about that, and the
+    /// other services that get an image.
     pub(crate) fn complete(
         &self,
         view: &View,
         stack: &mut StackSpec,
         origin: ProjectOrigin,
-    ) -> Result<Vec<Finding>, ControlError> {
+    ) -> Result<(Vec<Finding>, Followers), ControlError> {
         let (state, mut findings) = (self.on(view, &stack.name, origin), Vec::new());
         conventions::follow_compose(&state, &mut stack.services, &mut findings);
         findings.extend(names::missing_volumes(view, stack));
         let places = places::find(&state, &mut findings)?;
         mounts::give_places(&state, places, &mut stack.services, &mut findings)?;
         findings.extend(names::renamed_stack(&state, &stack.services));
-        findings.extend(moved_tags::choose_images(&state, &mut stack.services)?);
-        Ok(findings)
+        let followers = moved_tags::choose_images(&state, &mut stack.services, &mut findings)?;
+        Ok((findings, followers))
     }
 
     /// Whether another service waits for this one to complete.

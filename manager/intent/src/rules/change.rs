@@ -7,7 +7,7 @@ use skep_store::View;
 
 use super::left_data::{self, Records};
 use super::writers::{self, Writers};
-use super::{dependencies, routes, settings};
+use super::{dependencies, jobs, routes, settings};
 use crate::Finding;
 
 /// What a decision does to one service. A service that is pruned counts as removed.
@@ -38,6 +38,7 @@ pub(crate) fn findings(
         findings.extend(writers::findings(change, || &writers));
         findings.extend(routes::findings(change));
         findings.extend(dependencies::findings(change));
+        findings.extend(jobs::finding(change));
         findings.extend(settings::findings(change));
         findings.extend(left_data::findings(change, || &records));
     }

@@ -1,6 +1,7 @@
 //! Finds the changes after which a service would start without data that it has written. The data itself stays on its node.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use skep_model::{ImageName, Mount, Service, ServiceSpec, Volume};
 use skep_plan::{serving_release, user_of};
@@ -25,6 +26,28 @@ impl<'v> Records<'v> {
 
     fn of_service(&self, name: &str) -> impl Iterator<Item = &'v Volume> {
         self.0.get(name).into_iter().flatten().copied()
+    }
+
+    /// The anonymous volumes that this program has written in the stack, as a service that is gone and is not in the file. That is
+    /// all that shows of a rename after `skep down`, or by Docker's client, which prunes first.
+    fn without_service(&self, change: ServiceChange<'_>, stack: &str, spec: &ServiceSpec) -> Vec<&'v Volume> {
+        let view = change.before;
+        let is_gone = |name: &str| {
+            // The service `shop_x_db` may belong to `shop` or to `shop_x`.
+            let mut stacks = name.rmatch_indices('_').filter_map(|(at, _)| name.get(..at));
+            name.starts_with(stack)
+                && stacks.find(|own| *own == stack || view.has_stack(own)) == Some(stack)
+                && view.service_named(name).is_none()
+                && change.declared.is_none_or(|declared| !declared.contains(&name))
+        };
+        let image = ImageName::split(&spec.task.container.image);
+        let of_gone =
+            self.0.iter().filter(|(name, _)| is_gone(name)).flat_map(|(_, records)| records).copied();
+        of_gone
+            .filter(|record| {
+                !record.target.is_empty() && ImageName::split(&record.image).full_path() == image.full_path()
+            })
+            .collect()
     }
 }
 
@@ -95,7 +118,7 @@ fn of_new_service(change: ServiceChange<'_>, new: &Service, records: &Records<'_
         let is_there = after.node(record.node).is_some_and(|node| node.has_volume(&record.name));
         let is_gone = record.is_global() && !is_there;
         let is_shown = (gets_anonymous && spec.shows(new.id, record)) || is_elsewhere(record);
-        !(is_gone || is_shown || spec.disposes_of(new.id, record))
+        !(is_gone || (is_shown && !lacks_subpath(after, new, record)) || spec.disposes_of(new.id, record))
     };
     let own = Vec::from_iter(records.of_service(&spec.name));
     if !own.is_empty() {
@@ -112,7 +135,7 @@ fn of_new_service(change: ServiceChange<'_>, new: &Service, records: &Records<'_
             .map(|record| lost(new, record))
             .collect();
     }
-    let (Some(stack), Some(_)) = (spec.stack(), change.declared) else { return Vec::new() };
+    let Some(stack) = spec.stack() else { return Vec::new() };
     let renamed = change.before.stack_services(stack).into_iter().filter(|other| {
         change.drops(other) && other.spec.has_same_repository(spec) && runs_same_command(&other.spec, spec)
     });
@@ -121,14 +144,26 @@ fn of_new_service(change: ServiceChange<'_>, new: &Service, records: &Records<'_
         renamed.partition(|other| other.spec.task.container.mounts == spec.task.container.mounts);
     let renamed = if alike.is_empty() { others } else { alike };
     let theirs = renamed.into_iter().flat_map(|other| records.of_service(&other.spec.name));
+    let theirs = theirs.chain(records.without_service(change, stack, spec));
     theirs.filter(is_lost).map(|record| lost(new, record)).collect()
+}
+
+/// Whether the service mounts the record's volume, but no service has a part of it that was written.
+fn lacks_subpath(after: &View, new: &Service, record: &Volume) -> bool {
+    let is_mounted = |subpath: &str| {
+        let place = Path::new(&record.name).join(subpath);
+        let mut mounts = after.services().flat_map(|service| &service.spec.task.container.mounts);
+        // The whole volume shows it at another path.
+        mounts.any(|mount| mount.place().is_some_and(|own| own != record.name && place.starts_with(own)))
+    };
+    new.spec.mount_of(new.id, record).is_some() && !record.subpaths().all(is_mounted)
 }
 
 fn lost(service: &Service, record: &Volume) -> Finding {
     let Volume { name, hostname, directory, target, .. } = record;
     let advice = match (target.is_empty(), directory.is_empty()) {
         (false, _) => format!("give it a name with \"skep volume rename {name} NAME\", and mount that"),
-        (true, false) => "mount that path".to_owned(),
+        (true, false) => "mount that path, or consent if you have copied it".to_owned(),
         (true, true) => format!(
             "mount it as before, or run \"skep down\" and give it the new name with \"skep volume rename {name} NAME\""
         ),

@@ -3,6 +3,7 @@
 
 mod change;
 mod dependencies;
+mod jobs;
 mod left_data;
 mod routes;
 #[cfg(test)]

@@ -288,6 +288,48 @@ fn a_renamed_service_does_not_start_without_its_anonymous_volume() {
 }
 
 #[test]
+fn a_service_that_was_removed_before_its_rename_does_not_lose_its_anonymous_volume_either() {
+    let mut swarm = Swarm::with(&[]);
+    swarm.apply([Change::Create(
+        Volume { target: "/data0".into(), image: "postgres:16".into(), ..volume(1) }.into(),
+    )]);
+    let renamed = service("shop_pg", "postgres:17", &[]);
+    assert_eq!(swarm.needs_for(&renamed), [["lost-data:shop_pg"]; 2]);
+    assert_eq!(swarm.needs(&swarm.file(&[service("shop_db", "postgres:16", &[]), renamed], |_| {})), NONE);
+    for other in [service("shop_cache", "redis", &[]), service("blog_pg", "postgres:16", &[])] {
+        assert_eq!(swarm.needs_for(&other), [NONE; 2]);
+    }
+}
+
+#[test]
+fn a_service_that_comes_back_needs_the_subpath_that_it_has_written() {
+    let mut swarm = Swarm::with(&[]);
+    swarm.apply([Change::Create(Volume { path_in_file: "project/data".into(), ..volume(1) }.into())]);
+    for (subpath, is_lost) in
+        [("project/data", false), ("project", false), ("project/data2", true), ("", true)]
+    {
+        let spec = changed(db(), |spec| {
+            let MountKind::Volume(volume) = &mut spec.task.container.mounts[0].kind else { return };
+            volume.subpath = subpath.into();
+        });
+        assert_eq!(swarm.needs_for(&spec).map(|needed| !needed.is_empty()), [is_lost; 2], "{subpath}");
+    }
+}
+
+#[test]
+fn a_job_does_not_run_unasked_because_it_has_lost_its_schedule() {
+    let job = |cron: Option<&str>, total_completions| skep_model::ServiceSpec {
+        mode: skep_model::ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions },
+        schedule: cron.map(|cron| Box::new(skep_model::Schedule { cron: cron.into(), ..Default::default() })),
+        ..service("shop_bill", "app", &[])
+    };
+    let swarm = Swarm::with(&[job(Some("@daily"), 1)]);
+    assert_eq!(swarm.needs_for(&job(None, 1)), [["unscheduled-run:shop_bill"]; 2]);
+    assert_eq!(swarm.needs_for(&job(Some("@weekly"), 1)), [NONE; 2]);
+    assert_eq!(Swarm::with(&[]).needs_for(&job(None, 1)), [NONE; 2]);
+}
+
+#[test]
 fn a_backup_has_to_say_whether_it_saves_a_path_outside_the_project() {
     let policy = VolumePolicy {
         volume: VolumePolicy::ALL_DATA.into(),

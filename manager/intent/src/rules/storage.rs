@@ -3,10 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use skep_model::{BindingRule, DOCKER_SOCKETS, Mount, MountKind, MountRole, Service, UpdateOrder, Volume};
+use skep_model::{
+    BindingRule, DOCKER_SOCKETS, Mount, MountKind, MountRole, Service, UpdateOrder, Volume, directory_volume,
+};
 use skep_plan::{data_prevents_overlap, fit_together, user_of};
 use skep_store::View;
 
+use crate::project::ProjectPath;
 use crate::{Finding, FindingCode};
 
 /// The named volumes that its first slot writes.
@@ -50,6 +53,44 @@ pub(crate) fn undecided_mounts(service: &Service) -> Vec<Finding> {
         Finding::new(FindingCode::UnsavedData, &service.spec.name, text)
     };
     service.spec.undecided_mounts().map(finding).collect()
+}
+
+/// The single files that a service's `backup` should cover, and cannot.
+pub(crate) fn unsaved_files(service: &Service, paths: &[ProjectPath]) -> Vec<Finding> {
+    let spec = &service.spec;
+    let is_file = |mount: &&Mount| {
+        let is_it =
+            |own: &&ProjectPath| own.path.service == spec.name && own.path.mount.target == mount.target;
+        spec.policy_for_all_data().is_some()
+            && mount.bind_source().is_some()
+            && paths.iter().find(is_it).is_some_and(|own| own.empty.is_file)
+    };
+    let finding = |mount: &Mount| {
+        let text = format!(
+            "Its backup cannot cover {}, which is a single file. Mount its directory instead, add :ro if it is only read, or add \
+             \"backup_exclude: [{}]\" to its x-skep.",
+            mount.place().unwrap_or_default(),
+            mount.target
+        );
+        Finding::new(FindingCode::UnsavedData, &spec.name, text)
+    };
+    spec.mounts_to_save().filter(is_file).map(finding).collect()
+}
+
+/// The directories that have left their checkout as data, so that its files no longer reach the task.
+pub(crate) fn moved_originals(view: &View, service: &Service) -> Vec<Finding> {
+    let spec = &service.spec;
+    let findings = spec.task.container.project_files.iter().filter_map(|file| {
+        let record = view.slot_volume(&spec.name, 1, &directory_volume(&file.source))?;
+        let has_moved =
+            record.data.is_known() && Some(record.node) != file.node && user_of(view, record).is_some();
+        let text = format!(
+            "It has {} on {}, where that has moved as data. Edit it there, or add :ro to have it sent.",
+            file.source, record.hostname
+        );
+        has_moved.then(|| Finding::new(FindingCode::UnsentPath, &spec.name, text))
+    });
+    findings.collect()
 }
 
 /// What follows from the anonymous volumes that the service has written, which may come from its image.
@@ -96,8 +137,7 @@ pub fn needed_for_failover(service: &Service) -> Vec<Finding> {
     if !spec.is_leased() {
         return Vec::new();
     }
-    let mounts =
-        spec.task.container.mounts.iter().filter(|mount| spec.role_of(mount) != MountRole::Configuration);
+    let mounts = spec.task.container.mounts.iter().filter(|mount| !spec.task.container.has_copy_of(mount));
     let paths = mounts.filter_map(|mount| match &mount.kind {
         MountKind::Bind { source, .. } if !DOCKER_SOCKETS.contains(&source.as_str()) => Some(source),
         MountKind::Volume(volume) if volume.is_directory() => volume.options.get("device"),

@@ -10,7 +10,7 @@ use skep_store::View;
 
 use super::deployment::{Deployment, Ids};
 use super::{ContentsDeployed, RevisionRequest};
-use crate::project::Project;
+use crate::project::{Followers, Project};
 use crate::rules::storage;
 use crate::services::RegistryLogins;
 use crate::{Context, ControlError, Decision, Finding, FindingCode, Intent};
@@ -104,10 +104,14 @@ impl DeployStack {
     /// # Errors
     /// If it is invalid, or a project cannot get its files or images.
     pub fn completed_spec(&self, view: &View) -> Result<(StackSpec, Vec<Finding>), ControlError> {
+        self.completed(view).map(|(spec, findings, _)| (spec, findings))
+    }
+
+    fn completed(&self, view: &View) -> Result<(StackSpec, Vec<Finding>, Followers), ControlError> {
         let StackRequest { spec, origin, project, .. } = &self.request;
-        let (mut spec, mut findings) = (spec.clone(), Vec::new());
+        let (mut spec, mut findings, mut followers) = (spec.clone(), Vec::new(), Followers::new());
         if let Some(project) = project {
-            findings = project.complete(view, &mut spec, origin.unwrap_or_default())?;
+            (findings, followers) = project.complete(view, &mut spec, origin.unwrap_or_default())?;
         }
         if let Some(origin) = origin {
             for (service, text) in give_homes(view, &mut spec, *origin) {
@@ -121,7 +125,7 @@ impl DeployStack {
                 service.inherit_project_labels(&deployed.spec);
             }
         }
-        Ok((spec, findings))
+        Ok((spec, findings, followers))
     }
 }
 
@@ -133,9 +137,9 @@ impl Intent for DeployStack {
         view: &View,
         context: Context<'_>,
     ) -> Result<(Vec<Change>, StackDeployed), ControlError> {
-        let (spec, findings) = self.completed_spec(view)?;
+        let (spec, findings, followers) = self.completed(view)?;
         let deployment = Deployment::new(view, &spec, &self.request, context.now);
-        let (changes, done) = deployment.run(&self.ids, self.request.prune)?;
+        let (changes, done) = deployment.run(&self.ids, self.request.prune, followers)?;
         Ok((changes, StackDeployed { findings, ..done }))
     }
 
@@ -146,20 +150,22 @@ impl Intent for DeployStack {
 
     fn has_followed(&self, record: &Volume) -> bool {
         let StackRequest { origin, project, .. } = &self.request;
-        let mut paths = project.iter().flat_map(|project| &project.paths);
         origin.is_some_and(|origin| origin.is_local && origin.node == Some(record.node))
-            && paths.any(|path| path.former_source.as_ref() == Some(&record.directory))
+            && project.as_ref().is_some_and(|project| project.nodes.followed.contains(&record.directory))
     }
 
     /// Also what the file does not show about its data.
     fn findings(&self, decided: &Decision<StackDeployed>, _: Timestamp) -> Vec<Finding> {
         let Decision { after, outcome: done, .. } = decided;
         let mut findings = done.findings.clone();
+        let paths = self.request.project.as_ref().map_or(&[][..], |project| &project.paths);
         for service in after.stack_services(&self.request.spec.name) {
             findings.extend(storage::missing_targets(after, service));
         }
         for service in done.created.iter().chain(&done.updated).filter_map(|name| after.service_named(name)) {
             findings.extend(storage::undecided_mounts(service));
+            findings.extend(storage::unsaved_files(service, paths));
+            findings.extend(storage::moved_originals(after, service));
             findings.extend(storage::written_anonymous(after, service));
             findings.extend(storage::needed_for_failover(service));
             if service.spec.conventions().expects_shared_volumes && after.node_count() > 1 {

@@ -23,8 +23,9 @@ use crate::contents::refuse_purged;
 use crate::networks::{
     cancel_removal, check_subnets, is_leaving, known_network, remove_later, still_leaving_message,
 };
+use crate::project::{Followers, PinnedImage};
 use crate::services::{
-    RegistryLogins, check_mode, check_ports, refuse_invalid_certificates, removal, resolve_names,
+    RegistryLogins, check_mode, check_ports, refuse_invalid_certificates, removal, resolve_names, update_spec,
 };
 
 /// Ids for new objects. They are drawn in advance, because the decision may have to be repeated.
@@ -77,6 +78,7 @@ impl<'a> Deployment<'a> {
         mut self,
         ids: &Ids,
         prune: bool,
+        followers: Followers,
     ) -> Result<(Vec<Change>, StackDeployed), ControlError> {
         self.revision.check(self.view, &self.spec.name)?;
         for secret in &self.spec.secrets {
@@ -86,6 +88,7 @@ impl<'a> Deployment<'a> {
         }
         self.deploy_networks(&ids.networks)?;
         self.mark_pruned(prune);
+        let is_whole_stack = self.done.kept.is_empty();
         let spec = self.spec;
         let now = self.now;
         // The stack's own services get new contents below, together with their other changes, so that each is
@@ -99,6 +102,9 @@ impl<'a> Deployment<'a> {
         for (id, spec) in ids.services.iter().zip(resolved) {
             self.deploy_service(*id, spec, kind);
         }
+        for (name, image) in followers {
+            self.give_image(&name, image);
+        }
         self.scratch.apply(inherited_pauses(self.view, &self.scratch.view(), &spec.name));
         self.remove_pruned();
         // Only the result counts: two services may swap their ports.
@@ -111,7 +117,7 @@ impl<'a> Deployment<'a> {
             };
             refuse_invalid_certificates(&service.spec, new_content, now)?;
         }
-        if prune && self.done.kept.is_empty() {
+        if prune && is_whole_stack {
             self.done.secrets.removed =
                 prune_contents::<SecretId>(&mut self.scratch, &spec.name, &spec.secrets);
             self.done.configs.removed =
@@ -121,7 +127,7 @@ impl<'a> Deployment<'a> {
         let is_change = self.done.revision != current_revision(self.view, &spec.name);
         if is_change && let Some(ticket) = self.revision.ticket {
             // Deployments of single services do not compete just because they would remove orphans.
-            let is_whole = prune && (self.done.kept.is_empty() || !self.done.removed.is_empty());
+            let is_whole = prune && (is_whole_stack || !self.done.removed.is_empty());
             ticket.check(self.view, spec, is_whole)?;
         }
         Ok((self.scratch.into_transaction().changes, self.done))
@@ -250,6 +256,19 @@ impl<'a> Deployment<'a> {
         let group = if changes.is_empty() { &mut self.done.unchanged } else { &mut self.done.updated };
         group.push(name);
         self.scratch.apply(changes);
+    }
+
+    /// Changes nothing else in a service that the deployment leaves out.
+    fn give_image(&mut self, name: &str, PinnedImage { image, platforms }: PinnedImage) {
+        let view = self.scratch.view();
+        let Some(service) = view.service_named(name).filter(|service| service.pruned.is_none()) else {
+            return;
+        };
+        let mut spec = ServiceSpec::clone(&service.spec);
+        (spec.task.container.image, spec.task.placement.platforms) = (image, platforms);
+        self.scratch.apply(update_spec(&view, service, spec, self.now));
+        self.done.kept.retain(|kept| kept != name);
+        self.done.updated.push(name.to_owned());
     }
 
     /// Whether the service is a job, a step that another one waits for, or one that Compose would start again now.

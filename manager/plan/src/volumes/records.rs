@@ -118,12 +118,12 @@ fn with_image(view: &View, record: Volume) -> Volume {
     }
 }
 
-/// The record with what its stack calls the directory. That outlasts the service, whose spec says it until then.
+/// The record with what its stack calls the directory, or with its subpaths. That outlasts the service, whose spec says it until then.
 fn with_path_in_file(view: &View, record: Volume) -> Volume {
-    if record.directory.is_empty() {
-        return record;
-    }
     let Some(spec) = view.service_named(&record.service).map(|service| &service.spec) else { return record };
+    if record.directory.is_empty() {
+        return Volume { path_in_file: spec.written_subpaths(&record), ..record };
+    }
     let Some(stack) = spec.stack() else { return record };
     let path = match spec.relative_path_of(&record.directory) {
         Some(relative) => relative,

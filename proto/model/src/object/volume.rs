@@ -35,9 +35,10 @@ pub struct Volume {
     /// The image of the last release that has worked with the data; empty if none has. A service that is deployed again after
     /// its removal keeps it.
     pub image: String,
-    /// The stack whose file has named `directory`; empty if `path_in_file` is.
+    /// The stack whose file has named `directory`; empty if that is not known.
     pub stack: String,
-    /// What that file calls it, such as `./data` or `/srv/pg`. Empty if an older client has deployed it.
+    /// What that file calls it, such as `./data` or `/srv/pg`. Empty if an older client has deployed it. For a plain volume, see
+    /// [`Self::subpaths`].
     pub path_in_file: String,
 }
 
@@ -87,6 +88,11 @@ impl Volume {
         self.since == Timestamp::NEVER
     }
 
+    /// The parts of a plain volume that its service has mounted to write there. None if it has mounted the whole.
+    pub fn subpaths(&self) -> impl Iterator<Item = &str> {
+        if self.directory.is_empty() { self.path_in_file.lines() } else { "".lines() }
+    }
+
     /// Where users know the data to be.
     pub fn place(&self) -> String {
         match (self.target.as_str(), self.directory.as_str()) {
@@ -98,7 +104,12 @@ impl Volume {
 
     /// The command with which a user lets the slot go on without this data.
     pub fn command_to_give_up(&self) -> String {
-        format!("skep volume rm --force --node {} {}", self.hostname, self.name)
+        Self::command_to_give_up_on(&self.hostname, &self.name)
+    }
+
+    /// The same for the volume with this name on this host.
+    pub fn command_to_give_up_on(host: &str, name: &str) -> String {
+        format!("skep volume rm --force --node {host} {name}")
     }
 
     /// Its service and slot, like `shop_db.1`.

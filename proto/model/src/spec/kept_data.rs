@@ -53,7 +53,7 @@ pub enum MountRole {
     ProjectPath,
     /// Any other path of the host. Other programs may use it, so it is never moved.
     HostPath,
-    /// A path of which a copy is sent with the release.
+    /// A path of which a copy is sent with the release, unless its service keeps the original as data.
     Configuration,
     /// Memory, storage that all nodes reach, or anything that the service does not keep.
     Unkept,
@@ -200,7 +200,11 @@ impl ServiceSpec {
     /// A service that fails over by itself must not be tied to a volume in a directory of one host.
     pub fn role_of(&self, mount: &Mount) -> MountRole {
         match &mount.kind {
-            MountKind::Bind { .. } if self.task.container.has_copy_of(mount) => MountRole::Configuration,
+            MountKind::Bind { .. }
+                if self.task.container.has_copy_of(mount) && !self.keeps_original(mount) =>
+            {
+                MountRole::Configuration
+            }
             _ if self.is_disposable(&mount.target) => MountRole::Unkept,
             MountKind::Volume(volume) if volume.name.is_empty() && self.keeps_anonymous_volumes() => {
                 MountRole::AnonymousVolume
@@ -248,6 +252,17 @@ impl ServiceSpec {
             }
             MountKind::Tmpfs { .. } => false,
         })
+    }
+
+    /// The parts of a record's volume that it writes, as the record notes them.
+    pub fn written_subpaths(&self, record: &Volume) -> String {
+        let subpaths = self.data_writing_mounts().filter_map(|mount| match &mount.kind {
+            MountKind::Volume(volume) if volume.name == record.name && !volume.subpath.is_empty() => {
+                Some(volume.subpath.as_str())
+            }
+            _ => None,
+        });
+        Vec::from_iter(BTreeSet::from_iter(subpaths)).join("\n")
     }
 
     /// The named volumes and paths in which a slot may have data. `current` is the service's spec, which may be newer.

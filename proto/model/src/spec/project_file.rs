@@ -3,7 +3,9 @@
 //! The content is an image that no registry has, so nodes exchange and keep it as they do built images. An entry gives no
 //! access to a host: live edits come from an ordinary bind mount at the same target, which needs its grant as ever.
 
-use crate::{ContainerSpec, Mount, MountKind, NodeId};
+use std::path::Path;
+
+use crate::{ContainerSpec, Mount, MountKind, NodeId, ServiceSpec};
 
 /// A copy of a project's file or directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -33,6 +35,16 @@ impl ProjectFile {
     pub const CONTENT: &str = "content";
     /// A service's label: `false` sends nothing, and `true` also sends what is already deployed as a bind mount.
     pub const LABEL: &str = "skep.project-files";
+    /// A service's label: the targets of the directories whose originals become data when they change, separated by colons.
+    pub const KEPT_LABEL: &str = "skep.kept-originals";
+
+    /// Whether images only read their configuration at this path, as a rule.
+    pub fn is_only_read_at(target: &str) -> bool {
+        const PLACES: [&str; 5] =
+            ["/etc/caddy", "/etc/grafana/provisioning", "/etc/nginx", "/etc/prometheus", "/usr/local/etc"];
+        PLACES.iter().any(|place| Path::new(target).starts_with(place))
+            || target.split('/').any(|name| name == "conf.d" || name.starts_with("docker-entrypoint"))
+    }
 
     /// Whether the mount is of its original.
     pub fn is_copy_of(&self, mount: &Mount) -> bool {
@@ -64,5 +76,12 @@ impl ContainerSpec {
     /// Its own image, and those of its project files.
     pub fn images(&self) -> impl Iterator<Item = &String> {
         [&self.image].into_iter().chain(self.project_files.iter().map(|file| &file.image))
+    }
+}
+
+impl ServiceSpec {
+    /// See [`ProjectFile::KEPT_LABEL`].
+    pub fn keeps_original(&self, mount: &Mount) -> bool {
+        !mount.read_only && self.lists_path(ProjectFile::KEPT_LABEL, &mount.target)
     }
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use crate::{KEEP_DATA_LABEL, Mount, MountKind, MountRole, NewSubpath, RELATIVE_PATHS_LABEL, ServiceSpec};
+use crate::{KEEP_DATA_LABEL, Mount, MountKind, NewSubpath, RELATIVE_PATHS_LABEL, ServiceSpec};
 
 /// A mount of a relative path that is not sent with the release.
 #[derive(Clone, Debug)]
@@ -116,7 +116,7 @@ impl<'a> DeployedPaths<'a> {
         let Some(source) = mount.bind_source().map(Path::new) else {
             return self.subpath_of(mount) == Some(&path.subpath());
         };
-        if known.role_of(mount) == MountRole::Configuration {
+        if known.task.container.has_copy_of(mount) {
             return false;
         }
         if source == path.source() {

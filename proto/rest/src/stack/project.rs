@@ -39,9 +39,6 @@ pub struct ProjectPath {
     pub has_content: bool,
     /// Whether some service may write there.
     pub has_writer: bool,
-    /// The deployed directory, if this path leads to the same one, or if that has been moved here.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub former_source: Option<String>,
     pub is_file: bool,
     pub mode: u32,
     #[serde(rename = "UID")]

@@ -77,6 +77,14 @@ fn another_checkout_needs_consent_unless_it_leads_to_the_same_directory() {
     fs::rename(&first, &moved).unwrap();
     host.skep_at(&moved, "up").ok();
     until("it has all its rows", || (fs::read(moved.join("data/starts")).unwrap() == b"xxx").then_some(()));
+
+    // The old disk is away, and the new checkout has a seed.
+    until("the directory is data", || on(&host, "backup status").ok().contains("3/shop/data").then_some(()));
+    fs::rename(host.path("3"), host.path("away")).unwrap();
+    fs::remove_file(second.join("data")).unwrap();
+    fs::create_dir(second.join("data")).unwrap();
+    fs::write(second.join("data/seed"), "x").unwrap();
+    assert_eq!(host.skep_at(&second, "up").code, 8);
 }
 
 #[test]
@@ -93,6 +101,106 @@ fn down_saves_a_volume_before_it_deletes_it_and_keeps_what_was_left_behind() {
     skep(&host, "down -v").ok();
     assert_eq!(skep(&host, "volume ls -q").ok(), anonymous);
     assert!(skep(&host, "backup ls --format {{.Manual}} shop_rows").ok().contains("true"));
+}
+
+#[test]
+fn down_also_saves_what_a_program_writes_as_it_stops() {
+    let host = host_with_busybox();
+    on(&host, "swarm init").ok();
+    on(&host, &format!("backup target add {}", host.path("backups").display())).ok();
+    let saves_at_stop =
+        "trap \"echo last > /rows/file; exit\" TERM; echo first > /rows/file; sleep 600 & wait";
+    let file = format!(
+        "services: {{db: {{image: busybox, command: [sh, -c, '{saves_at_stop}'], volumes: ['rows:/rows']}}}}\n\
+         volumes: {{rows: {{x-skep: {{backup: yearly}}}}}}"
+    );
+    fs::create_dir(host.path("shop")).unwrap();
+    fs::write(host.path("shop/compose.yml"), file).unwrap();
+    skep(&host, "up").ok();
+    skep(&host, "down -v").ok();
+    assert_eq!(skep(&host, "volume ls -q").ok(), "");
+    skep(&host, "volume restore --as saved shop_rows").ok();
+    assert_eq!(skep(&host, "run --rm -v saved:/rows busybox cat /rows/file").ok(), "last\n");
+}
+
+#[test]
+fn what_a_task_writes_into_its_configuration_outlasts_a_failed_release_and_a_drain_and_is_saved() {
+    let mut cluster = Cluster::new(1, 1);
+    cluster.each_at_once(|host| host.import_busybox("busybox"));
+    let host = cluster.host(0);
+    fs::create_dir_all(host.path("shop/dns")).unwrap();
+    fs::write(host.path("shop/dns/first"), "").unwrap();
+    on(host, &format!("backup target add {}", host.path("backups").display())).ok();
+    let dns =
+        "<<: *quick, command: [sleep, '600'], volumes: ['./dns:/etc/dnsmasq.d'], x-skep: {backup: yearly}";
+    up(host, &format!(" {{dns: {{{dns}}}}}"));
+    let files = || skep(host, "exec -T dns busybox ls /etc/dnsmasq.d").ok();
+    skep(host, "exec -T dns busybox cp /etc/dnsmasq.d/first /etc/dnsmasq.d/saved").ok();
+    until("it has a schedule", || skep(host, "backup status").ok().contains("yearly").then_some(()));
+    assert!(skep(host, "backup now").ok().contains(": saved\n"));
+
+    let crash = "services: {dns: {command: ['false'], deploy: {update_config: {monitor: 5s}}}}";
+    fs::write(host.path("shop/compose.override.yml"), crash).unwrap();
+    skep(host, "up").failed();
+    assert_eq!(files(), "first\nsaved\n");
+    fs::remove_file(host.path("shop/compose.override.yml")).unwrap();
+    skep(host, "up").ok();
+
+    skep(host, "exec -T dns busybox cp /etc/dnsmasq.d/first /etc/dnsmasq.d/third").ok();
+    skep(host, "node drain host0").ok();
+    assert_eq!(files(), "first\nsaved\nthird\n");
+}
+
+#[test]
+fn a_target_on_the_disk_of_the_data_is_no_protection() {
+    let (host, elsewhere) = (host_with_busybox(), tempfile::tempdir_in("/dev/shm").unwrap());
+    up(&host, &format!(" {{db: {{{WRITER}, volumes: ['rows:/rows']}}}}\nvolumes: {{rows: }}"));
+    for (name, target, protects) in
+        [("near", host.path("backups"), false), ("far", elsewhere.path().into(), true)]
+    {
+        skep(&host, &format!("backup target add --name {name} {}", target.display())).ok();
+        skep(&host, &format!("backup now --target {name} shop_rows")).ok();
+        assert_eq!(skep(&host, "backup status --format {{.Loss}}").ok() != "everything\n", protects);
+        assert_eq!(!skep(&host, "doctor").out.contains("is on the disk of the data"), protects);
+    }
+}
+
+#[test]
+fn a_monitoring_stack_for_swarm_deploys_updates_and_survives_a_drain_without_a_question() {
+    let mut cluster = Cluster::new(1, 1);
+    cluster.each_at_once(|host| host.import_busybox("busybox"));
+    let (host, file) = (cluster.host(0), cluster.host(0).path("monitoring.yml"));
+    let deploy = |release: u32| {
+        let common = format!("image: busybox, stop_signal: KILL, environment: [RELEASE={release}]");
+        let agent = format!(
+            "{common}, command: [sleep, '600'], deploy: {{mode: global, update_config: {{monitor: 1ms}}}}"
+        );
+        let server = format!(
+            "{common}, command: [sh, -c, 'printf x >> /data/starts; exec sleep 600'], deploy: {{update_config: {{monitor: 1ms}}}}"
+        );
+        let text = format!(
+            "services:\n  \
+             node-exporter: {{{agent}, volumes: ['/proc:/host/proc:ro', '/sys:/host/sys:ro', '/:/rootfs:ro']}}\n  \
+             cadvisor: {{{agent}, volumes: ['/var/run:/host/run:rw', '/sys:/host/sys:ro']}}\n  \
+             promtail: {{{agent}, volumes: ['/var/log:/var/log', 'positions:/positions']}}\n  \
+             prometheus: {{{server}, volumes: ['prometheus:/data']}}\n  \
+             grafana: {{{server}, volumes: ['grafana:/data']}}\n  \
+             alertmanager: {{{server}, volumes: [/data]}}\n\
+             volumes: {{positions: , prometheus: , grafana: }}\n"
+        );
+        fs::write(&file, text).unwrap();
+        on(host, &format!("stack deploy --detach=false -c {} watch", file.display())).ok();
+    };
+    deploy(1);
+    deploy(2);
+    on(host, "node drain host0").ok();
+    on(host, "node update --availability active host0").ok();
+    on(host, "node drain host1").ok();
+    for service in ["prometheus", "grafana", "alertmanager"] {
+        until(service, || {
+            (on(host, &format!("service exec watch_{service} cat /data/starts")).out.len() >= 3).then_some(())
+        });
+    }
 }
 
 #[test]
@@ -150,9 +258,31 @@ fn a_restored_swarm_that_meets_files_offers_them_and_the_backup() {
         assert!(said.contains("may be newer than the backup"), "{said}");
         assert_eq!(fs::read_to_string(format!("{top}/shop/data/file")).unwrap(), "new");
         let line = said.lines().find(|line| line.contains(offer)).unwrap();
-        on(spare, line.split_once(": skep ").unwrap().1).ok();
+        let said = on(spare, line.split_once(": skep ").unwrap().1).ok();
         assert_eq!(rows(spare), expected);
+        if expected == "old" {
+            let back = said.lines().find_map(|line| line.split_once("To go back to it: skep "));
+            on(spare, back.expect(&said).1).ok();
+            assert_eq!(rows(spare), "new");
+        }
     }
+}
+
+fn restore_and_go_back(host: &Host, volume: &str) {
+    let said = on(host, &format!("volume restore {volume}")).ok();
+    assert_eq!(rows(host), "old");
+    let back = said.lines().find_map(|line| line.split_once("To go back to it: skep ")).unwrap().1;
+    on(host, back).ok();
+    assert_eq!(rows(host), "new");
+}
+
+#[test]
+fn one_command_goes_back_to_a_directory_that_a_restore_has_renamed() {
+    let (cluster, directory) = (Cluster::new(1, 0), tempfile::tempdir().unwrap());
+    let host = cluster.host(0);
+    host.import_busybox("bb:1");
+    with_older_backup(host, &directory.path().display().to_string(), "volumes: ['./data:/rows']");
+    restore_and_go_back(host, on(host, "backup status -q").ok().trim());
 }
 
 #[test]
@@ -161,11 +291,7 @@ fn one_command_goes_back_to_what_a_restore_has_set_aside() {
     let host = cluster.host(0);
     host.import_busybox("bb:1");
     with_older_backup(host, &directory.path().display().to_string(), "volumes: ['rows:/rows']");
-    let said = on(host, "volume restore shop_rows").ok();
-    assert_eq!(rows(host), "old");
-    let back = said.lines().find_map(|line| line.split_once("To go back to it: skep ")).unwrap().1;
-    on(host, back).ok();
-    assert_eq!(rows(host), "new");
+    restore_and_go_back(host, "shop_rows");
     assert!(
         on(host, "volume restore --source nothing shop_rows")
             .failed()

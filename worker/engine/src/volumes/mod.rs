@@ -8,6 +8,7 @@
 //! store.rs       the volumes, on disk and in the database
 //! mounting.rs    file systems mounted as a volume (options `type`, `device`, `o`)
 //! identity.rs    the ids of their data (data_ids.rs), and the report for managers; disks.rs: which directories are on this host
+//! followed.rs    a directory with data that has been renamed, or is reached by a link
 //! lineage.rs     the generations of their data
 //! watching.rs    the first write to a slot's anonymous volume or a path of the host
 //! age.rs         whether a container has filled a volume itself
@@ -31,6 +32,7 @@ pub(crate) mod age;
 pub(crate) mod data_ids;
 mod disks;
 pub(crate) mod files;
+mod followed;
 mod gates;
 mod identity;
 mod lineage;
@@ -49,6 +51,7 @@ mod watching;
 mod writable_copy;
 
 pub(crate) use data_ids::VolumeReport;
+pub use disks::disk_of;
 pub(crate) use disks::inode_of;
 pub(crate) use files::{rename_synced, write_synced};
 pub(crate) use gates::{ClosedGates, Gates};

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
+use std::path::PathBuf;
 
 use skep_macros::boxed_async;
 use skep_rest::{Volume, VolumeCreate};
@@ -51,4 +52,7 @@ pub trait VolumeHost: Debug + Send + Sync {
     /// # Errors
     /// As for [`Self::volumes_needed`].
     async fn volume_has_service(&self, name: &str) -> Result<bool, HostError>;
+
+    /// The former paths of the directories with data to which these paths lead now: by a link, or because they were renamed.
+    async fn directories_reached_by(&self, paths: Vec<PathBuf>) -> Vec<String>;
 }

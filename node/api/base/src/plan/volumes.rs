@@ -54,6 +54,9 @@ fn places(service: &Service) -> Vec<String> {
             (MountRole::BoundVolume, _) => {
                 "is a directory of the host: the task stays there, unless it is on a shared file system"
             }
+            (MountRole::ProjectPath, _) if spec.keeps_original(mount) => {
+                "is also data once its original changes: the task then stays with it, and a drain moves both"
+            }
             (MountRole::ProjectPath, _) => {
                 "is data in the project, and is not sent: the task stays with it, and a drain moves both"
             }

@@ -1,10 +1,10 @@
 //! Reads what a client has sent about its project, and asks the nodes what the managers need besides.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use skep_api_base::context::api::Api;
 use skep_api_base::host::images::ImageHost;
+use skep_api_base::host::volumes::VolumeHost;
 use skep_api_base::http::refusal::Refusal;
 use skep_manager::ProjectOrigin;
 use skep_manager::intent::project::{
@@ -16,24 +16,18 @@ use skep_model::{
 use skep_rest::StackProject;
 
 use super::paths::on_nodes;
-
-const REPORT_DELAY: Duration = Duration::from_secs(3);
-const LOOK: Duration = Duration::from_millis(50);
+use crate::resources::volumes::REPORT_DELAY;
 
 pub(super) async fn read(
     api: &Api,
-    image_host: &dyn ImageHost,
+    (image_host, volume_host): (&dyn ImageHost, &dyn VolumeHost),
     sent: StackProject,
     stack: &StackSpec,
     origin: ProjectOrigin,
 ) -> Result<Project, Refusal> {
     let mut project = converted(sent, stack)?;
     let managing = api.reading().await?;
-    // A node reports a volume a moment after its creation.
-    let end = api.env.uptime() + REPORT_DELAY;
-    while Project::lacks_volume(&managing.control.view(), stack) && api.env.uptime() < end {
-        api.env.sleep(LOOK).await;
-    }
+    managing.control.until(REPORT_DELAY, |view| !Project::lacks_volume(view, stack)).await;
     let open = project.open_paths(&managing.control.view(), &stack.name, origin);
     let mut nodes = NodeAnswers { node: Some(managing.node), ..NodeAnswers::default() };
     for some in open.on_hosts.chunks(limits::ASKED_PATHS_MAX) {
@@ -47,6 +41,10 @@ pub(super) async fn read(
         nodes
             .in_volume
             .extend(answers.into_iter().filter(|own| !own.hostnames.is_empty()).map(|own| own.path));
+    }
+    if origin.is_local && !project.paths.is_empty() {
+        let sources = Vec::from_iter(project.paths.iter().map(|own| own.path.source().to_owned()));
+        nodes.followed = volume_host.directories_reached_by(sources).await;
     }
     // Only an admin may know a node's images.
     if api.confined().is_none() {
@@ -101,7 +99,6 @@ fn converted_path(sent: skep_rest::ProjectPath, stack: &StackSpec) -> Result<Pro
         relative,
         has_content,
         has_writer,
-        former_source,
         is_file,
         mode,
         uid,
@@ -123,7 +120,7 @@ fn converted_path(sent: skep_rest::ProjectPath, stack: &StackSpec) -> Result<Pro
     };
     let (path, empty) =
         (DataPath { service, mount, relative: relative.into() }, NewSubpath { is_file, mode, uid, gid });
-    Ok(ProjectPath { path, has_content, has_writer, former_source, empty, copy })
+    Ok(ProjectPath { path, has_content, has_writer, empty, copy })
 }
 
 /// What this node has pulled under the tag.

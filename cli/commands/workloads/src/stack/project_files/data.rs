@@ -29,16 +29,6 @@ impl ProjectPaths<'_> {
         }
     }
 
-    /// The deployed directory, if this path is another way to it, as in `releases/2/data -> ../../shared`, or if it has been moved here.
-    fn former_source(&self, path: &DataPath) -> Option<String> {
-        let former = self.deployed_paths().mount_of(path)?.bind_source().filter(|_| self.node.is_some())?;
-        let has_followed = match Path::new(former).canonicalize() {
-            Ok(real) => path.source().canonicalize().is_ok_and(|own| own == real),
-            Err(_) => has_content(path.source()),
-        };
-        (has_followed && Path::new(former) != path.source()).then(|| former.to_owned())
-    }
-
     pub(super) async fn describe(&self, spec: &ServiceSpec, path: &DataPath) -> Result<ProjectPath, Failure> {
         let NewSubpath { is_file, mode, uid, gid } = like(path.source());
         let mut described = ProjectPath {
@@ -47,7 +37,6 @@ impl ProjectPaths<'_> {
             relative: path.relative.display().to_string(),
             has_content: has_content(path.source()),
             has_writer: self.mounts.writer(path.source()).is_some(),
-            former_source: self.former_source(path),
             is_file,
             mode,
             uid,

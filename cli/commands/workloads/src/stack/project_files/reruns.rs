@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use skep_client::{Failure, Filters, Query};
-use skep_model::{DependencyCondition, Mount, MountRole, RestartCondition, ServiceSpec, shown_relative};
+use skep_model::{DependencyCondition, Mount, RestartCondition, ServiceSpec, shown_relative};
 use skep_rest::{Service, StackDeployed, Task};
 use skep_terminal::output;
 use skep_terminal::stack_services::of_stack;
@@ -127,7 +127,7 @@ impl ProjectPaths<'_> {
 
     /// The files of configuration that have changed during a run, and so have not been sent again.
     fn unclear_originals(&self, spec: &ServiceSpec, runs: &Runs) -> Vec<PathBuf> {
-        let sent = self.own_paths(spec).filter(|(mount, _)| spec.role_of(mount) == MountRole::Configuration);
+        let sent = self.own_paths(spec).filter(|(mount, _)| spec.task.container.has_copy_of(mount));
         sent.flat_map(|(mount, path)| {
             let input = Input { path: path.to_owned(), is_writable: !mount.read_only, shared: Vec::new() };
             runs.changes_since_last(&input).unclear
@@ -138,7 +138,7 @@ impl ProjectPaths<'_> {
     async fn unsent_inputs(&self, spec: &ServiceSpec) -> Result<Vec<Input>, Failure> {
         let mut inputs = Vec::new();
         for (mount, path) in self.own_paths(spec) {
-            if spec.role_of(mount) != MountRole::Configuration {
+            if !spec.task.container.has_copy_of(mount) {
                 let shared = self.written_by_others(path, &spec.name).await?;
                 inputs.push(Input { path: path.to_owned(), is_writable: !mount.read_only, shared });
             }

@@ -4,13 +4,13 @@
 
 use std::path::Path;
 
-use skep_model::{Mount, MountKind, ServiceSpec};
+use skep_model::{Mount, MountKind, ProjectFile, ServiceSpec};
 
 /// The extensions of configuration files and scripts.
 const EXTENSIONS: &str = "cfg cnf env html ini js php properties py sh sql template toml xml yaml yml";
 /// Those of them in which programs often save their settings.
 const SAVED: &str = "cfg env ini json php properties toml xml yaml yml";
-/// Where programs only read. Not all of /etc: many images keep their data there.
+/// Where programs have their configuration. Not all of /etc: many images keep their data there.
 const PLACES: [&str; 6] =
     ["/etc/caddy", "/etc/grafana", "/etc/nginx", "/etc/prometheus", "/usr/local/etc", "/usr/share/nginx"];
 
@@ -80,6 +80,25 @@ pub(super) fn may_be_rewritten(mount: &Mount) -> bool {
     let extension = Path::new(&mount.target).extension().unwrap_or_default();
     let is_settings = !mount.target.contains("/etc/") && SAVED.split(' ').any(|it| extension == it);
     !mount.read_only && (is_settings || mount.target.starts_with("/usr/share/nginx"))
+}
+
+/// Lists the directories that were sent from a node, and are to count as data there once they change. Nothing tells a task's write
+/// from an edit, so the places that images only read are listed only for a backup.
+pub(super) fn note_kept_originals(spec: &mut ServiceSpec) {
+    let container = &spec.task.container;
+    let is_kept = |mount: &&Mount| {
+        container.has_copy_of(mount)
+            && !mount.read_only
+            && spec.is_placed_by_data()
+            && !spec.is_disposable(&mount.target)
+            && (spec.policy_for_all_data().is_some() || !ProjectFile::is_only_read_at(&mount.target))
+            && host_path(mount).is_some_and(Path::is_dir)
+    };
+    let targets =
+        Vec::from_iter(container.mounts.iter().filter(is_kept).map(|mount| mount.target.as_str())).join(":");
+    if !targets.is_empty() {
+        spec.labels.insert(ProjectFile::KEPT_LABEL.into(), targets);
+    }
 }
 
 fn is_config_name(path: &Path) -> bool {

@@ -12,7 +12,7 @@ use skep_terminal::output;
 use skep_terminal::stack_services::stack_path;
 
 use super::project_paths::ProjectPaths;
-use super::rule::may_be_rewritten;
+use super::rule::{may_be_rewritten, note_kept_originals};
 use super::runs::Runs;
 
 /// What becomes of a mount of a relative path.
@@ -46,6 +46,7 @@ impl ProjectPaths<'_> {
                 Outcome::AsWritten => {}
             }
         }
+        note_kept_originals(spec);
         Ok(data)
     }
 

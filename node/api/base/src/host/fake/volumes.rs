@@ -15,6 +15,10 @@ impl VolumeHost for FakeHost {
         self.node().volumes.clone()
     }
 
+    async fn directories_reached_by(&self, _paths: Vec<std::path::PathBuf>) -> Vec<String> {
+        Vec::new()
+    }
+
     async fn volume_create(&self, request: VolumeCreate) -> Result<Volume, HostError> {
         let VolumeCreate { name, labels, driver_opts: options, .. } = request;
         let volume = Volume { name, labels, options, driver: "local".into(), ..Volume::default() };
