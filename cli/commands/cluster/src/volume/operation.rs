@@ -121,10 +121,12 @@ async fn unless_interrupted<T>(
     }
 }
 
-fn way_back(name: &str, VolumeOperation { kind, kept_suffix, .. }: &VolumeOperation) -> String {
+fn way_back(name: &str, host: &str, VolumeOperation { kind, kept_suffix, .. }: &VolumeOperation) -> String {
     match kind.as_str() {
         "move" => String::new(),
-        _ => format!("\nTo go back to it: skep volume restore --source {name}{kept_suffix} {name}"),
+        _ => format!(
+            "\nTo go back to it: skep volume restore --node {host} --source {name}{kept_suffix} {name}"
+        ),
     }
 }
 
@@ -142,7 +144,7 @@ async fn report_displaced_files(
         {
             return output::line(format!(
                 "What {hostname} had there stays in {directory}.{}",
-                way_back(name, operation)
+                way_back(name, hostname, operation)
             ));
         }
         tokio::time::sleep(VOLUME_POLL).await;
@@ -158,7 +160,7 @@ fn previous_data(
     after: &[SwarmVolume],
 ) -> Option<String> {
     let VolumeOperation { from, kept_suffix, .. } = operation;
-    let (kept, way_back) = (format!("{name}{kept_suffix}"), way_back(name, operation));
+    let (kept, way_back) = (format!("{name}{kept_suffix}"), way_back(name, from, operation));
     let old =
         before.iter().find(|own| own.name == name && own.hostname == *from && own.node_state != "removed")?;
     let last_operation = old.protection.as_ref().and_then(|protection| protection.operation.as_ref());
