@@ -157,7 +157,7 @@ impl Down {
 
 /// A `name` that was added to the file has left the deployed stack behind.
 async fn with_former_name(client: &Client, project: &Project, not_found: Failure) -> Failure {
-    match &project.default_name {
+    match &project.former_name() {
         Some(former) if of_stack(client, former).await.is_ok_and(|services| !services.is_empty()) => {
             Failure::Invalid(format!(
                 "{not_found}\nThis project was deployed as {former}. To remove that: skep down {former}"

@@ -191,6 +191,7 @@ impl Up {
         if dry_run {
             return Ok(());
         }
+        project.remember_name();
         warn_of_image_volumes(preparing, name).await?;
         if self.from_docker.is_some() {
             print_addresses(client, name).await?;
@@ -221,7 +222,7 @@ impl Up {
             directory: project.file.directory(outline),
             pull_rules: PullRules { flag, named: chosen.to_vec(), in_file },
             without_restart: outline.without_restart.clone(),
-            default_stack: project.default_name.clone(),
+            default_stack: project.former_name(),
         }
     }
 

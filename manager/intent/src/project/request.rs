@@ -126,6 +126,7 @@ impl Project {
         findings.extend(names::missing_volumes(view, stack));
         let places = places::find(&state, &mut findings)?;
         mounts::give_places(&state, places, &mut stack.services, &mut findings)?;
+        findings.extend(names::followed_writers(&state, &stack.services));
         findings.extend(names::renamed_stack(&state, &stack.services));
         let followers = moved_tags::choose_images(&state, &mut stack.services, &mut findings)?;
         Ok((findings, followers))

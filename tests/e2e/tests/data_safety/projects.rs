@@ -88,6 +88,28 @@ fn another_checkout_needs_consent_unless_it_leads_to_the_same_directory() {
 }
 
 #[test]
+fn a_renamed_directory_neither_starts_a_second_writer_nor_leaves_its_volume_behind() {
+    let host = host_with_busybox();
+    up(
+        &host,
+        &format!(
+            " {{db: {{{WRITER}, volumes: ['./data:/rows']}}, web: {{{WRITER}, volumes: ['files:/rows']}}}}\nvolumes: {{files: }}"
+        ),
+    );
+    until("the directory is data", || {
+        skep(&host, "volume ls --swarm").ok().contains("shop_db").then_some(())
+    });
+    let store = host.path("store");
+    fs::rename(host.path("shop"), &store).unwrap();
+    let refused = host.skep_at(&store, "up");
+    for said in ["second-writer:store_db", "lost-data:store_web", "--name shop"] {
+        assert!(refused.code == 8 && refused.err.contains(said), "{refused:?}");
+    }
+    host.skep_at(&store, "up --name shop").ok();
+    until("it has all its rows", || (fs::read(store.join("data/starts")).unwrap() == b"xx").then_some(()));
+}
+
+#[test]
 fn down_saves_a_volume_before_it_deletes_it_and_keeps_what_was_left_behind() {
     let host = host_with_busybox();
     up(&host, &format!(" {{db: {{{WRITER}, volumes: [/rows]}}}}"));

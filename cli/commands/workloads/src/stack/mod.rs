@@ -10,6 +10,7 @@ mod diff;
 mod failover;
 mod file;
 mod file_names;
+mod former_name;
 mod history;
 mod host_paths;
 mod image_volumes;

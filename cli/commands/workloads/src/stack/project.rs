@@ -8,6 +8,7 @@ use skep_compose::{Dialect, normalise_project};
 
 use super::file::{ComposeFile, FileText, directory_of, name_of, real};
 use super::file_names::{compose_file, dot_env, override_of, split};
+use super::former_name::{former_name, remember_name};
 use super::variables::Variables;
 
 /// Compose's flags that choose a project.
@@ -42,6 +43,24 @@ pub(crate) struct Project {
     pub(crate) notice: Option<String>,
     /// The name of its directory, if the files, a variable or a link give it another one.
     pub(crate) default_name: Option<String>,
+    /// Whether nothing but its directory names it.
+    is_named_by_directory: bool,
+}
+
+impl Project {
+    /// The stack that may have its data: that of its directory's name, or of the name which that had before.
+    pub(crate) fn former_name(&self) -> Option<String> {
+        let renamed =
+            || self.is_named_by_directory.then(|| former_name(&self.file.base, &self.name)).flatten();
+        self.default_name.clone().or_else(renamed)
+    }
+
+    /// Notes that it has been deployed under its name.
+    pub(crate) fn remember_name(&self) {
+        if self.is_named_by_directory {
+            remember_name(&self.file.base, &self.name);
+        }
+    }
 }
 
 impl ProjectFlags {
@@ -71,7 +90,8 @@ impl ProjectFlags {
         let removes_orphans = file.variables.is_on("COMPOSE_REMOVE_ORPHANS");
         let usual = [name_of(&directory), name_of(&file.base)];
         let default_name = usual.into_iter().flatten().find(|own| self.name.is_none() && *own != name);
-        Ok(Project { file, name, removes_orphans, notice, default_name })
+        let is_named_by_directory = self.name.is_none() && default_name.is_none();
+        Ok(Project { file, name, removes_orphans, notice, default_name, is_named_by_directory })
     }
 
     fn name(&self, file: &ComposeFile, directory: &Path) -> Result<String, Failure> {

@@ -6,9 +6,6 @@ use axum::Json;
 use axum::extract::Path;
 use axum::response::{IntoResponse, Response};
 use skep_api_base::context::api::Api;
-use skep_api_base::context::uses::Uses;
-use skep_api_base::host::images::ImageHost;
-use skep_api_base::host::volumes::VolumeHost;
 use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
@@ -28,6 +25,7 @@ use skep_rest::{
 };
 use skep_store::View;
 
+use super::project::ProjectHosts;
 use crate::access::prove_images;
 use crate::resources::batch::Batch;
 use crate::resources::intents::{self, Run};
@@ -66,7 +64,7 @@ pub(crate) async fn ticket(api: Api, Path(name): Path<String>) -> Result<Json<St
 /// `PUT /stacks/{name}`.
 pub(crate) async fn deploy(
     checks: SpecChecks,
-    (image_host, volume_host): (Uses<dyn ImageHost>, Uses<dyn VolumeHost>),
+    hosts: ProjectHosts,
     run: Run,
     batch: Batch,
     Path(name): Path<String>,
@@ -74,7 +72,7 @@ pub(crate) async fn deploy(
 ) -> Result<Json<StackDeployed>, Refusal> {
     let paths = std::mem::take(&mut request.reads);
     let control = checks.api.managing()?.control;
-    let (intent, mut warnings) = intent(&checks, (&*image_host, &*volume_host), request, &name).await?;
+    let (intent, mut warnings) = intent(&checks, &hosts, request, &name).await?;
     let decision =
         run.of(&control, &intent).await.map_err(|refusal| explained(refusal, &intent, &control.view()))?;
     let reported = decision.findings.iter().filter(|finding| finding.is_reported());
@@ -93,12 +91,12 @@ pub(crate) async fn deploy(
 /// `POST /stacks/{name}/plan`, with the body of a deployment.
 pub(crate) async fn plan(
     checks: SpecChecks,
-    (image_host, volume_host): (Uses<dyn ImageHost>, Uses<dyn VolumeHost>),
+    hosts: ProjectHosts,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackPlan>, Refusal> {
     let control = checks.api.reading().await?.control;
-    let (intent, mut warnings) = intent(&checks, (&*image_host, &*volume_host), request, &name).await?;
+    let (intent, mut warnings) = intent(&checks, &hosts, request, &name).await?;
     // Ports, names and the room on nodes depend on all stacks. Only this one's steps are shown.
     let view = control.view();
     let decision =
@@ -186,7 +184,7 @@ fn origin(request: &StackDeploy) -> Option<ProjectOrigin> {
 /// The intent of a request, and the warnings of the checks that take I/O.
 async fn intent(
     SpecChecks { api, registries, daemon }: &SpecChecks,
-    hosts: (&dyn ImageHost, &dyn VolumeHost),
+    hosts: &ProjectHosts,
     mut request: StackDeploy,
     name: &str,
 ) -> Result<(DeployStack, Vec<String>), Refusal> {
@@ -213,7 +211,7 @@ async fn intent(
         registry_logins.insert(service.name.clone(), logins::sent_with(service, sent));
     }
     let project = match sent_project {
-        Some(sent) => Some(super::project::read(api, hosts, sent, &spec, origin.unwrap_or_default()).await?),
+        Some(sent) => Some(super::project::read(hosts, sent, &spec, origin.unwrap_or_default()).await?),
         None => None,
     };
     let request = StackRequest {

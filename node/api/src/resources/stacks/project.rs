@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use skep_api_base::context::api::Api;
 use skep_api_base::host::images::ImageHost;
 use skep_api_base::host::volumes::VolumeHost;
 use skep_api_base::http::refusal::Refusal;
+use skep_api_base::uses;
 use skep_manager::ProjectOrigin;
 use skep_manager::intent::project::{
     HostAnswer, NodeAnswers, PinnedImage, Project, ProjectPath, ServiceTags,
@@ -18,9 +18,13 @@ use skep_rest::StackProject;
 use super::paths::on_nodes;
 use crate::resources::volumes::REPORT_DELAY;
 
+uses! {
+    /// What this node is asked about a project.
+    pub(crate) ProjectHosts { images: dyn ImageHost, volumes: dyn VolumeHost }
+}
+
 pub(super) async fn read(
-    api: &Api,
-    (image_host, volume_host): (&dyn ImageHost, &dyn VolumeHost),
+    ProjectHosts { api, images, volumes }: &ProjectHosts,
     sent: StackProject,
     stack: &StackSpec,
     origin: ProjectOrigin,
@@ -44,12 +48,12 @@ pub(super) async fn read(
     }
     if origin.is_local && !project.paths.is_empty() {
         let sources = Vec::from_iter(project.paths.iter().map(|own| own.path.source().to_owned()));
-        nodes.followed = volume_host.directories_reached_by(sources).await;
+        nodes.followed = volumes.directories_reached_by(sources).await;
     }
     // Only an admin may know a node's images.
     if api.confined().is_none() {
         for tag in BTreeSet::from_iter(project.tags.values().map(|tags| &tags.image)) {
-            nodes.images.extend(pulled_image(image_host, tag).await.map(|image| (tag.clone(), image)));
+            nodes.images.extend(pulled_image(&**images, tag).await.map(|image| (tag.clone(), image)));
         }
     }
     project.nodes = nodes;
