@@ -27,6 +27,8 @@ pub enum FindingCode {
     UnsavedData,
     /// A path that has files on the client would start empty on the node.
     EmptyPath,
+    /// A service would start on what its failed first import has left, and take that for a whole one.
+    HalfFilled,
     /// A job would run at once, because it has lost its schedule.
     UnscheduledRun,
     /// A service writes where another one does, but they are not the same program on the same data.
@@ -70,6 +72,7 @@ impl FindingCode {
                 | Self::MissingVolume
                 | Self::UnsavedData
                 | Self::EmptyPath
+                | Self::HalfFilled
                 | Self::UnscheduledRun
         )
     }
@@ -89,6 +92,7 @@ impl FindingCode {
             Self::MissingVolume => "missing-volume",
             Self::UnsavedData => "unsaved-data",
             Self::EmptyPath => "empty-path",
+            Self::HalfFilled => "half-filled",
             Self::UnscheduledRun => "unscheduled-run",
             Self::SharedData => "shared-data",
             Self::LeftData => "left-data",

@@ -3,7 +3,7 @@
 use skep_model::{
     Change, DataId, Meta, Mount, MountKind, Node, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState,
     NodeStatus, ReleaseState, Route, STACK_LABEL, Service, ServiceMode, ServiceSpec, StackSpec, TaskId,
-    Timestamp, Volume, VolumeMount,
+    Timestamp, Volume, VolumeMount, directory_volume,
 };
 use skep_store::{Scratch, Store, View};
 
@@ -106,6 +106,13 @@ pub(crate) fn node(id: u128, hostname: &str, state: NodeState) -> Change {
 /// A slot of `shop_db` has the volume `rows` on node `a`.
 pub(crate) fn record(slot: u32) -> Change {
     Change::Create(volume(slot).into())
+}
+
+/// The same for a directory of that node.
+pub(crate) fn in_directory(path: &str) -> Change {
+    let name = directory_volume(path);
+    let id = Volume::id_of("shop_db", 1, &name);
+    Change::Create(Volume { id, name, directory: path.into(), ..volume(1) }.into())
 }
 
 pub(crate) fn volume(slot: u32) -> Volume {

@@ -89,6 +89,27 @@ mod tests {
     }
 
     #[test]
+    fn a_slow_first_import_that_fails_is_not_restarted_and_a_server_that_crashes_is() {
+        let host = host();
+        let service = |key: &str, first: &str| {
+            format!(
+                "{key}: {{image: busybox, volumes: [/rows], stop_signal: KILL, deploy: {{update_config: {{monitor: 1ms}}}}, command: [sh, -c, \
+                 'test -e /rows/schema && exec sleep 600; sleep 0.1; echo > /rows/schema; {first} until test -e /fail; do sleep 0.1; done; exit 3']}}"
+            )
+        };
+        let serves = "busybox httpd -p 8000; sleep 3; echo > /fail;";
+        up(&host, &[], &format!("services: {{{}, {}}}", service("db", ""), service("web", serves))).ok();
+        host.skep(&["service", "exec", "app_db", "sh", "-c", "echo > /fail"]);
+        until("it stays down", || {
+            host.skep(&["why", "app_db"]).out.contains("is not restarted").then_some(())
+        });
+        until("the server is back", || {
+            (host.skep(&["service", "ps", "-q", "app_web"]).ok().lines().count() == 2).then_some(())
+        });
+        assert_eq!(host.skep(&["service", "ps", "-q", "app_db"]).ok().lines().count(), 1);
+    }
+
+    #[test]
     fn without_a_policy_a_script_runs_once_and_a_failed_first_import_is_not_passed_over() {
         let host = host();
         let seed = "services: {seed: {image: busybox, command: ['true']}}";
@@ -109,6 +130,10 @@ mod tests {
         let failed = up(&host, &[], &file);
         assert!(failed.code == 3 && failed.err.contains("half filled"), "{failed:?}");
         assert_eq!(host.skep(&["service", "ps", "-q", "app_db"]).ok().lines().count(), 1);
+        for file in [file.clone(), file.replace("exit 3", "exec sleep 600")] {
+            let refused = up(&host, &[], &file);
+            assert!(refused.code == 8 && refused.err.contains("half-filled:app_db"), "{refused:?}");
+        }
     }
 
     #[test]

@@ -7,7 +7,7 @@ use skep_store::View;
 
 use super::left_data::{self, Records};
 use super::writers::{self, Writers};
-use super::{dependencies, jobs, routes, settings};
+use super::{dependencies, imports, jobs, routes, settings};
 use crate::Finding;
 
 /// What a decision does to one service. A service that is pruned counts as removed.
@@ -38,6 +38,7 @@ pub(crate) fn findings(
         findings.extend(writers::findings(change, || &writers));
         findings.extend(routes::findings(change));
         findings.extend(dependencies::findings(change));
+        findings.extend(imports::finding(change));
         findings.extend(jobs::finding(change));
         findings.extend(settings::findings(change));
         findings.extend(left_data::findings(change, || &records));
@@ -61,7 +62,7 @@ impl ServiceChange<'_> {
     }
 }
 
-pub(super) fn runs_same_command(one: &ServiceSpec, other: &ServiceSpec) -> bool {
+pub(crate) fn runs_same_command(one: &ServiceSpec, other: &ServiceSpec) -> bool {
     let (one, other) = (&one.task.container, &other.task.container);
     one.entrypoint.iter().chain(&one.command).eq(other.entrypoint.iter().chain(&other.command))
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use skep_model::{ImageName, Mount, Service, ServiceSpec, Volume};
+use skep_model::{ImageName, Mount, Service, ServiceSpec, Volume, directory_volume};
 use skep_plan::{serving_release, user_of};
 use skep_store::View;
 
@@ -28,8 +28,9 @@ impl<'v> Records<'v> {
         self.0.get(name).into_iter().flatten().copied()
     }
 
-    /// The anonymous volumes that this program has written in the stack, as a service that is gone and is not in the file. That is
-    /// all that shows of a rename after `skep down`, or by Docker's client, which prunes first.
+    /// What this program has written in the stack, as a service that is gone and is not in the file. That is all that shows of a
+    /// rename after `skep down`, or by Docker's client, which prunes first. Data with a name counts only if the new service has
+    /// nothing but empty places.
     fn without_service(&self, change: ServiceChange<'_>, stack: &str, spec: &ServiceSpec) -> Vec<&'v Volume> {
         let view = change.before;
         let is_gone = |name: &str| {
@@ -40,12 +41,20 @@ impl<'v> Records<'v> {
                 && view.service_named(name).is_none()
                 && change.declared.is_none_or(|declared| !declared.contains(&name))
         };
+        let is_known = |mount: &Mount| {
+            let name =
+                mount.bind_source().map(directory_volume).or_else(|| mount.place()).unwrap_or_default();
+            view.volumes_named(name.split('/').next().unwrap_or_default(), None).next().is_some()
+        };
+        let starts_empty =
+            spec.data_writing_mounts().next().is_some() && !spec.data_writing_mounts().any(is_known);
         let image = ImageName::split(&spec.task.container.image);
         let of_gone =
             self.0.iter().filter(|(name, _)| is_gone(name)).flat_map(|(_, records)| records).copied();
         of_gone
             .filter(|record| {
-                !record.target.is_empty() && ImageName::split(&record.image).full_path() == image.full_path()
+                (starts_empty || !record.target.is_empty())
+                    && ImageName::split(&record.image).full_path() == image.full_path()
             })
             .collect()
     }
@@ -62,7 +71,7 @@ pub(super) fn findings<'r>(
         (Some(old), Some(new)) if !has_same_mounts(&old.spec, &new.spec) => {
             let left =
                 records().of_service(&old.spec.name).filter(|record| is_dropped(change, old, new, record));
-            left.map(|record| lost(new, record)).collect()
+            left.map(|record| lost(change.before, new, record)).collect()
         }
         (None, Some(new)) => of_new_service(change, new, records()),
         (Some(old), None) => {
@@ -132,7 +141,7 @@ fn of_new_service(change: ServiceChange<'_>, new: &Service, records: &Records<'_
             .into_iter()
             .filter(is_same_program)
             .filter(is_lost)
-            .map(|record| lost(new, record))
+            .map(|record| lost(change.before, new, record))
             .collect();
     }
     let Some(stack) = spec.stack() else { return Vec::new() };
@@ -145,7 +154,7 @@ fn of_new_service(change: ServiceChange<'_>, new: &Service, records: &Records<'_
     let renamed = if alike.is_empty() { others } else { alike };
     let theirs = renamed.into_iter().flat_map(|other| records.of_service(&other.spec.name));
     let theirs = theirs.chain(records.without_service(change, stack, spec));
-    theirs.filter(is_lost).map(|record| lost(new, record)).collect()
+    theirs.filter(is_lost).map(|record| lost(change.before, new, record)).collect()
 }
 
 /// Whether the service mounts the record's volume, but no service has a part of it that was written.
@@ -159,10 +168,33 @@ fn lacks_subpath(after: &View, new: &Service, record: &Volume) -> bool {
     new.spec.mount_of(new.id, record).is_some() && !record.subpaths().all(is_mounted)
 }
 
-fn lost(service: &Service, record: &Volume) -> Finding {
+/// How an anonymous volume becomes the named one that a spec has in its place, or a new one. No container may have it meanwhile.
+fn way_to_name(view: &View, spec: &ServiceSpec, record: &Volume) -> String {
+    let Volume { name, target, service, .. } = record;
+    let stop = spec
+        .stack()
+        .map_or_else(|| format!("skep service rm {service}"), |stack| format!("skep down {stack}"));
+    let in_its_place = spec.named_volumes().find(|(mount, _)| Path::new(&mount.target) == Path::new(target));
+    let Some(new) = in_its_place.map(|(_, volume)| &volume.name) else {
+        let back = if *service == spec.name {
+            String::new()
+        } else {
+            format!("name the service {service} again. Or ")
+        };
+        return format!(
+            "{back}run \"{stop}\" and \"skep volume rename {name} NAME\", and mount the volume NAME at {target}"
+        );
+    };
+    let is_taken = view.node(record.node).is_some_and(|node| node.has_volume(new));
+    let make_room =
+        if is_taken { format!(", \"skep volume rename {new} {new}-unused\"") } else { String::new() };
+    format!("first run \"{stop}\"{make_room} and \"skep volume rename {name} {new}\"")
+}
+
+fn lost(view: &View, service: &Service, record: &Volume) -> Finding {
     let Volume { name, hostname, directory, target, .. } = record;
     let advice = match (target.is_empty(), directory.is_empty()) {
-        (false, _) => format!("give it a name with \"skep volume rename {name} NAME\", and mount that"),
+        (false, _) => way_to_name(view, &service.spec, record),
         (true, false) => "mount that path, or consent if you have copied it".to_owned(),
         (true, true) => format!(
             "mount it as before, or run \"skep down\" and give it the new name with \"skep volume rename {name} NAME\""

@@ -3,8 +3,11 @@
 
 mod change;
 mod dependencies;
+mod imports;
 mod jobs;
 mod left_data;
+#[cfg(test)]
+mod left_data_test;
 mod routes;
 #[cfg(test)]
 mod rules_test;
@@ -12,6 +15,6 @@ mod settings;
 pub mod storage;
 mod writers;
 
-pub(crate) use change::findings;
+pub(crate) use change::{findings, runs_same_command};
 pub(crate) use routes::heir;
 pub use settings::{RiskySetting, risky_settings};

@@ -90,7 +90,8 @@ fn new_powers(before: &ServiceSpec, after: &ServiceSpec) -> Vec<RiskySetting> {
 fn hidden_data(view: &View, before: &ServiceSpec, after: &ServiceSpec) -> Vec<RiskySetting> {
     let (mounts, mut risks) = (&after.task.container.mounts, Vec::new());
     for mount in before.task.container.mounts.iter().filter(|mount| !mounts.contains(mount)) {
-        let Some(old) = data(before, &mount.target) else { continue };
+        // A path is data only once it is written, and to leave it then needs consent.
+        let Some(old) = data(before, &mount.target).filter(|place| !place.starts_with('/')) else { continue };
         if mounts.iter().any(|own| data(after, &own.target).as_ref() == Some(&old)) {
             continue;
         }
@@ -99,15 +100,7 @@ fn hidden_data(view: &View, before: &ServiceSpec, after: &ServiceSpec) -> Vec<Ri
             |name: &&String| !name.contains(['{', '/']) && !view.nodes().any(|node| node.has_volume(name));
         let empty =
             new.as_ref().filter(is_new_volume).map(|name| format!(" Volume {name} would start empty."));
-        let is_path = |place: &String| place.starts_with('/');
-        let kind = if is_path(&old) { "host path" } else { "volume" };
-        let unless = if is_path(&old) && new.is_some_and(|new| is_path(&new)) {
-            ", unless you have moved or copied it"
-        } else {
-            ""
-        };
-        let text =
-            format!("Tasks no longer see the data in {kind} {old}{unless}.{}", empty.unwrap_or_default());
+        let text = format!("Tasks no longer see the data in volume {old}.{}", empty.unwrap_or_default());
         risks.push(risk("volumes", &mount.target, text));
     }
     risks
@@ -193,10 +186,5 @@ fn lost_command(old: &BackupPolicy, new: &BackupPolicy, volume: &str) -> Option<
 
 /// Where the data is that tasks see at this path.
 fn data(spec: &ServiceSpec, target: &str) -> Option<String> {
-    let mount = spec.task.container.mounts.iter().find(|mount| mount.target == target)?;
-    // Configuration that is sent with each release.
-    if mount.read_only && spec.task.container.has_copy_of(mount) {
-        return None;
-    }
-    mount.place()
+    spec.task.container.mounts.iter().find(|mount| mount.target == target)?.place()
 }

@@ -385,6 +385,7 @@ impl Controller for ContainerController {
             never = late_ports => never,
             never = oom_kills => never,
             never = self.report_availability(&container) => match never {},
+            never = Box::pin(self.note_serving(&container)) => match never {},
         };
         self.set_ended(true).await;
         self.engine.volume_data().look_at_ended(&container.info).await;

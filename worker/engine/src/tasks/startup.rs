@@ -1,10 +1,12 @@
 //! Takes a task's container from the start of its process until it serves: hooks, the first health check, open ports.
 
+use std::convert::Infallible;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use skep_executor::ControllerError;
 use skep_model::{Redactable, TaskError, TaskMessage};
+use skep_network::{Listeners, namespace_of};
 
 use super::controller::ContainerController;
 use super::errors::temporary;
@@ -24,6 +26,12 @@ pub(super) const NOT_READY: &str = "not-ready";
 const IMPORT_CHECK: Duration = Duration::from_secs(1);
 /// The same while it imports. Each check then visits all its files.
 const IMPORT_END_CHECK: Duration = Duration::from_secs(15);
+
+/// Marks a container that has served, so that a failure no longer leaves a first import half done.
+const HAS_SERVED: &str = "served";
+/// How long a program that opens no port may be importing: if its image exposes one, and otherwise.
+const SERVER_IMPORT_MAX: Duration = Duration::from_secs(6 * 3600);
+const OTHER_IMPORT_MAX: Duration = Duration::from_secs(60);
 
 /// Marks a container whose mount at this position had data before its start.
 fn had_data(mount: usize) -> String {
@@ -139,7 +147,33 @@ impl ContainerController {
         }
     }
 
-    /// Whether the container has ended with an error, and has been the first to write to one of its mounts. See
+    /// Notes when a running container is past its first import: it is healthy, or listens on a port. Database images open none
+    /// while they import. Never returns.
+    pub(super) async fn note_serving(&self, container: &Container) -> Infallible {
+        let (directory, state) = (self.containers.directories.of(&self.id), container.state.get());
+        let may_import = self.assignment.spec.has_default_restart() && !container.info.mounts.is_empty();
+        if let Some(pid) = state.pid.and_then(|pid| i32::try_from(pid).ok()).filter(|_| may_import) {
+            let env = &self.engine.env;
+            let is_server = !container.info.settings.exposed_ports.is_empty();
+            let limit = if is_server { SERVER_IMPORT_MAX } else { OTHER_IMPORT_MAX };
+            let ran = || Duration::from_nanos(env.now().as_nanos().saturating_sub(state.started_ns));
+            let mut sockets = async { Listeners::open(namespace_of(pid).ok()?).await.ok() }.await;
+            let mut listens = || {
+                let all = sockets.as_mut().and_then(|sockets| sockets.tcp().ok()).unwrap_or_default();
+                all.iter().any(|listener| !listener.address.ip().is_loopback())
+            };
+            let is_healthy =
+                || container.health.get().is_some_and(|health| health.status == HealthStatus::Healthy);
+            while !is_healthy() && !listens() && ran() < limit {
+                env.sleep(IMPORT_CHECK).await;
+            }
+            // Without the mark, the task is only protected more than it needs.
+            drop(directory.mark(HAS_SERVED));
+        }
+        std::future::pending().await
+    }
+
+    /// Whether the container has ended with an error before it served, and has been the first to write to one of its mounts. See
     /// [`skep_model::DEFAULT_RESTART_LABEL`].
     pub(super) async fn has_failed_first_import(&self, container: &Container) -> bool {
         let has_failed = container.state.get().exit_code.is_some_and(|code| code != 0);
@@ -147,6 +181,9 @@ impl ContainerController {
             return false;
         }
         let directory = self.containers.directories.of(&self.id);
+        if directory.is_marked(HAS_SERVED) {
+            return false;
+        }
         let mut ages = self.engine.volume_data().mount_ages(&container.info).await.into_iter().enumerate();
         // The image's files are new too, but from before the start.
         let started_ns = container.state.get().started_ns;

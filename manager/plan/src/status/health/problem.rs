@@ -189,6 +189,13 @@ impl Problem {
             Self::Crashing { .. } | Self::RestartLoop => {
                 format!("read \"skep why {name}\" and \"skep service logs {name}\"")
             }
+            Self::NotRestarted { last }
+                if last.container.as_ref().is_some_and(|container| container.fills_new_data) =>
+            {
+                format!(
+                    "read \"skep service logs {name}\", correct the cause, and begin again with an empty volume"
+                )
+            }
             Self::NotRestarted { .. } => {
                 format!("run \"skep start {name}\"; if it is a server, give it restart: always")
             }
