@@ -6,10 +6,15 @@ use axum::Json;
 use axum::extract::Path;
 use axum::response::{IntoResponse, Response};
 use skep_api_base::context::api::Api;
+use skep_api_base::host::daemon::DaemonHost;
+use skep_api_base::host::images::ImageHost;
+use skep_api_base::host::registries::RegistryHost;
+use skep_api_base::host::volumes::VolumeHost;
 use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
 use skep_api_base::plan::{between_views, differences, shown_findings, side_effects};
+use skep_api_base::uses;
 use skep_api_base::views::routes::{FailingRequests, REQUESTS_UNKNOWN, failing_requests};
 use skep_api_monitoring::monitoring::overview::spec_change;
 use skep_manager::access::may_reuse_images;
@@ -25,13 +30,16 @@ use skep_rest::{
 };
 use skep_store::View;
 
-use super::project::ProjectHosts;
 use crate::access::prove_images;
 use crate::resources::batch::Batch;
 use crate::resources::intents::{self, Run};
 use crate::resources::published_ports::check_ports;
-use crate::resources::services::change::SpecChecks;
 use crate::resources::services::logins;
+
+uses! {
+    /// What checks the images, ports and paths of a stack on this node.
+    pub(crate) StackChecks { registries: dyn RegistryHost, daemon: dyn DaemonHost, images: dyn ImageHost, volumes: dyn VolumeHost }
+}
 
 /// `GET /stacks`.
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<StackSummary>>, Refusal> {
@@ -63,8 +71,7 @@ pub(crate) async fn ticket(api: Api, Path(name): Path<String>) -> Result<Json<St
 
 /// `PUT /stacks/{name}`.
 pub(crate) async fn deploy(
-    checks: SpecChecks,
-    hosts: ProjectHosts,
+    checks: StackChecks,
     run: Run,
     batch: Batch,
     Path(name): Path<String>,
@@ -72,7 +79,7 @@ pub(crate) async fn deploy(
 ) -> Result<Json<StackDeployed>, Refusal> {
     let paths = std::mem::take(&mut request.reads);
     let control = checks.api.managing()?.control;
-    let (intent, mut warnings) = intent(&checks, &hosts, request, &name).await?;
+    let (intent, mut warnings) = intent(&checks, request, &name).await?;
     let decision =
         run.of(&control, &intent).await.map_err(|refusal| explained(refusal, &intent, &control.view()))?;
     let reported = decision.findings.iter().filter(|finding| finding.is_reported());
@@ -90,13 +97,12 @@ pub(crate) async fn deploy(
 
 /// `POST /stacks/{name}/plan`, with the body of a deployment.
 pub(crate) async fn plan(
-    checks: SpecChecks,
-    hosts: ProjectHosts,
+    checks: StackChecks,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackPlan>, Refusal> {
     let control = checks.api.reading().await?.control;
-    let (intent, mut warnings) = intent(&checks, &hosts, request, &name).await?;
+    let (intent, mut warnings) = intent(&checks, request, &name).await?;
     // Ports, names and the room on nodes depend on all stacks. Only this one's steps are shown.
     let view = control.view();
     let decision =
@@ -183,8 +189,7 @@ fn origin(request: &StackDeploy) -> Option<ProjectOrigin> {
 
 /// The intent of a request, and the warnings of the checks that take I/O.
 async fn intent(
-    SpecChecks { api, registries, daemon }: &SpecChecks,
-    hosts: &ProjectHosts,
+    checks @ StackChecks { api, registries, daemon, .. }: &StackChecks,
     mut request: StackDeploy,
     name: &str,
 ) -> Result<(DeployStack, Vec<String>), Refusal> {
@@ -211,7 +216,7 @@ async fn intent(
         registry_logins.insert(service.name.clone(), logins::sent_with(service, sent));
     }
     let project = match sent_project {
-        Some(sent) => Some(super::project::read(hosts, sent, &spec, origin.unwrap_or_default()).await?),
+        Some(sent) => Some(super::project::read(checks, sent, &spec, origin.unwrap_or_default()).await?),
         None => None,
     };
     let request = StackRequest {

@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 
 use skep_api_base::host::images::ImageHost;
-use skep_api_base::host::volumes::VolumeHost;
 use skep_api_base::http::refusal::Refusal;
-use skep_api_base::uses;
 use skep_manager::ProjectOrigin;
 use skep_manager::intent::project::{
     HostAnswer, NodeAnswers, PinnedImage, Project, ProjectPath, ServiceTags,
@@ -15,16 +13,12 @@ use skep_model::{
 };
 use skep_rest::StackProject;
 
+use super::deploy::StackChecks;
 use super::paths::on_nodes;
 use crate::resources::volumes::REPORT_DELAY;
 
-uses! {
-    /// What this node is asked about a project.
-    pub(crate) ProjectHosts { images: dyn ImageHost, volumes: dyn VolumeHost }
-}
-
 pub(super) async fn read(
-    ProjectHosts { api, images, volumes }: &ProjectHosts,
+    StackChecks { api, images, volumes, .. }: &StackChecks,
     sent: StackProject,
     stack: &StackSpec,
     origin: ProjectOrigin,
