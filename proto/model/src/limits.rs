@@ -267,6 +267,8 @@ pub const NODE_DOWN_FOR_GOOD: Duration = Duration::from_secs(24 * 3600);
 pub const REBALANCE_READY: Duration = Duration::from_secs(30);
 /// How long after that the node still counts as new or returned.
 pub const REBALANCE_WINDOW: Duration = Duration::from_secs(300);
+/// How long a node usually takes to report a new volume.
+pub const VOLUME_REPORT_DELAY: Duration = Duration::from_secs(3);
 /// How long after a task's last change its node may still report a volume that the task created.
 pub const VOLUME_REPORT_WAIT: Duration = Duration::from_secs(60);
 /// Paths about which one call can ask the nodes.

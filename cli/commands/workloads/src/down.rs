@@ -144,11 +144,13 @@ impl Down {
         if !self.yes {
             down_volumes::ask(client, &doomed)?;
         }
-        if !self.no_backup {
+        // A deploy token deletes only what an admin has declared disposable.
+        let saves = !self.no_backup && !doomed.is_empty() && !client.is_confined().await;
+        if saves {
             Box::pin(down_volumes::save(client, &doomed)).await?;
         }
         removal.await.inspect_err(|_| output::warning("No volume was deleted."))?;
-        if !self.no_backup {
+        if saves {
             Box::pin(down_volumes::save_last_writes(client, &doomed)).await?;
         }
         down_volumes::delete(client, name, volumes).await

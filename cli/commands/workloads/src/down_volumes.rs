@@ -62,29 +62,20 @@ pub(super) fn ask(client: &Client, doomed: &[SwarmVolume]) -> Result<(), Failure
     }
 }
 
-/// Saves those that have a schedule while their services run: dumps need that, and a failure then changes nothing. A deploy token deletes
-/// only what an admin has declared disposable.
+/// Saves those that have a schedule while their services run: dumps need that, and a failure then changes nothing.
 pub(super) async fn save(client: &Client, doomed: &[SwarmVolume]) -> Result<(), Failure> {
-    if doomed.is_empty() || client.is_confined().await {
-        return Ok(());
-    }
-    save_scheduled(client, doomed).await.map_err(|failure| {
-        Failure::Invalid(format!(
-            "{failure}\nNothing was removed. To delete the volumes without a last backup, add --no-backup."
-        ))
-    })
+    save_scheduled(client, doomed).await.map_err(|failure| unsaved(&failure, "Nothing was removed"))
 }
 
 /// Saves what the services have written until they ended.
 pub(super) async fn save_last_writes(client: &Client, doomed: &[SwarmVolume]) -> Result<(), Failure> {
-    if doomed.is_empty() || client.is_confined().await {
-        return Ok(());
-    }
-    save_again(client, doomed).await.map_err(|failure| {
-        Failure::Invalid(format!(
-            "{failure}\nNo volume was deleted. To delete them without their last writes, add --no-backup."
-        ))
-    })
+    save_again(client, doomed).await.map_err(|failure| unsaved(&failure, "No volume was deleted"))
+}
+
+fn unsaved(failure: &Failure, state: &str) -> Failure {
+    Failure::Invalid(format!(
+        "{failure}\n{state}. To delete the volumes without a last backup, add --no-backup."
+    ))
 }
 
 /// Deletes them, and lists them.

@@ -1,16 +1,14 @@
 //! What the commands about a volume of the swarm have in common.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use clap::Args;
 use skep_client::{Client, Failure, Query};
+use skep_model::limits::VOLUME_REPORT_DELAY;
 use skep_rest::{SwarmVolume, VolumeOperation, VolumeRequest};
 use skep_terminal::output;
 use skep_terminal::progress::INTERRUPTED;
 use skep_terminal::progress::volume::{VOLUME_POLL, operation_ended, swarm_volumes, tasks_started};
-
-/// How long a node usually takes to report a new volume.
-const REPORT_DELAY: Duration = Duration::from_secs(3);
 
 /// The flags of commands that begin an operation on a volume.
 #[derive(Debug, Args)]
@@ -136,7 +134,7 @@ async fn report_displaced_files(
     name: &str,
     operation: &VolumeOperation,
 ) -> Result<(), Failure> {
-    let (kept, end) = (format!("{name}{}", operation.kept_suffix), Instant::now() + REPORT_DELAY);
+    let (kept, end) = (format!("{name}{}", operation.kept_suffix), Instant::now() + VOLUME_REPORT_DELAY);
     while Instant::now() < end {
         let all = swarm_volumes(client).await?;
         if let Some(SwarmVolume { hostname, directory, .. }) =

@@ -15,7 +15,6 @@ use skep_rest::StackProject;
 
 use super::deploy::StackChecks;
 use super::paths::on_nodes;
-use crate::resources::volumes::REPORT_DELAY;
 
 pub(super) async fn read(
     StackChecks { api, images, volumes, .. }: &StackChecks,
@@ -25,7 +24,7 @@ pub(super) async fn read(
 ) -> Result<Project, Refusal> {
     let mut project = converted(sent, stack)?;
     let managing = api.reading().await?;
-    managing.control.until(REPORT_DELAY, |view| !Project::lacks_volume(view, stack)).await;
+    managing.control.until(limits::VOLUME_REPORT_DELAY, |view| !Project::lacks_volume(view, stack)).await;
     let open = project.open_paths(&managing.control.view(), &stack.name, origin);
     let mut nodes = NodeAnswers { node: Some(managing.node), ..NodeAnswers::default() };
     for some in open.on_hosts.chunks(limits::ASKED_PATHS_MAX) {

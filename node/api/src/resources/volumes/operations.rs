@@ -94,7 +94,7 @@ pub(crate) async fn restore(
     let managing = api.reading().await?;
     let has_source =
         |view: &View| body.source.is_empty() || view.nodes().any(|node| node.has_volume(&body.source));
-    managing.control.until(super::REPORT_DELAY, has_source).await;
+    managing.control.until(skep_model::limits::VOLUME_REPORT_DELAY, has_source).await;
     let view = managing.view();
     let into = if body.new_name.is_empty() { &name } else { &body.new_name };
     [&name, into]
