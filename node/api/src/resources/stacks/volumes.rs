@@ -10,18 +10,18 @@ use skep_api_base::context::api::Api;
 use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::refusal::Refusal;
 use skep_api_base::http::refusal::unavailable;
-use skep_api_base::relay::reports::{command, read};
+use skep_api_base::relay::reports::command;
 
 use skep_manager::access::{Disposal, StackVolume};
 use skep_manager::groups::Request;
 use skep_model::{NodeId, NodeRole, limits};
-use skep_rest::{StackVolumes, SwarmVolume, Volumes};
+use skep_rest::{StackVolumes, SwarmVolume};
 use skep_store::View;
+
+use crate::resources::volumes::reported::until_reported;
 
 const PAUSE: Duration = Duration::from_millis(200);
 const NODES_AT_ONCE: usize = 32;
-/// How long a node may take to list its volumes.
-const PATIENCE: Duration = Duration::from_secs(5);
 
 /// `POST /stacks/{name}/volumes/remove`, and `/plan`, which says what that would do once the services are gone.
 pub(crate) async fn remove<const IS_PLAN: bool>(
@@ -94,29 +94,6 @@ fn left_by_removed_node(
     let (hostname, warning) =
         (view.volumes_named(&name, Some(node)).next()?.hostname.clone(), kept.unwrap_or_default());
     Some(SwarmVolume { name, node_id: node.to_string(), hostname, warning, ..SwarmVolume::default() })
-}
-
-/// Returns when the swarm knows which of these volumes the node has. Nodes report a new one after a moment, and global
-/// services have no records of theirs. If the node does not answer, its last report counts.
-async fn until_reported(api: &Api, node: NodeId, names: &[String]) -> Result<(), Refusal> {
-    let end = api.env.uptime() + limits::VOLUME_REPORT_WAIT;
-    while let Ok(Ok(list)) = api.env.timeout(PATIENCE, read::<Volumes>(api, node, "/volumes")).await {
-        let view = api.managing()?.control.view();
-        let Some(node) = view.node(node) else { break };
-        let present = list.volumes.iter().flatten().map(|it| &it.name);
-        let Some(name) = present.filter(|name| names.contains(name)).find(|name| !node.has_volume(name))
-        else {
-            break;
-        };
-        if api.env.uptime() > end {
-            return Err(unavailable(format!(
-                "{} has not reported its volume {name}",
-                node.description.hostname
-            )));
-        }
-        api.env.sleep(PAUSE).await;
-    }
-    Ok(())
 }
 
 /// Returns when the swarm has heard of it, so that the next deployment does not look for the data.

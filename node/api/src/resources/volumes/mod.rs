@@ -9,8 +9,6 @@ mod found_backups;
 pub(crate) mod local;
 pub(crate) mod names;
 pub(crate) mod operations;
+pub(crate) mod reported;
 mod restore_source;
 pub(crate) mod unwritten;
-
-/// How long a request waits for a volume that it names. A node reports one a moment after its creation.
-pub(crate) const REPORT_DELAY: std::time::Duration = std::time::Duration::from_secs(3);

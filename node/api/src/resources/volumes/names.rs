@@ -15,6 +15,7 @@ use skep_model::{NodeId, limits, validate_volume_name};
 use skep_store::View;
 
 use super::operations::holder;
+use super::reported::until_reported;
 
 /// Time between two looks at what the node has reported.
 const LOOK: Duration = Duration::from_millis(100);
@@ -26,6 +27,11 @@ pub(crate) async fn remove(
     params: Params,
 ) -> Result<StatusCode, Refusal> {
     let managing = api.reading().await?;
+    let named = holder(&managing.view(), &name, params.get("node").unwrap_or_default())?;
+    if let Some(node) = named.filter(|id| managing.view().node(*id).is_some_and(|node| node.may_be_up())) {
+        // Otherwise a new volume would count as missing, and stay.
+        until_reported(&api, node, std::slice::from_ref(&name)).await?;
+    }
     let view = managing.view();
     let node = idle_volume(&view, &name, &params)?;
     let (records, force) = (Vec::from_iter(view.volumes_named(&name, Some(node))), params.flag("force"));
