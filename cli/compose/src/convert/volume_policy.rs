@@ -45,18 +45,7 @@ pub(super) fn add_backups(
         refuse_before(&field, out);
     }
     for (field, spec) in services {
-        let mut policy = backup_key(field).map_or_else(|| of_stack.clone(), |own| for_all_data(&own, out));
-        if policy.take_if(|_| spec.mode.is_global()).is_some()
-            && let Some(mount) = spec.mounts_to_save().next()
-        {
-            let target = &mount.target;
-            field.refuse(
-                out,
-                format!(
-                    "is a global service, so no backup can cover its data at {target}: to accept that, add 'x-skep: {{backup: none}}'"
-                ),
-            );
-        }
+        let policy = backup_key(field).map_or_else(|| of_stack.clone(), |own| for_all_data(&own, out));
         spec.volume_policies.extend(policy);
     }
 }

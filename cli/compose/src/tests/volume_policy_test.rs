@@ -58,12 +58,10 @@ fn a_service_gets_the_backup_of_the_stack_unless_it_has_its_own() {
                 c: {image: a, x-skep: {backup: none}}\n  d: {image: a, deploy: {mode: global}}\n";
     let services = World::default().load(&[file]).unwrap().spec.services;
     let schedules = services.iter().map(|it| Some(it.policy_for_all_data()?.backup.as_ref()?.cron.as_str()));
-    assert_eq!(Vec::from_iter(schedules), [Some("@daily"), Some("@hourly"), None, None]);
-    for (right, wrong, said) in [
-        ("daily", "{before: x}", "every service"),
-        ("hourly", "{command: x}", "one volume"),
-        ("global}", "global}, volumes: ['/srv/rows:/rows']", "its data at /rows"),
-    ] {
+    assert_eq!(Vec::from_iter(schedules), [Some("@daily"), Some("@hourly"), None, Some("@daily")]);
+    for (right, wrong, said) in
+        [("daily", "{before: x}", "every service"), ("hourly", "{command: x}", "one volume")]
+    {
         let error = World::default().load(&[&file.replace(right, wrong)]).unwrap_err();
         assert!(format!("{error:?}").contains(said), "{error:?}");
     }

@@ -25,7 +25,8 @@ pub fn missing_targets(view: &View, service: &Service) -> Vec<Finding> {
         let policy = spec.volume_policy(service.id, 1, &name);
         (format!("Volume {name}"), policy)
     });
-    let all = of_volumes.chain([("It".to_owned(), spec.policy_for_all_data())]);
+    let all =
+        of_volumes.chain((!spec.mode.is_global()).then(|| ("It".to_owned(), spec.policy_for_all_data())));
     let findings = all.filter_map(|(what, policy)| {
         view.backup_target(&policy?.backup.as_ref()?.target).is_none().then(|| {
             let text =
@@ -41,6 +42,10 @@ pub(crate) fn undecided_mounts(service: &Service) -> Vec<Finding> {
     let finding = |mount: &Mount| {
         let (place, target) = (mount.place().unwrap_or_default(), &mount.target);
         let text = match mount.bind_source() {
+            _ if service.spec.mode.is_global() => format!(
+                "It has other data at {target} on each node, which no backup can cover. To accept that, add \"backup_exclude: \
+                 [{target}]\" or \"backup: none\" to its x-skep."
+            ),
             Some(_) => format!(
                 "Its backup would leave out {place}, which is outside the project and may be huge. Add \"backup_include: \
                  [{target}]\" or \"backup_exclude: [{target}]\" to its x-skep."
@@ -62,6 +67,7 @@ pub(crate) fn unsaved_files(service: &Service, paths: &[ProjectPath]) -> Vec<Fin
         let is_it =
             |own: &&ProjectPath| own.path.service == spec.name && own.path.mount.target == mount.target;
         spec.policy_for_all_data().is_some()
+            && !spec.mode.is_global()
             && mount.bind_source().is_some()
             && paths.iter().find(is_it).is_some_and(|own| own.empty.is_file)
     };

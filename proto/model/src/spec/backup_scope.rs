@@ -16,8 +16,8 @@ impl ServiceSpec {
 
     /// Whether its `backup`, if it has one, covers the data of a record of its own.
     pub fn saves(&self, service: ServiceId, record: &Volume) -> bool {
-        self.mount_of(service, record)
-            .map_or_else(|| !self.excludes(service, record), |mount| self.covers(mount))
+        let of_image = || !self.mode.is_global() && !self.excludes(service, record);
+        self.mount_of(service, record).map_or_else(of_image, |mount| self.covers(mount))
     }
 
     /// The paths of the host that are backed up for a slot, written or not. A release has the files of those that it has sent.
@@ -45,7 +45,12 @@ impl ServiceSpec {
 
     /// The mounts with data that it does not list as left out of its `backup`.
     pub fn mounts_to_save(&self) -> impl Iterator<Item = &Mount> {
-        self.data_writing_mounts().filter(|mount| !self.lists_path(BACKUP_EXCLUDE_LABEL, &mount.target))
+        let mounts = self.task.container.mounts.iter();
+        let anonymous =
+            mounts.filter(|mount| !mount.read_only && self.role_of(mount) == MountRole::AnonymousVolume);
+        self.data_writing_mounts()
+            .chain(anonymous)
+            .filter(|mount| !self.lists_path(BACKUP_EXCLUDE_LABEL, &mount.target))
     }
 
     fn covers(&self, mount: &Mount) -> bool {
@@ -58,7 +63,8 @@ impl ServiceSpec {
             }
             _ => true,
         };
-        by_default && !self.lists_path(BACKUP_EXCLUDE_LABEL, &mount.target)
+        // A global service has other data on each node.
+        by_default && !self.mode.is_global() && !self.lists_path(BACKUP_EXCLUDE_LABEL, &mount.target)
     }
 }
 
@@ -98,5 +104,9 @@ mod tests {
         assert_eq!(outcome(&spec), ["/shop/data /srv/pg", "/c"]);
         spec.labels.insert(BACKUP_EXCLUDE_LABEL.into(), "/a:/c".into());
         assert_eq!(outcome(&spec), ["/srv/pg", ""]);
+        spec.mode = crate::ServiceMode::Global;
+        let anonymous = MountKind::Volume(VolumeMount::default());
+        spec.task.container.mounts.push(Mount { target: "/e".into(), kind: anonymous, read_only: false });
+        assert_eq!(outcome(&spec), ["", "/b /e"]);
     }
 }

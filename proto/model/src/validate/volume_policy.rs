@@ -26,8 +26,7 @@ pub(super) fn validate_volume_policies(spec: &ServiceSpec) -> Result<(), Invalid
 /// Why the policy does not fit the way in which the service mounts the volume.
 fn misuse(spec: &ServiceSpec, policy: &VolumePolicy) -> Option<String> {
     if policy.is_for_all_data() {
-        let reason = "a global service has other data on each node, so it cannot have backups";
-        return if spec.mode.is_global() { Some(reason.into()) } else { None };
+        return None;
     }
     let Some((_, volume)) = spec.named_volumes().find(|(_, volume)| volume.name == policy.volume) else {
         return Some("the service does not mount it".into());

@@ -10,16 +10,18 @@ use crate::volumes::{Slot, user_of};
 /// others if its backup is empty.
 pub fn unsaved_data(view: &View) -> Vec<Finding> {
     let of_services = view.services().filter_map(|service| undecided(service));
-    view.volumes().filter_map(|record| unsaved(view, record)).chain(of_services).collect()
+    // Only a node knows of the `VOLUME` in a global service's image.
+    let records = view.data_records().filter(|record| !record.is_global() || !record.target.is_empty());
+    records.filter_map(|record| unsaved(view, record)).chain(of_services).collect()
 }
 
 /// An earlier version, or another client, has deployed it without asking.
 fn undecided(service: &Service) -> Option<Finding> {
     let places = Vec::from_iter(service.spec.undecided_mounts().filter_map(Mount::place)).join(", ");
     let name = &service.spec.name;
-    let finding = Finding::warning(Check::Services, format!("{name} has data in {places} that is not backed up"))
-        .cause("it is outside the project or on a file server, so the next deployment that changes the service needs to know whether to save it")
-        .fix("list its path in the container under the service's x-skep.backup_include or x-skep.backup_exclude");
+    let finding = Finding::warning(Check::Services, format!("what {name} writes to {places} is not backed up"))
+        .cause("its backup does not cover that by itself, so the next deployment that changes the service needs consent")
+        .fix("list its path in the container under the service's x-skep.backup_exclude, or under backup_include if it is a directory of the host");
     (!places.is_empty()).then(|| finding.at(name).about("undecided").advice())
 }
 
@@ -56,6 +58,11 @@ fn unsaved(view: &View, record: &Volume) -> Option<Finding> {
         (
             cause,
             "to save all its data, add \"x-skep: {backup: daily}\" to the service. For a cache, list the path under x-skep.disposable",
+        )
+    } else if record.is_global() {
+        (
+            "a global service has other data on each node".into(),
+            "to accept that, list the path under its x-skep.backup_exclude",
         )
     } else if is_single_file(view, record) {
         ("it is a single file, and only directories are backed up".into(), "mount its directory instead")

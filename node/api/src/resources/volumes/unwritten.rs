@@ -9,7 +9,10 @@ use skep_rest::SwarmVolume;
 /// `GET /swarm/unwritten-volumes`.
 pub(crate) async fn list(api: Api) -> Result<Json<Vec<SwarmVolume>>, Refusal> {
     let (view, mut all) = (api.reading().await?.view(), Vec::new());
-    for service in view.services().filter(|service| service.spec.policy_for_all_data().is_some()) {
+    for service in view
+        .services()
+        .filter(|service| service.spec.policy_for_all_data().is_some() && !service.spec.mode.is_global())
+    {
         for task in view.wanted_tasks(service.id).filter(|task| task.status.state == TaskState::Running) {
             let Some(node) = task.node.and_then(|id| view.node(id)) else { continue };
             let is_unrecorded = |place: &SwarmVolume| {
