@@ -153,7 +153,6 @@ impl Up {
         label_container_names(&mut spec, &outline);
         let (quiet, timeout) = (self.quiet, self.timeout());
         let declared = project.all_services().unwrap_or_else(|| spec.services.clone());
-        let may_have_data = declared.iter().any(|service| !service.task.container.only_reads_mounts());
         let mut deployment = Deployment {
             spec,
             builds,
@@ -192,9 +191,7 @@ impl Up {
         if dry_run {
             return Ok(());
         }
-        if may_have_data {
-            project.remember_name();
-        }
+        project.remember_name();
         warn_of_image_volumes(preparing, name).await?;
         if self.from_docker.is_some() {
             print_addresses(client, name).await?;

@@ -1,27 +1,55 @@
-//! Remembers which stack was deployed from a directory, so that renaming that does not start the project again without its data.
+//! Notes on a project's directory which stack it has named, so that renaming it does not start the project again without its data.
 //!
-//! A directory is known by its inode and its birth time: a rename keeps both, and a copy, which is another project, has neither.
+//! The note is an extended attribute. It also has the directory's inode, because `cp -a` takes it along, and a copy is another project.
 
-use std::fs;
 use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
+use std::path::Path;
 
-use skep_client::config_directory;
+use rustix::fs::{XattrFlags, getxattr, setxattr};
 
-fn note_of(directory: &Path) -> Option<PathBuf> {
-    let found = directory.metadata().ok()?;
-    let born = found.created().ok()?.duration_since(UNIX_EPOCH).ok()?.as_nanos();
-    Some(config_directory()?.join("projects").join(format!("{}-{born}", found.ino())))
+const ATTRIBUTE: &str = "user.skep.stack";
+
+fn noted_name(directory: &Path) -> Option<String> {
+    let mut buffer = [0; 512];
+    let length = getxattr(directory, ATTRIBUTE, &mut buffer).ok()?;
+    let (inode, name) = str::from_utf8(buffer.get(..length)?).ok()?.split_once(' ')?;
+    (inode.parse() == Ok(directory.metadata().ok()?.ino())).then(|| name.to_owned())
 }
 
 /// The stack that this directory has named, if it names another one now.
-pub(crate) fn former_name(directory: &Path, name: &str) -> Option<String> {
-    fs::read_to_string(note_of(directory)?).ok().filter(|former| !former.is_empty() && former != name)
+pub(super) fn former_name(directory: &Path, name: &str) -> Option<String> {
+    noted_name(directory).filter(|former| former != name)
 }
 
-/// Without the note, a renamed directory is a new project, as for Compose.
-pub(crate) fn remember_name(directory: &Path, name: &str) {
-    let Some(note) = note_of(directory) else { return };
-    let _ = note.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(&note, name));
+/// A directory that takes no note is a new project once it is renamed, as for Compose.
+pub(super) fn remember_name(directory: &Path, name: &str) {
+    if noted_name(directory).as_deref() != Some(name)
+        && let Ok(found) = directory.metadata()
+    {
+        let _ =
+            setxattr(directory, ATTRIBUTE, format!("{} {name}", found.ino()).as_bytes(), XattrFlags::empty());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn a_rename_keeps_the_note_and_a_copy_of_it_says_nothing() {
+        let home = tempfile::tempdir().unwrap();
+        let [shop, store, copy] = ["shop", "store", "copy"].map(|name| home.path().join(name));
+        fs::create_dir(&shop).unwrap();
+        fs::create_dir(&copy).unwrap();
+        remember_name(&shop, "shop");
+        let note = format!("{} shop", shop.metadata().unwrap().ino());
+        setxattr(&copy, ATTRIBUTE, note.as_bytes(), XattrFlags::empty()).unwrap();
+        fs::rename(&shop, &store).unwrap();
+        assert_eq!(
+            [former_name(&store, "store"), former_name(&store, "shop"), former_name(&copy, "copy")],
+            [Some("shop".into()), None, None]
+        );
+    }
 }
