@@ -185,7 +185,7 @@ fn a_removal_takes_no_service_of_another_stack_with_it() {
 
 #[test]
 fn a_drain_needs_consent_for_data_that_cannot_leave_and_for_no_other() {
-    let drain = |name: &str| DrainNode { reference: name.into() };
+    let drain = DrainNode::new;
     let mut swarm = Swarm::with(&[db()]);
     swarm.apply([record(1)]);
     assert_eq!(swarm.needs(&drain("a")), NONE);
@@ -234,6 +234,10 @@ fn a_backup_has_to_say_whether_it_saves_a_path_outside_the_project() {
     spec.volume_policies[0].backup.as_mut().unwrap().cron = "@daily".into();
     let swarm = Swarm::with(&[]);
     assert_eq!(swarm.needs(&swarm.file(std::slice::from_ref(&spec), |_| {})), ["unsaved-data:shop_db"]);
+    let global = changed(spec.clone(), |own| {
+        (own.mode, own.task.container.mounts) = (skep_model::ServiceMode::Global, db().task.container.mounts);
+    });
+    assert_eq!(swarm.needs(&swarm.file(&[global], |_| {})), ["unsaved-data:shop_db"]);
     spec.labels.insert(skep_model::BACKUP_EXCLUDE_LABEL.into(), "/data0".into());
     assert_eq!(swarm.needs(&swarm.file(&[spec], |_| {})), NONE);
 }
@@ -250,7 +254,7 @@ fn a_volume_in_a_directory_strands_its_service_before_the_node_has_reported_it()
     });
     let mut swarm = Swarm::with(&[bound]);
     swarm.apply([record(1)]);
-    assert_eq!(swarm.needs(&DrainNode { reference: "a".into() }), ["stranded:shop_db"]);
+    assert_eq!(swarm.needs(&DrainNode::new("a")), ["stranded:shop_db"]);
 }
 
 #[test]
@@ -333,8 +337,8 @@ fn a_service_that_only_one_node_can_run_is_named_whenever_that_node_leaves_even_
     let stopped = changed(scaled(db(), 0), |spec| drop(spec.labels.insert(STOPPED_LABEL.into(), "1".into())));
     let mut swarm = Swarm::with(&[pinned(stopped), pinned(scaled(service("shop_tool", "app", &[]), 0))]);
     swarm.apply([record(1)]);
-    assert_eq!(swarm.needs(&DrainNode { reference: "a".into() }), ["stranded:shop_db"]);
-    assert_eq!(swarm.needs(&DrainNode { reference: "b".into() }), NONE);
+    assert_eq!(swarm.needs(&DrainNode::new("a")), ["stranded:shop_db"]);
+    assert_eq!(swarm.needs(&DrainNode::new("b")), NONE);
     let spec = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
     let drain = UpdateNode { reference: "a".into(), version: 0, spec };
     assert_eq!((swarm.reported(&drain), swarm.needs(&drain)), (vec!["stranded:shop_db".into()], vec![]));
@@ -350,11 +354,11 @@ fn a_stopped_database_is_stranded_by_a_label_and_by_a_drain_while_the_other_node
     let update = |name: &str, spec| UpdateNode { reference: name.into(), version: 0, spec };
     let labelled = NodeSpec { labels: [("old".into(), "yes".into())].into(), ..NodeSpec::default() };
     assert_eq!(swarm.needs(&update("a", labelled)), ["stranded:shop_db"]);
-    assert_eq!(swarm.needs(&DrainNode { reference: "a".into() }), NONE);
+    assert_eq!(swarm.needs(&DrainNode::new("a")), NONE);
     swarm.view = swarm
         .decide(&update("b", NodeSpec { availability: Availability::Pause, ..NodeSpec::default() }))
         .after;
-    assert_eq!(swarm.reported(&DrainNode { reference: "a".into() }), ["stranded:shop_db"]);
+    assert_eq!(swarm.reported(&DrainNode::new("a")), ["stranded:shop_db"]);
 }
 
 #[test]

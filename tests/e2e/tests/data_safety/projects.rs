@@ -171,6 +171,42 @@ fn what_a_task_writes_into_its_configuration_outlasts_a_failed_release_and_a_dra
     skep(host, "exec -T dns busybox cp /etc/dnsmasq.d/first /etc/dnsmasq.d/third").ok();
     skep(host, "node drain host0").ok();
     assert_eq!(files(), "first\nsaved\nthird\n");
+    // The hosts share a file system, so the new node has renamed the old one's directory to make room for what it was sent.
+    let mut names = fs::read_dir(host.path("shop")).unwrap().map(|entry| entry.unwrap().file_name());
+    assert!(names.any(|name| name.to_string_lossy().starts_with("dns-before-move")));
+}
+
+#[test]
+fn a_drain_does_not_give_a_task_an_older_copy_of_what_it_has_written() {
+    let mut cluster = Cluster::new(1, 1);
+    cluster.each_at_once(|host| host.import_busybox("busybox"));
+    let host = cluster.host(0);
+    fs::create_dir_all(host.path("shop/sites")).unwrap();
+    fs::write(host.path("shop/sites/first"), "").unwrap();
+    up(host, " {web: {<<: *quick, command: [sleep, '600'], volumes: ['./sites:/etc/nginx/conf.d']}}");
+    skep(host, "exec -T web busybox cp /etc/nginx/conf.d/first /etc/nginx/conf.d/saved").ok();
+    let refused = skep(host, "node drain host0");
+    assert!(refused.code == 8 && refused.err.contains("first run \"skep up\" on host0"), "{refused:?}");
+    skep(host, "up").ok();
+    skep(host, "node drain host0").ok();
+    fs::remove_file(host.path("shop/sites/saved")).unwrap();
+    assert_eq!(skep(host, "exec -T web busybox ls /etc/nginx/conf.d").ok(), "first\nsaved\n");
+}
+
+#[test]
+fn the_advice_for_an_anonymous_volume_gives_its_files_to_the_named_one() {
+    let host = host_with_busybox();
+    up(&host, &format!(" {{db: {{{WRITER}, volumes: [/rows, 'rows:/typo']}}}}\nvolumes: {{rows: }}"));
+    until("it is data", || skep(&host, "backup status").ok().contains("/rows").then_some(()));
+    let corrected = "services: {db: {volumes: !override ['rows:/rows']}}";
+    fs::write(host.path("shop/compose.override.yml"), corrected).unwrap();
+    let refused = skep(&host, "up").failed();
+    let advice = refused.lines().find(|line| line.contains("anonymous")).unwrap();
+    for command in advice.split('"').filter_map(|part| part.strip_prefix("skep ")) {
+        skep(&host, command).ok();
+    }
+    skep(&host, "up").ok();
+    until("it has both starts", || (skep(&host, "exec -T db cat /rows/starts").out == "xx").then_some(()));
 }
 
 #[test]
@@ -213,15 +249,18 @@ fn a_monitoring_stack_for_swarm_deploys_updates_and_survives_a_drain_without_a_q
         fs::write(&file, text).unwrap();
         on(host, &format!("stack deploy --detach=false -c {} watch", file.display())).ok();
     };
+    let servers = ["prometheus", "grafana", "alertmanager"];
     deploy(1);
+    for service in servers {
+        host.skep(&["service", "exec", &format!("watch_{service}"), "sh", "-c", "echo first > /data/note"])
+            .ok();
+    }
     deploy(2);
     on(host, "node drain host0").ok();
     on(host, "node update --availability active host0").ok();
     on(host, "node drain host1").ok();
-    for service in ["prometheus", "grafana", "alertmanager"] {
-        until(service, || {
-            (on(host, &format!("service exec watch_{service} cat /data/starts")).out.len() >= 3).then_some(())
-        });
+    for service in servers {
+        assert_eq!(on(host, &format!("service exec watch_{service} cat /data/note")).ok(), "first\n");
     }
 }
 

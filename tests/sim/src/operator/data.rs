@@ -108,7 +108,7 @@ impl Command {
 
     async fn drain(&self, host: usize) {
         self.say(format_args!("node drain host{host}"));
-        self.submit(DrainNode { reference: self.world.agents.node(host).to_string() }).await;
+        self.submit(DrainNode::new(self.world.agents.node(host).to_string())).await;
     }
 
     async fn remove_node(&self, id: NodeId) {
@@ -120,7 +120,7 @@ impl Command {
         let Some(node) = node.filter(|node| node.spec.availability != availability) else { return };
         // Half of the hosts are drained as by `skep node drain`, the others as by Docker's client.
         if availability == Availability::Drain && host.is_multiple_of(2) {
-            self.submit(DrainNode { reference: node.id.to_string() }).await;
+            self.submit(DrainNode::new(node.id.to_string())).await;
             return;
         }
         let spec = NodeSpec { availability, ..node.spec.clone() };

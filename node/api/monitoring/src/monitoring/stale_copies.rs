@@ -29,13 +29,42 @@ pub async fn stale_copies(api: &Api, view: &View, services: &[&Service]) -> Vec<
     join_all(checks.collect::<Vec<_>>()).await.into_iter().flatten().collect()
 }
 
-async fn check(api: &Api, view: &View, service: &str, node: NodeId, file: &ProjectFile) -> Option<Finding> {
+/// The originals that the node's tasks may write, and that differ from the copies which another node would get. Each comes after the name
+/// of its service. Those that count as data are left out, since they move with their tasks.
+pub async fn changed_originals(api: &Api, view: &View, node: NodeId) -> Vec<(String, String)> {
+    let mut originals = BTreeMap::new();
+    for task in view.node_wanted(node).filter(|task| task.status.state == TaskState::Running) {
+        let Some(spec) = view.task_spec(task).filter(|spec| spec.is_placed_by_data()) else { continue };
+        let (container, copied) = (&spec.task.container, copied_files(view, task));
+        for mount in
+            container.mounts.iter().filter(|mount| !mount.read_only && !spec.is_disposable(&mount.target))
+        {
+            let is_original = |file: &&ProjectFile| {
+                file.is_copy_of(mount) && file.node == Some(node) && !copied.contains(file)
+            };
+            let file =
+                container.project_files.iter().find(is_original).filter(|_| !spec.keeps_original(mount));
+            originals.extend(file.map(|file| ((spec.name.clone(), file.source.clone()), file)));
+        }
+    }
+    let changed = join_all(Vec::from_iter(originals.values().map(|file| has_changed(api, node, file)))).await;
+    originals
+        .into_keys()
+        .zip(changed)
+        .filter_map(|(original, has_changed)| has_changed.then_some(original))
+        .collect()
+}
+
+/// False if the node does not answer, or the original is gone.
+async fn has_changed(api: &Api, node: NodeId, file: &ProjectFile) -> bool {
     let found =
         look(api, node, std::slice::from_ref(&file.source), Some(("modified", file.modified.to_string())))
-            .await
-            .ok()?
-            .pop()?;
-    if !found.exists || found.digest == file.digest {
+            .await;
+    found.unwrap_or_default().pop().is_some_and(|found| found.exists && found.digest != file.digest)
+}
+
+async fn check(api: &Api, view: &View, service: &str, node: NodeId, file: &ProjectFile) -> Option<Finding> {
+    if !has_changed(api, node, file).await {
         return None;
     }
     let (source, host) = (&file.source, &view.node(node)?.description.hostname);

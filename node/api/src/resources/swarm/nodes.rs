@@ -11,6 +11,7 @@ use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
 use skep_api_base::plan::{node_steps, shown_findings};
+use skep_api_monitoring::monitoring::stale_copies::changed_originals;
 use skep_manager::intent::Decision;
 use skep_manager::intent::nodes::{DrainNode, RebootNode, RemoveNode, UpdateNode};
 use skep_model::{NodeId, NodeRole, NodeState};
@@ -81,7 +82,12 @@ pub(crate) async fn update(
 pub(crate) async fn drain(api: Api, run: Run, Path(reference): Path<String>) -> Result<Response, Refusal> {
     let managing = api.reading().await?;
     managing.control.until_node_is_known(&reference).await;
-    let decision = run.of(&managing.control, &DrainNode { reference }).await?;
+    let view = managing.view();
+    let changed_originals = match view.find_node(&reference) {
+        Ok(node) if node.may_be_up() => changed_originals(&api, &view, node.id).await,
+        _ => Vec::new(),
+    };
+    let decision = run.of(&managing.control, &DrainNode { reference, changed_originals }).await?;
     if run.is_dry {
         return Ok(answer(&run, &decision));
     }
