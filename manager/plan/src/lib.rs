@@ -62,7 +62,6 @@ pub use placement::scheduler::{
 };
 pub use restarts::comeback::{is_on_standby, is_only_silent};
 pub use restarts::readoption::readopt_tasks;
-pub use restarts::supervisor::has_failed_first_import;
 pub use restarts::supervisor::{Restart, dismiss_dead_replicas, failed_for_good, gave_up, should_restart};
 pub use rollout::history::kept_revision;
 pub use rollout::history::{

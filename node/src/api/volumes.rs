@@ -1,6 +1,7 @@
 //! The API's calls for volumes.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use skep_api::{HostError, HostErrorKind, VolumeHost};
@@ -35,7 +36,7 @@ impl VolumeHost for NodeVolumes {
         engine.volumes.all().into_iter().map(with_use).collect()
     }
 
-    async fn directories_reached_by(&self, paths: Vec<std::path::PathBuf>) -> Vec<String> {
+    async fn directories_reached_by(&self, paths: Vec<PathBuf>) -> Vec<(PathBuf, String)> {
         let Some(engine) = self.engine.running() else { return Vec::new() };
         skep_runtime::spawn_blocking(move || engine.volumes.directories_reached_by(&paths))
             .await

@@ -89,6 +89,21 @@ mod tests {
     }
 
     #[test]
+    fn a_worker_that_crashes_beside_its_site_is_restarted_although_their_volume_is_new() {
+        let host = host();
+        let common = "image: busybox, volumes: [files:/files], stop_signal: KILL, deploy: {update_config: {monitor: 1ms}}";
+        let work = "sleep 0.1; echo > /files/upload; until test -e /fail; do sleep 0.1; done; busybox rm /fail; exit 1";
+        let file = format!(
+            "services: {{web: {{{common}, command: [sleep, '600']}}, worker: {{{common}, command: [sh, -c, '{work}']}}}}\nvolumes: {{files: }}"
+        );
+        up(&host, &[], &file).ok();
+        shell(&host, "app_worker", "echo > /fail");
+        until("it is back", || {
+            (host.skep(&["service", "ps", "-q", "app_worker"]).ok().lines().count() == 2).then_some(())
+        });
+    }
+
+    #[test]
     fn a_slow_first_import_that_fails_is_not_restarted_and_a_server_that_crashes_is() {
         let host = host();
         let service = |key: &str, first: &str| {
@@ -134,6 +149,15 @@ mod tests {
             let refused = up(&host, &[], &file);
             assert!(refused.code == 8 && refused.err.contains("half-filled:app_db"), "{refused:?}");
         }
+        host.skep(&["down", "app"]).ok();
+        let corrected = file.replace("half", "whole").replace("exit 3", "exec sleep 600");
+        let refused = up(&host, &[], &corrected).failed();
+        let advice = refused.split('"').find_map(|part| part.strip_prefix("skep volume rm")).expect(&refused);
+        host.skep(&Vec::from_iter(["volume", "rm"].into_iter().chain(advice.split_whitespace()))).ok();
+        up(&host, &[], &corrected).ok();
+        until("the whole import", || {
+            shell(&host, "app_db", "cat /rows/schema").out.eq("whole\n").then_some(())
+        });
     }
 
     #[test]

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use skep_model::{DataPath, Volume};
 use skep_plan::user_of;
+use skep_store::View;
 
 use super::places::Place;
 use super::request::ProjectState;
@@ -52,13 +53,17 @@ pub(super) fn similar_directories<'s>(
     })
 }
 
-/// The records of version 0.5 name no stack, and the service `shop_x_db` may belong to `shop` or to `shop_x`.
 fn is_of_former_service(state: &ProjectState<'_>, record: &Volume) -> bool {
     let name = &record.service;
-    let mut stacks = name.rmatch_indices('_').filter_map(|(at, _)| name.get(..at));
     let is_of_stack = match record.stack.as_str() {
-        "" => stacks.find(|stack| *stack == state.stack || state.view.has_stack(stack)) == Some(&state.stack),
+        "" => was_of_stack(state.view, name, &state.stack),
         stack => stack == state.stack,
     };
     is_of_stack && state.project.declared.iter().all(|spec| spec.name != *name)
+}
+
+/// For a record that names no stack. The service `shop_x_db` may belong to `shop` or to `shop_x`.
+pub(crate) fn was_of_stack(view: &View, service: &str, stack: &str) -> bool {
+    let mut stacks = service.rmatch_indices('_').filter_map(|(at, _)| service.get(..at));
+    service.starts_with(stack) && stacks.find(|own| *own == stack || view.has_stack(own)) == Some(stack)
 }

@@ -1,6 +1,6 @@
 //! Finds the names in a project's files that lead to no data, although they are meant to.
 
-use skep_model::{STACK_LABEL, ServiceId, ServiceSpec, StackSpec, Volume, VolumeMount, template};
+use skep_model::{STACK_LABEL, ServiceId, ServiceSpec, StackSpec, VolumeMount, template};
 use skep_plan::user_of;
 use skep_store::View;
 
@@ -35,29 +35,28 @@ pub(super) fn missing_volumes(view: &View, stack: &StackSpec) -> Vec<Finding> {
 
 /// A service that still runs on a directory under its former path. To the other rules, the two paths are two places.
 pub(super) fn followed_writers(state: &ProjectState<'_>, services: &[ServiceSpec]) -> Vec<Finding> {
-    let followed = &state.project.nodes.followed;
-    let is_followed = |record: &&Volume| {
-        Some(record.node) == state.project.nodes.node && followed.contains(&record.directory)
-    };
-    if followed.is_empty() {
+    if state.project.nodes.followed.is_empty() {
         return Vec::new();
     }
-    let users = records(state.view).filter(is_followed).filter_map(|record| user_of(state.view, record));
-    let others = Vec::from_iter(
-        users.filter(|other| other.spec.stack() != Some(&state.stack) && !other.spec.mode.is_job()),
-    );
     let finding = |spec: &ServiceSpec| {
-        let is_as_before = state
-            .deployed
-            .get(&spec.name)
-            .is_some_and(|old| old.task.container.mounts == spec.task.container.mounts);
-        let has_paths = spec.data_writing_mounts().any(|mount| mount.bind_source().is_some());
-        let is_twin = |other: &ServiceSpec| other.has_same_repository(spec) && runs_same_command(other, spec);
-        let other = others.iter().find(|other| has_paths && !is_as_before && is_twin(&other.spec))?;
+        let mounts = &spec.task.container.mounts;
+        if state.deployed.get(&spec.name).is_some_and(|old| old.task.container.mounts == *mounts) {
+            return None;
+        }
+        let reached = records(state.view)
+            .filter(|record| state.project.followers_of(record).any(|name| name == spec.name));
+        let other = reached.filter_map(|record| user_of(state.view, record)).map(|other| &other.spec).find(
+            |other| {
+                other.stack() != Some(&state.stack)
+                    && !other.mode.is_job()
+                    && other.has_same_repository(spec)
+                    && runs_same_command(other, spec)
+            },
+        )?;
         let text = format!(
             "It would run the same program on the same directory as {}, which has it under another path. That corrupts a database. \
              If you have renamed the project's directory, add --name with the stack's former name.",
-            other.spec.name
+            other.name
         );
         Some(Finding::new(FindingCode::SecondWriter, &spec.name, text))
     };
@@ -76,7 +75,7 @@ pub(super) fn renamed_stack(state: &ProjectState<'_>, services: &[ServiceSpec]) 
             records(view).filter(|record| record.service == former_name && !record.is_left_behind());
         let left = theirs.find(|record| {
             spec.mount_of(ServiceId::new(0), record).is_none()
-                && !state.project.nodes.followed.contains(&record.directory)
+                && state.project.followers_of(record).all(|name| name != spec.name)
         })?;
         let text = format!(
             "The project was deployed as {former}. As {stack}, it would start without the data in {}. To keep the stack and its \

@@ -84,8 +84,7 @@ fn find_in_directories(state: &ProjectState<'_>, places: &mut [Option<Place>], f
         };
         // The rule for changed mounts finds a service's own data.
         let of_others = unused.into_iter().filter(|record| {
-            let is_followed = Some(record.node) == state.project.nodes.node
-                && state.project.nodes.followed.contains(&record.directory);
+            let is_followed = state.project.followers_of(record).any(|service| service == path.service);
             !record.is_left_behind()
                 && !is_followed
                 && (record.service != path.service || code == FindingCode::LeftData)

@@ -266,3 +266,18 @@ fn after_down_only_a_new_path_with_files_on_the_client_needs_consent_to_start_em
         );
     }
 }
+
+#[test]
+fn a_moved_directory_is_followed_only_by_the_service_that_reaches_it() {
+    let file = [with_data(), service("shop_web", "app", &["/home/bob/shop/old"])];
+    for (path, needed) in [("/home/bob/shop/data", &[][..]), ("/home/bob/shop/old", &["lost-data:shop_db"])] {
+        let mut swarm = Swarm::with(&[service("shop_db", "postgres", &["/srv/pg"])]);
+        swarm.apply([crate::fixture::in_directory("/srv/pg")]);
+        let intent = up(&swarm, &file, |project| {
+            project.nodes.on_hosts.values_mut().for_each(|answer| answer.exists = true);
+            (project.nodes.node, project.nodes.followed) =
+                (Some(NodeId::new(1)), vec![(path.into(), "/srv/pg".into())]);
+        });
+        assert_eq!(swarm.needs(&intent), needed, "{path}");
+    }
+}

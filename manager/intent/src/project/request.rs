@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use skep_model::{
     DataPath, DependencyCondition, DeployedPaths, NewSubpath, NodeId, Platform, ProjectFile, PullPolicy,
-    ServiceSpec, StackSpec,
+    ServiceSpec, StackSpec, Volume,
 };
 use skep_plan::ProjectOrigin;
 use skep_store::View;
@@ -80,8 +80,9 @@ pub struct NodeAnswers {
     pub in_volume: BTreeSet<String>,
     /// The node that has got the request.
     pub node: Option<NodeId>,
-    /// The directories with data on that node to which the project's paths lead under another name: by a link, or after a rename.
-    pub followed: Vec<String>,
+    /// The project's paths that lead to a directory with data on that node, by a link or after a rename. Each has the path under
+    /// which the swarm knows that directory.
+    pub followed: Vec<(PathBuf, String)>,
     /// What that node has pulled, by tag.
     pub images: BTreeMap<String, PinnedImage>,
 }
@@ -130,6 +131,20 @@ impl Project {
         findings.extend(names::renamed_stack(&state, &stack.services));
         let followers = moved_tags::choose_images(&state, &mut stack.services, &mut findings)?;
         Ok((findings, followers))
+    }
+
+    /// The services that write to the record's directory under another path.
+    pub(crate) fn followers_of<'p>(&'p self, record: &'p Volume) -> impl Iterator<Item = &'p str> {
+        let reaches = move |path: &&DataPath| {
+            Some(record.node) == self.nodes.node
+                && !path.mount.read_only
+                && self
+                    .nodes
+                    .followed
+                    .iter()
+                    .any(|(own, known)| own == path.source() && *known == record.directory)
+        };
+        self.paths.iter().map(|own| &own.path).filter(reaches).map(|path| path.service.as_str())
     }
 
     /// Whether another service waits for this one to complete.

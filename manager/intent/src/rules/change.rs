@@ -38,7 +38,7 @@ pub(crate) fn findings(
         findings.extend(writers::findings(change, || &writers));
         findings.extend(routes::findings(change));
         findings.extend(dependencies::findings(change));
-        findings.extend(imports::finding(change));
+        findings.extend(imports::finding(change, || &records));
         findings.extend(jobs::finding(change));
         findings.extend(settings::findings(change));
         findings.extend(left_data::findings(change, || &records));

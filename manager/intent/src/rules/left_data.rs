@@ -8,6 +8,7 @@ use skep_plan::{serving_release, user_of};
 use skep_store::View;
 
 use super::change::{ServiceChange, is_lasting, runs_same_command};
+use crate::project::was_of_stack;
 use crate::{Finding, FindingCode};
 
 /// The data that each service has, or had until it was removed.
@@ -24,7 +25,7 @@ impl<'v> Records<'v> {
         Self(by_service)
     }
 
-    fn of_service(&self, name: &str) -> impl Iterator<Item = &'v Volume> {
+    pub(super) fn of_service(&self, name: &str) -> impl Iterator<Item = &'v Volume> {
         self.0.get(name).into_iter().flatten().copied()
     }
 
@@ -34,10 +35,7 @@ impl<'v> Records<'v> {
     fn without_service(&self, change: ServiceChange<'_>, stack: &str, spec: &ServiceSpec) -> Vec<&'v Volume> {
         let view = change.before;
         let is_gone = |name: &str| {
-            // The service `shop_x_db` may belong to `shop` or to `shop_x`.
-            let mut stacks = name.rmatch_indices('_').filter_map(|(at, _)| name.get(..at));
-            name.starts_with(stack)
-                && stacks.find(|own| *own == stack || view.has_stack(own)) == Some(stack)
+            was_of_stack(view, name, stack)
                 && view.service_named(name).is_none()
                 && change.declared.is_none_or(|declared| !declared.contains(&name))
         };

@@ -148,10 +148,12 @@ impl Intent for DeployStack {
         finding.code == FindingCode::SharedVolume && !self.request.scaled.contains(&finding.subject)
     }
 
+    /// A service that is renamed as well is not in the file any more.
     fn has_followed(&self, record: &Volume) -> bool {
-        let StackRequest { origin, project, .. } = &self.request;
-        origin.is_some_and(|origin| origin.is_local && origin.node == Some(record.node))
-            && project.as_ref().is_some_and(|project| project.nodes.followed.contains(&record.directory))
+        let StackRequest { spec, project, .. } = &self.request;
+        let is_renamed = spec.services.iter().all(|service| service.name != record.service);
+        let mut followers = project.iter().flat_map(|project| project.followers_of(record));
+        followers.any(|service| is_renamed || service == record.service)
     }
 
     /// Also what the file does not show about its data.

@@ -113,7 +113,7 @@ pub fn should_restart(view: &View, policy: &RestartPolicy, task: &Task, now: Tim
 }
 
 /// See [`skep_model::DEFAULT_RESTART_LABEL`].
-pub fn has_failed_first_import(view: &View, task: &Task) -> bool {
+fn has_failed_first_import(view: &View, task: &Task) -> bool {
     task.status.state == TaskState::Failed
         && task.status.container.as_ref().is_some_and(|container| container.fills_new_data)
         && !task.was_killed_with_host()

@@ -32,6 +32,8 @@ const HAS_SERVED: &str = "served";
 /// How long a program that opens no port may be importing: if its image exposes one, and otherwise.
 const SERVER_IMPORT_MAX: Duration = Duration::from_secs(6 * 3600);
 const OTHER_IMPORT_MAX: Duration = Duration::from_secs(60);
+/// The shortest wait between two looks for that port.
+const FIRST_PORT_CHECK: Duration = Duration::from_millis(20);
 
 /// Marks a container whose mount at this position had data before its start.
 fn had_data(mount: usize) -> String {
@@ -165,7 +167,8 @@ impl ContainerController {
             let is_healthy =
                 || container.health.get().is_some_and(|health| health.status == HealthStatus::Healthy);
             while !is_healthy() && !listens() && ran() < limit {
-                env.sleep(IMPORT_CHECK).await;
+                // A server may crash soon after it has opened its port.
+                env.sleep((ran() / 10).clamp(FIRST_PORT_CHECK, IMPORT_CHECK)).await;
             }
             // Without the mark, the task is only protected more than it needs.
             drop(directory.mark(HAS_SERVED));
@@ -189,7 +192,8 @@ impl ContainerController {
         let started_ns = container.state.get().started_ns;
         let is_written =
             |age| matches!(age, FileAge::AllNew { last_write_ns } if last_write_ns >= started_ns);
-        ages.any(|(mount, age)| is_written(age) && !directory.is_marked(&had_data(mount)))
+        let is_own = |mount: usize| !self.engine.volume_data().has_other_writer(&container.info, mount);
+        ages.any(|(mount, age)| is_written(age) && !directory.is_marked(&had_data(mount)) && is_own(mount))
     }
 
     /// There is one watch for each mount. The mount that needs the most protection decides.

@@ -8,24 +8,42 @@ use super::Volumes;
 use super::disks::{inode_of, is_on_disk};
 
 impl Volumes {
-    /// The directories of volumes that are not among these paths, but to which one of them leads. Blocks.
-    pub fn directories_reached_by(&self, paths: &[PathBuf]) -> Vec<String> {
+    /// Those of the paths that lead to the directory of a volume whose own path is not among them, each with that path. Blocks.
+    pub fn directories_reached_by(&self, paths: &[PathBuf]) -> Vec<(PathBuf, String)> {
         let local = paths.iter().filter(|path| is_on_disk(path, self.store.root()));
-        let real = Vec::from_iter(local.filter_map(|path| path.canonicalize().ok()));
-        let reached = self.all().into_iter().filter_map(|volume| {
-            let directory = volume.directory().filter(|_| !volume.is_elsewhere)?;
-            let is_other = paths.iter().all(|path| path != Path::new(directory));
-            (is_other && is_among(&real, Path::new(directory), volume.inode)).then(|| directory.to_owned())
-        });
-        reached.collect()
+        let identities = Vec::from_iter(local.filter_map(|path| Some((path, Identity::of(path)?))));
+        let mut reached = Vec::new();
+        for volume in self.all().iter().filter(|volume| !volume.is_elsewhere) {
+            let Some(directory) =
+                volume.directory().filter(|own| paths.iter().all(|path| path != Path::new(own)))
+            else {
+                continue;
+            };
+            let known = Identity { real: Path::new(directory).canonicalize().ok(), inode: volume.inode };
+            let same = identities.iter().filter(|(_, identity)| identity.is_same(&known));
+            reached.extend(same.map(|(path, _)| (PathBuf::clone(path), directory.to_owned())));
+        }
+        reached
     }
 }
 
-/// `inode` is the one that the directory had when it was last used. Its number alone may be that of another file system's directory.
-fn is_among(real: &[PathBuf], directory: &Path, inode: Option<(u64, u64)>) -> bool {
-    let has_birth_time = inode.is_some_and(|(_, born)| born != 0);
-    directory.canonicalize().is_ok_and(|own| real.contains(&own))
-        || (has_birth_time && real.iter().any(|path| inode_of(path) == inode))
+#[derive(Debug)]
+struct Identity {
+    /// The path without links.
+    real: Option<PathBuf>,
+    /// Its number and its birth time. The number alone may be that of a directory in another file system.
+    inode: Option<(u64, u64)>,
+}
+
+impl Identity {
+    fn of(path: &Path) -> Option<Self> {
+        Some(Self { real: Some(path.canonicalize().ok()?), inode: inode_of(path) })
+    }
+
+    fn is_same(&self, known: &Self) -> bool {
+        self.real == known.real
+            || (self.inode == known.inode && known.inode.is_some_and(|(_, born)| born != 0))
+    }
 }
 
 #[cfg(test)]
@@ -42,10 +60,11 @@ mod tests {
         fs::create_dir(&data).unwrap();
         fs::create_dir(&copy).unwrap();
         std::os::unix::fs::symlink(&data, &link).unwrap();
-        assert!(is_among(std::slice::from_ref(&data), &link, None));
-        let inode = inode_of(&data);
+        let leads = |path: &Path, known: &Identity| Identity::of(path).unwrap().is_same(known);
+        assert!(leads(&link, &Identity { real: Some(data.clone()), inode: None }));
+        let known = Identity { real: None, inode: inode_of(&data) };
         fs::rename(&data, &moved).unwrap();
-        assert_eq!(is_among(&[moved], &data, inode), inode.unwrap().1 != 0);
-        assert!(!is_among(&[copy], &data, inode));
+        assert_eq!(leads(&moved, &known), known.inode.unwrap().1 != 0);
+        assert!(!leads(&copy, &known));
     }
 }

@@ -53,6 +53,6 @@ pub trait VolumeHost: Debug + Send + Sync {
     /// As for [`Self::volumes_needed`].
     async fn volume_has_service(&self, name: &str) -> Result<bool, HostError>;
 
-    /// The former paths of the directories with data to which these paths lead now: by a link, or because they were renamed.
-    async fn directories_reached_by(&self, paths: Vec<PathBuf>) -> Vec<String>;
+    /// Those of the paths that lead to a volume's directory by a link, or because that was renamed. Each has the volume's path.
+    async fn directories_reached_by(&self, paths: Vec<PathBuf>) -> Vec<(PathBuf, String)>;
 }

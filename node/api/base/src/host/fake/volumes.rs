@@ -1,6 +1,7 @@
 //! What the fake node answers about volumes.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 use skep_macros::boxed_async;
 use skep_rest::{Volume, VolumeCreate};
@@ -15,7 +16,7 @@ impl VolumeHost for FakeHost {
         self.node().volumes.clone()
     }
 
-    async fn directories_reached_by(&self, _paths: Vec<std::path::PathBuf>) -> Vec<String> {
+    async fn directories_reached_by(&self, _paths: Vec<PathBuf>) -> Vec<(PathBuf, String)> {
         Vec::new()
     }
 
