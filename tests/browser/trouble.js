@@ -60,12 +60,43 @@ async function nothingImpossibleIsPromised() {
 
 async function aDrainNamesTheDataThatItLeaves() {
   skep('node update --availability pause host0');
-  skep('service create --name mover --update-monitor 1ms --stop-signal KILL --mount src=moved,dst=/data busybox sh -c', 'date > /data/file; exec sleep 1000');
+  const mounts = {
+    mover: 'src=moved',
+    bound: `src=bound,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=${directory}/bound`,
+    pather: `type=bind,src=${directory}/pather`,
+  };
+  for (const [name, mount] of Object.entries(mounts)) {
+    fs.mkdirSync(`${directory}/${name}`);
+    skep(`service create --name ${name} --update-monitor 1ms --stop-signal KILL --mount ${mount},dst=/data busybox sh -c`, 'date > /data/file; exec sleep 1000');
+  }
+  await until(() => skep('volume ls --swarm').includes('pather'));
   skep('node update --availability active host0');
   await visit('mover');
   await page.getByRole('link', { name: 'host1', exact: true }).first().click();
   await ask('Drain', 'volume moved moves with it. The data from before stays on host1');
+  for (const name of ['bound', 'pather']) await see(`has data in ${directory}/${name}, which cannot leave host1`, dialog);
+  await see('It would be down until host1 is active again', dialog);
+  for (const name of ['bound', 'pather', 'shop_writer']) await see(`stranded:${name}`, dialog);
   await button('Cancel').click();
+}
+
+async function aDeadNodesTaskWaitsAsTheDialogsSay() {
+  const waits = () => until(() => /^Pending/.test(skep('service ps mover --filter desired-state=running --format {{.CurrentState}}')));
+  skep('backup target add', `${directory}/backups`);
+  skep('backup now moved');
+  await visit('mover');
+  await page.getByRole('link', { name: 'host1', exact: true }).first().click();
+  await whileFrozen(worker, async () => {
+    await button('Remove').waitFor();
+    await ask('Drain', 'The task waits for it. To start it from its last backup, run "skep volume restore moved"');
+    await agree('Drain');
+    await waits();
+    await ask('Remove', 'mover.1 has data in volume moved on host1, and waits for it');
+    await agree('Remove');
+    await waits();
+    skep('volume restore moved');
+    assert.match(skep('service ps mover --filter desired-state=running --format {{.Node}}'), /host0/);
+  });
 }
 
 async function aScheduledJobWaitsForItsTime() {
@@ -181,6 +212,7 @@ run(async (open) => {
     visibleTextIsFound,
     aSearchGetsTheLinesOfANodeThatReturns,
     aHungDaemonIsNotLive,
+    aDeadNodesTaskWaitsAsTheDialogsSay,
   ];
   for (const step of steps) {
     await step(open);
