@@ -91,6 +91,12 @@ fn another_stacks_volume_is_shared_only_as_an_external_one() {
     assert_eq!(swarm.needs_for(&declaring("shop_backup", "restic")), [NONE; 2]);
     let shared = Swarm::with(&[declaring("shop_db", "postgres"), declaring("blog_db", "mariadb")]);
     assert_eq!(shared.needs_for(&declaring("blog_db", "mariadb:12")), [NONE; 2]);
+
+    let mut down = Swarm::with(&[]);
+    down.apply([record(1)]);
+    assert_eq!(down.needs_for(&declaring("blog_db", "postgres")), [["second-writer:blog_db"]; 2]);
+    assert_eq!(down.needs_for(&service("blog_db", "postgres", &["rows"])), [NONE; 2]);
+    assert_eq!(down.needs_for(&declaring("shop_db", "postgres")), [NONE; 2]);
 }
 
 #[test]

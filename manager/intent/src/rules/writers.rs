@@ -3,9 +3,10 @@
 //! A lock file does not protect a database from that: PostgreSQL's names a process, which is not found from another container.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use skep_model::{
-    Mount, MountKind, MountRole, STACK_LABEL, STOPPED_LABEL, Service, ServiceSpec, directory_volume,
+    Mount, MountKind, MountRole, STACK_LABEL, STOPPED_LABEL, Service, ServiceSpec, Volume, directory_volume,
 };
 use skep_plan::fit_together;
 use skep_store::View;
@@ -88,12 +89,27 @@ fn foreign_volume<'w>(
             .filter(|other| other.spec.stack() != new.spec.stack());
         others.any(|other| own_volumes(&other.spec).any(|(_, theirs)| theirs == name))
     };
-    let (_, name) = own_volumes(&new.spec).find(|(place, name)| !has_had(name) && is_foreign(place, name))?;
+    let is_taken = |place: &String, name: &str| {
+        is_foreign(place, name) || is_of_removed_stack(change.before, &new.spec, name)
+    };
+    let (_, name) = own_volumes(&new.spec).find(|(place, name)| !has_had(name) && is_taken(place, name))?;
     let text = format!(
         "It would write to volume {name}, which belongs to another stack. Give it another name, or to share it, declare it with \
          external: true."
     );
     Some(Finding::new(FindingCode::SecondWriter, &new.spec.name, text))
+}
+
+/// Whether it has the data of a stack that is down. A name that begins with that of the service's own stack is its own.
+fn is_of_removed_stack(view: &View, spec: &ServiceSpec, volume: &str) -> bool {
+    let is_theirs = |record: &Arc<Volume>| {
+        // Only the services of stacks have names like `shop_db`.
+        record.service.contains('_')
+            && view.service_named(&record.service).is_none()
+            && !record.is_left_behind()
+    };
+    spec.stack().is_some_and(|stack| !volume.starts_with(&format!("{stack}_")))
+        && view.volumes_named(volume, None).any(is_theirs)
 }
 
 /// The places and names of the volumes that its stack declares, and that it writes.
@@ -125,7 +141,7 @@ fn of_pair(change: ServiceChange<'_>, new: &Service, other: &Service) -> Option<
         (true, false) => (
             FindingCode::SecondWriter,
             "It would run the same program on the same data as a service of another stack. That corrupts a database: give it \
-             its own directory or volume."
+             its own directory or volume. If you have renamed the project, deploy it under its former name."
                 .to_owned(),
         ),
         (false, true) => (FindingCode::SharedData, format!("It writes to the same data as {name}, which keeps running.")),
