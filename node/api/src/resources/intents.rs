@@ -5,10 +5,11 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use skep_api_base::context::api::Api;
+use skep_api_base::host::volumes::VolumeHost;
 use skep_api_base::http::refusal::Refusal;
 use skep_api_base::plan::{between_views, shown_findings};
 use skep_manager::ControlApi;
-use skep_manager::intent::{Decision, Intent};
+use skep_manager::intent::{Decision, Following, Intent};
 use skep_model::Role;
 use skep_rest::{CONSENT_HEADER, ChangePlan, PlanStep};
 
@@ -40,6 +41,27 @@ impl Run {
             false => Ok(control.carry_out(intent, &self.consents).await?),
         }
     }
+}
+
+/// Asks this node where the paths lead that the intent would give to services in place of their data.
+pub(crate) async fn following<I: Intent>(
+    api: &Api,
+    volumes: &dyn VolumeHost,
+    intent: I,
+) -> Result<Following<I>, Refusal> {
+    let managing = api.managing()?;
+    let (control, node) = (&managing.control, managing.node);
+    // If it is impossible, its run says why.
+    let open = control
+        .dry_run(&control.view(), &intent)
+        .map(|decision| decision.paths_to_follow(node))
+        .unwrap_or_default();
+    let mut followed = Vec::new();
+    for (service, paths) in open {
+        let reached = volumes.directories_reached_by(paths).await;
+        followed.extend(reached.into_iter().map(|(_, directory)| (service.clone(), directory)));
+    }
+    Ok(Following { intent, node, followed })
 }
 
 /// The answer to a dry run. `stack` is empty if it is about a single service.

@@ -10,6 +10,7 @@ use serde_json::Value;
 use skep_api_base::context::api::Api;
 use skep_api_base::host::daemon::DaemonHost;
 use skep_api_base::host::registries::RegistryHost;
+use skep_api_base::host::volumes::VolumeHost;
 use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
@@ -29,8 +30,8 @@ use crate::resources::intents::{self, Run};
 use crate::resources::published_ports::check_ports;
 
 uses! {
-    /// What checks the images and ports of a service's spec on this node.
-    pub(crate) SpecChecks { registries: dyn RegistryHost, daemon: dyn DaemonHost }
+    /// What checks the images, ports and paths of a service's spec on this node.
+    pub(crate) SpecChecks { registries: dyn RegistryHost, daemon: dyn DaemonHost, volumes: dyn VolumeHost }
 }
 
 /// `POST /services/create`.
@@ -84,8 +85,9 @@ pub(crate) async fn update(
                 lift_restrictions: params.flag("liftRestrictions"),
                 restore_secrets: params.flag("restoreSecrets"),
             };
-            let decision =
-                run.of(&managing.control, &RollBackService { reference, version, options }).await?;
+            let intent = RollBackService { reference, version, options };
+            let intent = intents::following(api, &*checks.volumes, intent).await?;
+            let decision = run.of(&managing.control, &intent).await?;
             warnings.extend(decision.outcome.iter().cloned());
             Ok(answer(api, &run, &decision, warnings))
         }
@@ -97,7 +99,7 @@ pub(crate) async fn update(
 
 /// The request for a spec, and the warnings of the checks that take I/O.
 async fn checked(
-    SpecChecks { api, registries, daemon }: &SpecChecks,
+    SpecChecks { api, registries, daemon, .. }: &SpecChecks,
     spec: ServiceSpec,
     login: Option<AuthConfig>,
 ) -> Result<(ServiceRequest, Vec<String>), Refusal> {

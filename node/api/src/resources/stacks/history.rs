@@ -12,7 +12,8 @@ use skep_manager::intent::stacks::RollBackStack;
 use skep_manager::{RevisionRequest, RollbackOptions, current_revision, find_revision};
 use skep_rest::{HistoryEntry, StackDiff, StackRollback, StackRolledBack};
 
-use crate::resources::intents::{Run, shown};
+use super::deploy::StackChecks;
+use crate::resources::intents::{Run, following, shown};
 
 /// `GET /stacks/{name}/history?changes=`: newest first.
 pub(crate) async fn history(
@@ -64,7 +65,7 @@ pub(crate) async fn diff(
 
 /// `POST /stacks/{name}/rollback`.
 pub(crate) async fn rollback(
-    api: Api,
+    StackChecks { api, volumes, .. }: StackChecks,
     mut run: Run,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackRollback>,
@@ -78,7 +79,7 @@ pub(crate) async fn rollback(
     }
     run.is_dry = dry_run;
     let request = RevisionRequest { message, if_revision, ticket: None, options, except };
-    let intent = RollBackStack { name: name.clone(), revision, request };
+    let intent = following(&api, &*volumes, RollBackStack { name: name.clone(), revision, request }).await?;
     let Decision { before, after, findings, outcome: done, .. } = run.of(&managing.control, &intent).await?;
     Ok(Json(StackRolledBack {
         base_revision: current_revision(&before, &name),
