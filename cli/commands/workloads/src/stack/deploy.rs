@@ -195,7 +195,7 @@ async fn attempt(
     if release.dry_run {
         return plan::show(client, &spec.name, &request, &release.plan, &reruns).await;
     }
-    host_paths::create(client, &spec.name, &request, &deployment.host_paths, quiet).await?;
+    let created = host_paths::create(client, &spec.name, &request, &deployment.host_paths, quiet).await?;
     let trial =
         spec.services.iter().filter_map(|service| Some(service.canary?.period)).max().unwrap_or_default();
     client.read_ahead(look(deployment)).await?;
@@ -203,7 +203,8 @@ async fn attempt(
     let before = exposed::read(client, &spec.name).await?;
     request.reads = last_look(client, deployment).await?;
     recreations.drop_done(client, &spec.name, &mut request.recreate).await?;
-    let mut done: StackDeployed = client.put(&stack_path(&spec.name), &request).await?;
+    let answer = client.put(&stack_path(&spec.name), &request).await;
+    let mut done: StackDeployed = answer.inspect_err(|failure| created.undo_if_refused(failure))?;
     client.remember(&request.reads, std::mem::take(&mut done.reads));
     client.may_have_changed();
     confirm::warn(&done.warnings);

@@ -4,7 +4,7 @@
 //! the managers have let it go on without that data.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use skep_client::{Client, Failure};
 use skep_compose::HostPath;
@@ -15,6 +15,39 @@ use skep_terminal::stack_services::stack_path;
 
 use super::deployed;
 
+/// The directories that a deployment has created, each after its parent.
+#[derive(Debug, Default)]
+pub(super) struct Created(Vec<PathBuf>);
+
+impl Created {
+    /// An empty directory would be in the way of the link or the copy that a refusal asks for.
+    pub(super) fn undo_if_refused(&self, failure: &Failure) {
+        if matches!(failure, Failure::NeedsConsent { .. }) {
+            for directory in self.0.iter().rev() {
+                drop(std::fs::remove_dir(directory));
+            }
+        }
+    }
+
+    /// A directory that cannot be made is no reason to stop: the task may be meant for a node that has it.
+    fn make(&mut self, path: &Path, quiet: bool) -> Result<(), Failure> {
+        // Several services may mount it.
+        if !is_missing(path) {
+            return Ok(());
+        }
+        let missing = Vec::from_iter(path.ancestors().take_while(|own| is_missing(own)));
+        self.0.extend(missing.into_iter().rev().map(Path::to_owned));
+        match std::fs::create_dir_all(path) {
+            Ok(()) if quiet => {}
+            Ok(()) => output::line(format!("Creating directory {}", path.display()))?,
+            Err(error) => {
+                output::warning(&format!("WARNING: cannot create the directory {}: {error}", path.display()))
+            }
+        }
+        Ok(())
+    }
+}
+
 /// Creates those of the paths that are missing, if the daemon runs on this host.
 pub(super) async fn create(
     client: &Client,
@@ -22,9 +55,10 @@ pub(super) async fn create(
     request: &StackDeploy,
     paths: &[HostPath],
     quiet: bool,
-) -> Result<(), Failure> {
+) -> Result<Created, Failure> {
+    let mut created = Created::default();
     if !client.is_local() || !paths.iter().any(|wanted| is_missing(&wanted.path)) {
-        return Ok(());
+        return Ok(created);
     }
     let deployed = deployed::specs(client, stack).await?;
     let services = planned_specs(client, stack, request, &deployed).await?;
@@ -34,7 +68,8 @@ pub(super) async fn create(
         paths.iter().filter(|wanted| is_mounted(wanted) && is_missing(&wanted.path)).collect();
     let swarm = client.get::<Info>("/info").await?.swarm;
     if swarm.nodes <= 1 {
-        return missing.iter().try_for_each(|wanted| make(&wanted.path, quiet));
+        missing.iter().try_for_each(|wanted| created.make(&wanted.path, quiet))?;
+        return Ok(created);
     }
     let node: Node = client.get(&format!("/nodes/{}", swarm.node_id)).await?;
     let host = &node.description.hostname;
@@ -56,7 +91,7 @@ pub(super) async fn create(
             ));
             continue;
         }
-        make(path, quiet)?;
+        created.make(path, quiet)?;
         let mut own = services.iter().filter(|own| own.name == *service && own.mode.replicas() == Some(1));
         let becomes_home = deployed.is_empty() && node.spec.availability == "active";
         let starts_here =
@@ -72,7 +107,7 @@ pub(super) async fn create(
             ));
         }
     }
-    Ok(())
+    Ok(created)
 }
 
 /// The specs that the managers would give the request's services.
@@ -92,22 +127,6 @@ fn is_missing(path: &Path) -> bool {
     // Mounts of these paths lead to the daemon's socket as long as nothing is there.
     let is_socket = DOCKER_SOCKETS.iter().any(|socket| path == Path::new(socket));
     !is_socket && path.symlink_metadata().is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
-}
-
-/// A directory that cannot be made is no reason to stop: the task may be meant for a node that has it.
-fn make(path: &Path, quiet: bool) -> Result<(), Failure> {
-    // Several services may mount it.
-    if !is_missing(path) {
-        return Ok(());
-    }
-    match std::fs::create_dir_all(path) {
-        Ok(()) if quiet => {}
-        Ok(()) => output::line(format!("Creating directory {}", path.display()))?,
-        Err(error) => {
-            output::warning(&format!("WARNING: cannot create the directory {}: {error}", path.display()))
-        }
-    }
-    Ok(())
 }
 
 fn mounts(service: &ServiceSpec, path: &Path) -> bool {
