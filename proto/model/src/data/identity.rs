@@ -116,13 +116,16 @@ pub struct AdoptedTask {
     pub data: TaskData,
 }
 
+/// How the names from [`directory_volume`] begin.
+pub(crate) const DIRECTORY_PREFIX: &str = "directory-";
+
 /// The name of the volume that stands for a file or directory of the host. Stored records and backups depend on the result.
 pub fn directory_volume(path: &str) -> String {
     let path = crate::clean_path(path);
     let last = path.rsplit('/').next().unwrap_or_default().chars();
     let last: String = last.filter(|c| c.is_ascii_alphanumeric() || "_-".contains(*c)).take(32).collect();
     let hash = crate::base::hashed(path.bytes());
-    format!("directory-{last}-{:012x}", (hash ^ (hash >> 64)) & 0xffff_ffff_ffff)
+    format!("{DIRECTORY_PREFIX}{last}-{:012x}", (hash ^ (hash >> 64)) & 0xffff_ffff_ffff)
 }
 
 impl DataId {

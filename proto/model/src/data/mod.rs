@@ -2,7 +2,7 @@
 //! with it.
 
 mod generation;
-mod identity;
+pub(crate) mod identity;
 mod slot_volume;
 mod volume_order;
 

@@ -142,6 +142,12 @@ impl Volume {
                 self.directory, left.hostname
             ));
         }
+        if !self.directory.is_empty() {
+            return Some(format!(
+                "{service}.{slot} started on what {hostname} had in {}, after its data was given up",
+                self.directory
+            ));
+        }
         let what = if left.found_another { "another copy of" } else { "an empty" };
         Some(format!(
             "{service}.{slot} started on {hostname} with {what} volume {name}; the data that was written last is on {}",

@@ -199,10 +199,12 @@ fn place_again(owner: &str) -> String {
 }
 
 fn give_up(volume: &str, host: &str) -> String {
-    format!(
-        "give the data up with \"skep volume rm --force --node {host} {volume}\". For a cache, list its path under \
-         x-skep.disposable"
-    )
+    let files = match volume.starts_with(crate::data::identity::DIRECTORY_PREFIX) {
+        true => ": that deletes no files, and the task starts on what its next host has at that path",
+        false => "",
+    };
+    let command = crate::Volume::command_to_give_up_on(host, volume);
+    format!("give the data up with \"{command}\"{files}. For a cache, list its path under x-skep.disposable")
 }
 
 /// Advice for a task whose volumes are on two nodes.

@@ -70,13 +70,19 @@ fn another_checkout_needs_consent_unless_it_leads_to_the_same_directory() {
     let refused = host.skep_at(&second, "up");
     assert!(refused.code == 8 && refused.err.contains(&format!("{}/data", first.display())), "{refused:?}");
 
-    drop(fs::remove_dir(second.join("data")));
     symlink(first.join("data"), second.join("data")).unwrap();
     host.skep_at(&second, "up").ok();
+    for (rollback, place) in
+        [("stack rollback shop", "2/shop/data"), ("service rollback shop_db", "shop/data")]
+    {
+        let place = host.path(place).display().to_string();
+        until("the path is data", || on(&host, "backup status").ok().contains(&place).then_some(()));
+        on(&host, rollback).ok();
+    }
     fs::create_dir(host.path("3")).unwrap();
     fs::rename(&first, &moved).unwrap();
     host.skep_at(&moved, "up").ok();
-    until("it has all its rows", || (fs::read(moved.join("data/starts")).unwrap() == b"xxx").then_some(()));
+    until("it has all its rows", || (fs::read(moved.join("data/starts")).unwrap() == b"xxxxx").then_some(()));
 
     // The old disk is away, and the new checkout has a seed.
     until("the directory is data", || on(&host, "backup status").ok().contains("3/shop/data").then_some(()));
@@ -325,8 +331,36 @@ fn a_restored_swarm_that_meets_files_offers_them_and_the_backup() {
             let back = said.lines().find_map(|line| line.split_once("To go back to it: skep "));
             on(spare, back.expect(&said).1).ok();
             assert_eq!(rows(spare), "new");
+        } else {
+            until("it is not called empty", || {
+                (!on(spare, "why shop_db").out.contains("empty")).then_some(())
+            });
         }
     }
+}
+
+#[test]
+fn a_restored_swarm_names_the_dump_to_load_and_no_volume_without_use_or_backup() {
+    let (mut cluster, directory) = (Cluster::new(1, 0), tempfile::tempdir().unwrap());
+    let (host, top) = (cluster.host(0), directory.path().display().to_string());
+    host.import_busybox("bb:1");
+    on(host, "service create --name gone --update-monitor 1ms --stop-signal KILL --mount src=unused,dst=/data bb:1 sleep 1000").ok();
+    on(host, "service rm gone").ok();
+    let key = with_older_backup(host, &top, "volumes: ['rows:/rows']");
+    fs::write(
+        format!("{top}/shop/compose.override.yml"),
+        "volumes: {rows: {x-skep: {backup: {command: cat /rows/file}}}}",
+    )
+    .unwrap();
+    on(host, &format!("up {top}/shop")).ok();
+    on(host, "backup now").ok();
+    cluster.host_mut(0).kill_everything();
+    let spare = cluster.add_host();
+    let spare = cluster.host(spare);
+    let said = Bucket::skep(spare, &key, &["swarm", "restore", "--from", &format!("{top}/backups")]).err;
+    assert!(!said.contains("unused"), "{said}");
+    let advice = said.split('"').find(|part| part.starts_with("skep backup cat")).expect(&said);
+    assert_eq!(on(spare, advice.trim_start_matches("skep ")).ok(), "new");
 }
 
 fn restore_and_go_back(host: &Host, volume: &str) {

@@ -80,7 +80,7 @@ impl Recovery {
         for node in client.get::<Vec<Node>>("/nodes").await?.into_iter().filter(|node| node.id != own) {
             let _: Nothing = client.delete(&format!("/nodes/{}?force=1", node.id)).await?;
         }
-        volumes_restored(client, &before).await
+        volumes_restored(client, &target, &before).await
     }
 
     async fn download(&self) -> Result<SavedSwarm, Failure> {
@@ -114,12 +114,21 @@ impl Recovery {
 
 /// A node that was down during a failover does not know of it, and neither does a state from before it. Only the backups do.
 async fn warn_of_newer_data(client: &Client, target: &str) -> Result<(), Failure> {
-    let repositories: Vec<BackupRepository> =
-        client.get(Query::new("/backups").with("target", target).as_str()).await?;
+    let repositories = repositories(client, target).await?;
     for warning in newer_data(&swarm_volumes(client).await?, &repositories) {
         output::warning(&warning);
     }
     Ok(())
+}
+
+async fn repositories(client: &Client, target: &str) -> Result<Vec<BackupRepository>, Failure> {
+    client.get(Query::new("/backups").with("target", target).as_str()).await
+}
+
+/// The id of the volume's newest dump. Later ones may be of an empty database.
+fn newest_dump<'r>(repositories: &'r [BackupRepository], volume: &str) -> Option<&'r str> {
+    let backups = repositories.iter().filter(|own| own.volume == volume).flat_map(|own| &own.backups);
+    Some(&backups.filter(|backup| backup.dump).max_by_key(|backup| backup.origin().1)?.id)
 }
 
 fn newer_data(volumes: &[SwarmVolume], repositories: &[BackupRepository]) -> BTreeSet<String> {
@@ -142,12 +151,19 @@ fn newer_data(volumes: &[SwarmVolume], repositories: &[BackupRepository]) -> BTr
 }
 
 /// Recovers each volume that has a backup, or a copy on this host, and waits until it is back, or cannot be. `before` are those of the old swarm.
-async fn volumes_restored(client: &Client, before: &[SwarmVolume]) -> Result<(), Failure> {
+async fn volumes_restored(client: &Client, target: &str, before: &[SwarmVolume]) -> Result<(), Failure> {
     let protected = || before.iter().filter_map(|volume| Some((&volume.name, volume.protection.as_ref()?)));
     let earlier: BTreeSet<String> =
         protected().filter_map(|(_, own)| Some(own.operation.as_ref()?.id.clone())).collect();
-    let dumped: BTreeSet<String> =
-        protected().filter(|(_, own)| own.backup.dump).map(|(name, _)| name.clone()).collect();
+    let names = BTreeSet::from_iter(protected().filter(|(_, own)| own.backup.dump).map(|(name, _)| name));
+    let listed = if names.is_empty() { Vec::new() } else { repositories(client, target).await? };
+    // Its dumps may be in another target.
+    let dumps = BTreeMap::from_iter(
+        names.into_iter().map(|name| (name.as_str(), newest_dump(&listed, name).unwrap_or("ID"))),
+    );
+    let backed_up = BTreeSet::from_iter(
+        protected().filter(|(_, own)| !own.backup.last_success.is_empty()).map(|(name, _)| name),
+    );
     let is_saved = |volume: &SwarmVolume| {
         let Some(own) = volume.protection.as_ref().filter(|_| volume.in_use) else { return false };
         let has_files = !own.backup.last_success.is_empty() && !own.backup.dump;
@@ -185,10 +201,15 @@ async fn volumes_restored(client: &Client, before: &[SwarmVolume]) -> Result<(),
             // A volume is also listed for each service that has used it before.
             let used =
                 BTreeSet::from_iter(all.iter().filter(|it| it.in_use).map(|it| (&it.node_id, &it.name)));
-            all.iter()
-                .filter(|volume| volume.in_use || !used.contains(&(&volume.node_id, &volume.name)))
-                .filter(|volume| !is_saved(volume) && volume.slot > 0)
-                .for_each(|it| warn_of_missing(it, &dumped));
+            let could_be_restored = |volume: &SwarmVolume| {
+                backed_up.contains(&volume.name) && !used.contains(&(&volume.node_id, &volume.name))
+            };
+            let missing = all.iter().filter(|volume| {
+                (volume.in_use || could_be_restored(volume)) && !is_saved(volume) && volume.slot > 0
+            });
+            for warning in BTreeSet::from_iter(missing.map(|volume| missing_volume(volume, &dumps))) {
+                output::warning(&warning);
+            }
             let text = Vec::from_iter(left.iter().map(|(volume, own)| not_restored(volume, own))).join("\n");
             return if left.is_empty() { Ok(()) } else { Err(Failure::Invalid(text)) };
         }
@@ -211,25 +232,24 @@ fn not_restored(volume: &SwarmVolume, own: &skep_rest::VolumeProtection) -> Stri
     lines.join("\n")
 }
 
-fn warn_of_missing(
+/// `dumps` has the id of the dump to load, by the volume's name.
+fn missing_volume(
     SwarmVolume { name, service, slot, in_use, protection, hostname, .. }: &SwarmVolume,
-    dumped: &BTreeSet<String>,
-) {
+    dumps: &BTreeMap<&str, &str>,
+) -> String {
     let is_scheduled = protection.as_ref().is_some_and(|own| !own.schedule.is_empty());
     let waits = format!(
         "{service}.{slot} waits for {hostname}. To start it with an empty one, run \"skep volume rm --force --node {hostname} {name}\""
     );
     let outcome = match in_use {
-        true if dumped.contains(name) => {
-            format!("its backups are dumps, so {waits}. Then load a dump with \"skep backup cat ID\"")
+        true if let Some(id) = dumps.get(name.as_str()) => {
+            format!("its backups are dumps, so {waits}. Then load the dump with \"skep backup cat {id:.8}\"")
         }
         true if is_scheduled => format!("its first backup had not been made, so {waits}"),
         true => format!("it has no backup, so {waits}"),
         false => "no service uses it".to_owned(),
     };
-    output::warning(&format!(
-        "WARNING: volume {name} is not restored: {outcome}. See \"skep backup ls {name}\""
-    ));
+    format!("WARNING: volume {name} is not restored: {outcome}. See \"skep backup ls {name}\"")
 }
 
 #[cfg(test)]

@@ -91,12 +91,12 @@ impl OperationFlags {
             for name in names.filter(|_| !self.quiet) {
                 previous_data(name, &operation, &before, &after).map_or(Ok(()), output::line)?;
             }
-            let is_new_directory = |own: &SwarmVolume| {
-                own.name == name && !own.directory.is_empty() && own.hostname != operation.from
-            };
+            let former = former_node(name, &operation.from, &before);
+            let is_new_directory =
+                |own: &SwarmVolume| own.name == name && !own.directory.is_empty() && own.node_id != former;
             let asks = !self.quiet && operation.kind == "restore" && after.iter().any(is_new_directory);
             if asks {
-                report_displaced_files(client, name, &operation).await?;
+                report_displaced_files(client, name, former, &operation).await?;
             }
             tasks_started(client, &after, &operation).await
         };
@@ -128,17 +128,24 @@ fn way_back(name: &str, host: &str, VolumeOperation { kind, kept_suffix, .. }: &
     }
 }
 
+/// The id of the node that had the volume. A host that was installed again has the same name and another id.
+fn former_node<'v>(name: &str, host: &str, before: &'v [SwarmVolume]) -> &'v str {
+    let on_host = before.iter().filter(|own| own.name == name && own.hostname == host);
+    on_host.max_by_key(|own| own.node_state == "removed").map_or("", |own| &own.node_id)
+}
+
 /// Says where the files are that the new node has had in the volume's directory, if any. It reports them a moment later.
 async fn report_displaced_files(
     client: &Client,
     name: &str,
+    former_node: &str,
     operation: &VolumeOperation,
 ) -> Result<(), Failure> {
     let (kept, end) = (format!("{name}{}", operation.kept_suffix), Instant::now() + VOLUME_REPORT_DELAY);
     while Instant::now() < end {
         let all = swarm_volumes(client).await?;
         if let Some(SwarmVolume { hostname, directory, .. }) =
-            all.iter().find(|own| own.name == kept && own.hostname != operation.from)
+            all.iter().find(|own| own.name == kept && own.node_id != former_node)
         {
             return output::line(format!(
                 "What {hostname} had there stays in {directory}.{}",
@@ -199,4 +206,24 @@ fn previous_data(
     Some(format!(
         "The previous data stays on {from}. To delete it: skep volume rm --node {from} {kept}{way_back}"
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn of_two_nodes_of_one_host_the_removed_one_had_the_volume() {
+        let on = |node: &str, state: &str| {
+            let (name, hostname) = ("pg".into(), "a".into());
+            SwarmVolume {
+                name,
+                hostname,
+                node_id: node.into(),
+                node_state: state.into(),
+                ..SwarmVolume::default()
+            }
+        };
+        assert_eq!(former_node("pg", "a", &[on("1", "removed"), on("2", "ready")]), "1");
+    }
 }
