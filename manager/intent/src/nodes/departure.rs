@@ -96,11 +96,12 @@ impl Departure<'_> {
         })
     }
 
-    /// None if another service uses the volume now, and so decides what becomes of it.
+    /// None if another service uses the volume now, and so decides what becomes of it. Of several records, one speaks.
     fn of_unused_data(&self, record: &Volume) -> Option<String> {
         let (view, host, name) = (self.after, &self.node.description.hostname, &record.name);
         let mut others = view.data_records().filter(|other| other.node == record.node && other.name == *name);
-        if others.any(|other| user_of(view, other).is_some()) {
+        if others.any(|other| user_of(view, other).is_some() || (!other.is_global() && other.id < record.id))
+        {
             return None;
         }
         let outcome = match (self.is_removal(), record.directory.as_str()) {

@@ -47,7 +47,7 @@ pub(crate) fn undecided_mounts(service: &Service) -> Vec<Finding> {
                  [{target}]\" or \"backup: none\" to its x-skep."
             ),
             Some(_) => format!(
-                "Its backup would leave out {place}, which is outside the project and may be huge. Add \"backup_include: \
+                "Its backup would leave out the host's path {place}, which may be huge. Add \"backup_include: \
                  [{target}]\" or \"backup_exclude: [{target}]\" to its x-skep."
             ),
             None => format!(
