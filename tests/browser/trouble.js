@@ -81,7 +81,7 @@ async function aDrainNamesTheDataThatItLeaves() {
 }
 
 async function aDeadNodesTaskWaitsAsTheDialogsSay() {
-  const waits = () => until(() => /^Pending/.test(skep('service ps mover --filter desired-state=running --format {{.CurrentState}}')));
+  const waits = () => until(() => skep('service ps mover --filter desired-state=running --format {{.CurrentState}}').startsWith('Pending'));
   skep('backup target add', `${directory}/backups`);
   skep('backup now moved');
   await visit('mover');

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use skep_intent::rules::is_of_removed_stack;
 use skep_model::{Grant, NodeId, ServiceSpec, Volume, name_matches};
 use skep_store::View;
 
@@ -61,6 +62,9 @@ impl Disposal<'_> {
             let kept = match staying().find(|spec| uses(spec) || is_bound(spec)) {
                 _ if owner.is_none() && !may_delete(name) => {
                     Some("it does not belong to the stack".to_owned())
+                }
+                None if owner.is_none() && is_of_removed_stack(view, stack, name) => {
+                    Some("it has the data of another stack".to_owned())
                 }
                 Some(user) if self.is_confined && user.stack() != Some(stack) => {
                     Some("another stack uses it".to_owned())

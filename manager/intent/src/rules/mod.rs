@@ -18,3 +18,4 @@ mod writers;
 pub(crate) use change::{findings, runs_same_command};
 pub(crate) use routes::heir;
 pub use settings::{RiskySetting, risky_settings};
+pub use writers::is_of_removed_stack;

@@ -3,10 +3,9 @@
 //! A lock file does not protect a database from that: PostgreSQL's names a process, which is not found from another container.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use skep_model::{
-    Mount, MountKind, MountRole, STACK_LABEL, STOPPED_LABEL, Service, ServiceSpec, Volume, directory_volume,
+    Mount, MountKind, MountRole, STACK_LABEL, STOPPED_LABEL, Service, ServiceSpec, directory_volume,
 };
 use skep_plan::fit_together;
 use skep_store::View;
@@ -90,7 +89,8 @@ fn foreign_volume<'w>(
         others.any(|other| own_volumes(&other.spec).any(|(_, theirs)| theirs == name))
     };
     let is_taken = |place: &String, name: &str| {
-        is_foreign(place, name) || is_of_removed_stack(change.before, &new.spec, name)
+        is_foreign(place, name)
+            || new.spec.stack().is_some_and(|stack| is_of_removed_stack(change.before, stack, name))
     };
     let (_, name) = own_volumes(&new.spec).find(|(place, name)| !has_had(name) && is_taken(place, name))?;
     let text = format!(
@@ -100,16 +100,14 @@ fn foreign_volume<'w>(
     Some(Finding::new(FindingCode::SecondWriter, &new.spec.name, text))
 }
 
-/// Whether it has the data of a stack that is down. A name that begins with that of the service's own stack is its own.
-fn is_of_removed_stack(view: &View, spec: &ServiceSpec, volume: &str) -> bool {
-    let is_theirs = |record: &Arc<Volume>| {
-        // Only the services of stacks have names like `shop_db`.
-        record.service.contains('_')
-            && view.service_named(&record.service).is_none()
-            && !record.is_left_behind()
-    };
-    spec.stack().is_some_and(|stack| !volume.starts_with(&format!("{stack}_")))
-        && view.volumes_named(volume, None).any(is_theirs)
+/// Whether the volume has the data of another stack, which is down, and none of this one.
+pub fn is_of_removed_stack(view: &View, stack: &str, volume: &str) -> bool {
+    let (prefix, records) = (format!("{stack}_"), || view.volumes_named(volume, None));
+    // Only the services of stacks have names like `shop_db`.
+    let is_gone = |service: &str| service.contains('_') && view.service_named(service).is_none();
+    !volume.starts_with(&prefix)
+        && records().all(|record| !record.service.starts_with(&prefix))
+        && records().any(|record| is_gone(&record.service) && !record.is_left_behind())
 }
 
 /// The places and names of the volumes that its stack declares, and that it writes.

@@ -200,6 +200,21 @@ fn a_drain_does_not_give_a_task_an_older_copy_of_what_it_has_written() {
 }
 
 #[test]
+fn a_copy_of_a_project_neither_takes_nor_deletes_its_volume_while_it_is_down() {
+    let host = host_with_busybox();
+    up(
+        &host,
+        &format!(" {{db: {{{WRITER}, volumes: ['rows:/rows']}}}}\nvolumes: {{rows: {{name: shared}}}}"),
+    );
+    skep(&host, "down").ok();
+    assert_eq!(skep(&host, "up -p staging").code, 8);
+    assert!(skep(&host, "down -v -p staging").failed().contains("the data of another stack"));
+    skep(&host, "up").ok();
+    until("it has both starts", || (skep(&host, "exec -T db cat /rows/starts").out == "xx").then_some(()));
+    assert!(skep(&host, "down -v").ok().contains("Deleted volume shared"));
+}
+
+#[test]
 fn the_advice_for_an_anonymous_volume_gives_its_files_to_the_named_one() {
     let host = host_with_busybox();
     up(&host, &format!(" {{db: {{{WRITER}, volumes: [/rows, 'rows:/typo']}}}}\nvolumes: {{rows: }}"));
