@@ -156,8 +156,9 @@ async fn volumes_restored(client: &Client, target: &str, before: &[SwarmVolume])
     let earlier: BTreeSet<String> =
         protected().filter_map(|(_, own)| Some(own.operation.as_ref()?.id.clone())).collect();
     let names = BTreeSet::from_iter(protected().filter(|(_, own)| own.backup.dump).map(|(name, _)| name));
-    let listed = if names.is_empty() { Vec::new() } else { repositories(client, target).await? };
-    // Its dumps may be in another target.
+    // The list only completes the advice, so the volumes are restored without it. The dumps may also be in another target.
+    let listed =
+        if names.is_empty() { Vec::new() } else { repositories(client, target).await.unwrap_or_default() };
     let dumps = BTreeMap::from_iter(
         names.into_iter().map(|name| (name.as_str(), newest_dump(&listed, name).unwrap_or("ID"))),
     );
