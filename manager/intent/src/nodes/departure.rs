@@ -96,7 +96,7 @@ impl Departure<'_> {
         })
     }
 
-    /// None if another service uses the volume now, and so decides what becomes of it. Of several records, one speaks.
+    /// None if another service uses the volume now, and so decides what becomes of it. Only its first record gives a warning.
     fn of_unused_data(&self, record: &Volume) -> Option<String> {
         let (view, host, name) = (self.after, &self.node.description.hostname, &record.name);
         let mut others = view.data_records().filter(|other| other.node == record.node && other.name == *name);

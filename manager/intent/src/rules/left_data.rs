@@ -193,7 +193,7 @@ fn lost(view: &View, service: &Service, record: &Volume) -> Finding {
     let Volume { name, hostname, directory, target, .. } = record;
     let advice = match (target.is_empty(), directory.is_empty()) {
         (false, _) => way_to_name(view, &service.spec, record),
-        (true, false) => "mount that path or a link to it, or consent if you have copied it".to_owned(),
+        (true, false) => "mount that path, or consent if you have copied it".to_owned(),
         (true, true) => format!(
             "mount it as before, or run \"skep down\" and give it the new name with \"skep volume rename {name} NAME\""
         ),
