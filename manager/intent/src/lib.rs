@@ -5,7 +5,7 @@
 //!
 //! ```text
 //! decide.rs     an intent, and the one function that decides it
-//! following.rs  an intent whose new paths lead to the same directories
+//! observed.rs   an intent with what nodes have seen on their disks
 //! finding.rs    a harm that a change would do, and the consent that overrides it
 //! rules/        what is harmful: second writers, data that is left behind, opened routes, broken dependencies
 //! services/     the intents for single services
@@ -24,9 +24,9 @@ mod error;
 mod finding;
 #[cfg(test)]
 mod fixture;
-mod following;
 pub mod networks;
 pub mod nodes;
+mod observed;
 pub mod project;
 pub mod rules;
 pub mod services;
@@ -36,4 +36,4 @@ pub use caller::Caller;
 pub use decide::{Context, Decision, Intent, decide};
 pub use error::ControlError;
 pub use finding::{CONSENT_LABEL, Finding, FindingCode};
-pub use following::Following;
+pub use observed::{ChangedOriginal, FollowedDirectory, Observed};

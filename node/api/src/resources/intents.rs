@@ -9,7 +9,7 @@ use skep_api_base::host::volumes::VolumeHost;
 use skep_api_base::http::refusal::Refusal;
 use skep_api_base::plan::{between_views, shown_findings};
 use skep_manager::ControlApi;
-use skep_manager::intent::{Decision, Following, Intent};
+use skep_manager::intent::{Decision, FollowedDirectory, Intent, Observed};
 use skep_model::Role;
 use skep_rest::{CONSENT_HEADER, ChangePlan, PlanStep};
 
@@ -48,7 +48,7 @@ pub(crate) async fn following<I: Intent>(
     api: &Api,
     volumes: &dyn VolumeHost,
     intent: I,
-) -> Result<Following<I>, Refusal> {
+) -> Result<Observed<I>, Refusal> {
     let managing = api.managing()?;
     let (control, node) = (&managing.control, managing.node);
     // If it is impossible, its run says why.
@@ -59,9 +59,13 @@ pub(crate) async fn following<I: Intent>(
     let mut followed = Vec::new();
     for (service, paths) in open {
         let reached = volumes.directories_reached_by(paths).await;
-        followed.extend(reached.into_iter().map(|(_, directory)| (service.clone(), directory)));
+        followed.extend(reached.into_iter().map(|(_, directory)| FollowedDirectory {
+            service: service.clone(),
+            node,
+            directory,
+        }));
     }
-    Ok(Following { intent, node, followed })
+    Ok(Observed { intent, followed, originals: Vec::new() })
 }
 
 /// The answer to a dry run. `stack` is empty if it is about a single service.

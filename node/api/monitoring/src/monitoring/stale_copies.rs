@@ -9,6 +9,7 @@ use futures::future::join_all;
 use skep_api_base::context::api::Api;
 use skep_api_base::relay::paths::look;
 use skep_manager::copied_files;
+use skep_manager::intent::ChangedOriginal;
 use skep_model::{Check, Finding, NodeId, ProjectFile, Service, TaskState};
 use skep_store::View;
 
@@ -29,9 +30,13 @@ pub async fn stale_copies(api: &Api, view: &View, services: &[&Service]) -> Vec<
     join_all(checks.collect::<Vec<_>>()).await.into_iter().flatten().collect()
 }
 
-/// The originals that the node's tasks may write, and that differ from the copies which another node would get. Each comes after the name
-/// of its service. Those that count as data are left out, since they move with their tasks.
-pub async fn changed_originals(api: &Api, view: &View, node: NodeId) -> Vec<(String, String)> {
+/// The originals that the node's tasks may write, and that differ from the copies which another node would get. Those that count as
+/// data are left out, since they move with their tasks. So are all of a node that is down.
+pub async fn changed_originals(api: &Api, view: &View, reference: &str) -> Vec<ChangedOriginal> {
+    let Some(leaving) = view.find_node(reference).ok().filter(|node| node.may_be_up()) else {
+        return Vec::new();
+    };
+    let (node, hostname) = (leaving.id, &leaving.description.hostname);
     let mut originals = BTreeMap::new();
     for task in view.node_wanted(node).filter(|task| task.status.state == TaskState::Running) {
         let Some(spec) = view.task_spec(task).filter(|spec| spec.is_placed_by_data()) else { continue };
@@ -48,23 +53,25 @@ pub async fn changed_originals(api: &Api, view: &View, node: NodeId) -> Vec<(Str
         }
     }
     let changed = join_all(Vec::from_iter(originals.values().map(|file| has_changed(api, node, file)))).await;
-    originals
-        .into_keys()
-        .zip(changed)
-        .filter_map(|(original, has_changed)| has_changed.then_some(original))
-        .collect()
+    let open = originals.into_keys().zip(changed).filter(|(_, has_changed)| *has_changed != Some(false));
+    open.map(|((service, path), answer)| ChangedOriginal {
+        service,
+        hostname: hostname.clone(),
+        path,
+        is_certain: answer.is_some(),
+    })
+    .collect()
 }
 
-/// False if the node does not answer, or the original is gone.
-async fn has_changed(api: &Api, node: NodeId, file: &ProjectFile) -> bool {
-    let found =
-        look(api, node, std::slice::from_ref(&file.source), Some(("modified", file.modified.to_string())))
-            .await;
-    found.unwrap_or_default().pop().is_some_and(|found| found.exists && found.digest != file.digest)
+/// None if the node does not answer. False if the original is gone.
+async fn has_changed(api: &Api, node: NodeId, file: &ProjectFile) -> Option<bool> {
+    let modified = Some(("modified", file.modified.to_string()));
+    let found = look(api, node, std::slice::from_ref(&file.source), modified).await.ok()?.pop()?;
+    Some(found.exists && found.digest != file.digest)
 }
 
 async fn check(api: &Api, view: &View, service: &str, node: NodeId, file: &ProjectFile) -> Option<Finding> {
-    if !has_changed(api, node, file).await {
+    if !has_changed(api, node, file).await? {
         return None;
     }
     let (source, host) = (&file.source, &view.node(node)?.description.hostname);

@@ -12,9 +12,9 @@ use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
 use skep_api_base::plan::{node_steps, shown_findings};
 use skep_api_monitoring::monitoring::stale_copies::changed_originals;
-use skep_manager::intent::Decision;
 use skep_manager::intent::nodes::{DrainNode, RebootNode, RemoveNode, UpdateNode};
-use skep_model::{NodeId, NodeRole, NodeState};
+use skep_manager::intent::{Decision, Observed};
+use skep_model::{Availability, NodeId, NodeRole, NodeState};
 use skep_rest::{ChangeFinding, ChangePlan, ManagerStatus, Node, NodeSpec, ServiceUpdated};
 
 use crate::resources::intents::{self, Run};
@@ -75,19 +75,22 @@ pub(crate) async fn update(
     if spec.role == NodeRole::Worker {
         managing.control.until_managers_are_known(&reference).await;
     }
-    Ok(answer(&run, &run.of(&managing.control, &UpdateNode { reference, version, spec }).await?))
+    let originals = match spec.availability {
+        Availability::Drain => changed_originals(&api, &managing.view(), &reference).await,
+        _ => Vec::new(),
+    };
+    let intent =
+        Observed { intent: UpdateNode { reference, version, spec }, followed: Vec::new(), originals };
+    Ok(answer(&run, &run.of(&managing.control, &intent).await?))
 }
 
 /// `POST /nodes/{id}/drain`. Unlike an update of the availability, it is meant to keep all services running, with their data.
 pub(crate) async fn drain(api: Api, run: Run, Path(reference): Path<String>) -> Result<Response, Refusal> {
     let managing = api.reading().await?;
     managing.control.until_node_is_known(&reference).await;
-    let view = managing.view();
-    let changed_originals = match view.find_node(&reference) {
-        Ok(node) if node.may_be_up() => changed_originals(&api, &view, node.id).await,
-        _ => Vec::new(),
-    };
-    let decision = run.of(&managing.control, &DrainNode { reference, changed_originals }).await?;
+    let originals = changed_originals(&api, &managing.view(), &reference).await;
+    let intent = Observed { intent: DrainNode { reference }, followed: Vec::new(), originals };
+    let decision = run.of(&managing.control, &intent).await?;
     if run.is_dry {
         return Ok(answer(&run, &decision));
     }
