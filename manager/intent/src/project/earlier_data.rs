@@ -19,7 +19,7 @@ pub(super) fn recorded_directory<'s>(
     let (view, relative) = (state.view, path.shown());
     let is_own_path = |record: &Volume| Path::new(&record.directory) == path.source();
     let is_exact = |record: &&Volume| {
-        (record.stack == state.stack && record.path_in_file == relative)
+        (record.stack == state.stack && !record.directory.is_empty() && record.path_in_file == relative)
             || (record.service == path.service && is_own_path(record))
     };
     let is_used = |record: &Volume| user_of(view, record).is_some();

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use skep_model::{
-    Mount, MountKind, MountRole, STACK_LABEL, STOPPED_LABEL, Service, ServiceSpec, directory_volume,
+    Mount, MountKind, MountRole, STACK_LABEL, STOPPED_LABEL, Service, ServiceSpec, Volume, directory_volume,
 };
 use skep_plan::fit_together;
 use skep_store::View;
@@ -72,7 +72,7 @@ fn foreign_volume<'w>(
         let mut before = change.old.into_iter().flat_map(|old| old.spec.named_volumes());
         before.any(|(_, volume)| volume.name == name)
             || change.before.volumes_named(name, None).any(|record| {
-                new.spec.stack().is_some_and(|stack| record.service.starts_with(&format!("{stack}_")))
+                new.spec.stack().is_some_and(|stack| is_of_stack(record, stack))
                     && change
                         .before
                         .service_named(&record.service)
@@ -102,12 +102,20 @@ fn foreign_volume<'w>(
 
 /// Whether the volume has the data of another stack, which is down, and none of this one.
 pub fn is_of_removed_stack(view: &View, stack: &str, volume: &str) -> bool {
-    let (prefix, records) = (format!("{stack}_"), || view.volumes_named(volume, None));
+    let records = || view.volumes_named(volume, None);
     // Only the services of stacks have names like `shop_db`.
     let is_gone = |service: &str| service.contains('_') && view.service_named(service).is_none();
-    !volume.starts_with(&prefix)
-        && records().all(|record| !record.service.starts_with(&prefix))
+    !volume.starts_with(&format!("{stack}_"))
+        && records().all(|record| !is_of_stack(record, stack))
         && records().any(|record| is_gone(&record.service) && !record.is_left_behind())
+}
+
+/// A record from before version 0.7 may name no stack.
+fn is_of_stack(record: &Volume, stack: &str) -> bool {
+    match record.stack.as_str() {
+        "" => record.service.starts_with(&format!("{stack}_")),
+        own => own == stack,
+    }
 }
 
 /// The places and names of the volumes that its stack declares, and that it writes.

@@ -118,11 +118,16 @@ fn with_image(view: &View, record: Volume) -> Volume {
     }
 }
 
-/// The record with what its stack calls the directory, or with its subpaths. That outlasts the service, whose spec says it until then.
+/// The record with its stack, and with what that calls the directory or with its subpaths. That outlasts the service, whose spec says it until then.
 fn with_path_in_file(view: &View, record: Volume) -> Volume {
     let Some(spec) = view.service_named(&record.service).map(|service| &service.spec) else { return record };
     if record.directory.is_empty() {
-        return Volume { path_in_file: spec.written_subpaths(&record), ..record };
+        // Until its node has reported it, it may turn out to be a directory.
+        let stack = match record.data.is_known() {
+            true => spec.stack().unwrap_or_default().to_owned(),
+            false => record.stack.clone(),
+        };
+        return Volume { stack, path_in_file: spec.written_subpaths(&record), ..record };
     }
     let Some(stack) = spec.stack() else { return record };
     let path = match spec.relative_path_of(&record.directory) {
@@ -282,7 +287,8 @@ fn is_needless(view: &View, record: &Volume) -> bool {
         // A database must find its image again, although a sidecar has used its volume too.
         let says_as_much = record.image.is_empty() || record.image == other.image;
         // Another stack has its own name for the directory.
-        let is_of_same_stack = record.stack.is_empty() || record.stack == other.stack;
+        let is_of_same_stack =
+            record.directory.is_empty() || record.stack.is_empty() || record.stack == other.stack;
         (other.node, &other.name) == (record.node, &record.name)
             && is_of_same_stack
             && (is_in_use || (order(other) > order(record) && says_as_much))

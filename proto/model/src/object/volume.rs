@@ -35,9 +35,9 @@ pub struct Volume {
     /// The image of the last release that has worked with the data; empty if none has. A service that is deployed again after
     /// its removal keeps it.
     pub image: String,
-    /// The stack whose file has named `directory`; empty if that is not known.
+    /// The stack of its service; empty if that is not known.
     pub stack: String,
-    /// What that file calls it, such as `./data` or `/srv/pg`. Empty if an older client has deployed it. For a plain volume, see
+    /// What that stack's file calls `directory`, such as `./data` or `/srv/pg`. Empty if an older client has deployed it. For a plain volume, see
     /// [`Self::subpaths`].
     pub path_in_file: String,
 }

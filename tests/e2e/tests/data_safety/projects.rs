@@ -192,7 +192,7 @@ fn a_drain_does_not_give_a_task_an_older_copy_of_what_it_has_written() {
     up(host, " {web: {<<: *quick, command: [sleep, '600'], volumes: ['./sites:/etc/nginx/conf.d']}}");
     skep(host, "exec -T web busybox cp /etc/nginx/conf.d/first /etc/nginx/conf.d/saved").ok();
     let refused = skep(host, "node drain host0");
-    assert!(refused.code == 8 && refused.err.contains("first run \"skep up\" on host0"), "{refused:?}");
+    assert!(refused.code == 8 && refused.err.contains("run \"skep up\" on host0"), "{refused:?}");
     skep(host, "up").ok();
     skep(host, "node drain host0").ok();
     fs::remove_file(host.path("shop/sites/saved")).unwrap();
@@ -212,6 +212,13 @@ fn a_copy_of_a_project_neither_takes_nor_deletes_its_volume_while_it_is_down() {
     skep(&host, "up").ok();
     until("it has both starts", || (skep(&host, "exec -T db cat /rows/starts").out == "xx").then_some(()));
     assert!(skep(&host, "down -v").ok().contains("Deleted volume shared"));
+
+    // The names of its services begin with the other stack's name.
+    skep(&host, "up -p shop_test").ok();
+    let is_known = || on(&host, "volume ls --swarm --format {{.DataID}}").ok().trim().len() > 1;
+    until("its node has reported it", || is_known().then_some(()));
+    skep(&host, "down -p shop_test").ok();
+    assert_eq!(skep(&host, "up").code, 8);
 }
 
 #[test]
