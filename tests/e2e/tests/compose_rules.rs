@@ -89,18 +89,25 @@ mod tests {
     }
 
     #[test]
-    fn a_worker_that_crashes_beside_its_site_is_restarted_although_their_volume_is_new() {
-        let host = host();
+    fn a_crash_on_a_new_volume_is_restarted_beside_a_site_and_not_beside_an_idle_sidecar() {
         let common = "image: busybox, volumes: [files:/files], stop_signal: KILL, deploy: {update_config: {monitor: 1ms}}";
         let work = "sleep 0.1; echo > /files/upload; until test -e /fail; do sleep 0.1; done; busybox rm /fail; exit 1";
-        let file = format!(
-            "services: {{web: {{{common}, command: [sleep, '600']}}, worker: {{{common}, command: [sh, -c, '{work}']}}}}\nvolumes: {{files: }}"
-        );
-        up(&host, &[], &file).ok();
-        shell(&host, "app_worker", "echo > /fail");
+        let crashed_beside = |command: &str, ready: &str| {
+            let host = host();
+            let file = format!(
+                "services: {{web: {{{common}, command: {command}}}, worker: {{{common}, command: [sh, -c, '{work}']}}}}\nvolumes: {{files: }}"
+            );
+            up(&host, &[], &file).ok();
+            until("the other one is up", || (shell(&host, "app_web", ready).code == 0).then_some(()));
+            shell(&host, "app_worker", "echo > /fail");
+            host
+        };
+        let host = crashed_beside("[busybox, httpd, -f, -h, /etc]", "wget -qO- 127.0.0.1/hostname");
         until("it is back", || {
             (host.skep(&["service", "ps", "-q", "app_worker"]).ok().lines().count() == 2).then_some(())
         });
+        let host = crashed_beside("[sleep, '600']", "true");
+        until("it has ended", || host.skep(&["why", "app_worker"]).out.contains("half filled").then_some(()));
     }
 
     #[test]

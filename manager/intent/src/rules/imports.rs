@@ -1,7 +1,7 @@
 //! Finds the changes that start a service on a volume which its failed first start has half filled. Images such as PostgreSQL's
 //! skip their import if they find files, so the corrected release would seem to work.
 
-use skep_model::{TaskState, TaskStatus, Volume};
+use skep_model::{TaskStatus, Volume};
 use skep_store::View;
 
 use super::change::ServiceChange;
@@ -40,10 +40,8 @@ pub(super) fn finding<'r>(
 
 fn is_half_filled(view: &View, record: &Volume) -> bool {
     let deleted = || view.task_record(record.task).map(|task| &task.status);
-    view.task(record.task).map(|task| &task.status).or_else(deleted).is_some_and(
-        |TaskStatus { state, container, .. }| {
-            *state == TaskState::Failed
-                && container.as_ref().is_some_and(|own| own.fills_new_data && !own.killed_with_host)
-        },
-    )
+    view.task(record.task)
+        .map(|task| &task.status)
+        .or_else(deleted)
+        .is_some_and(TaskStatus::has_failed_first_import)
 }

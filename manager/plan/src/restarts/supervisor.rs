@@ -114,9 +114,7 @@ pub fn should_restart(view: &View, policy: &RestartPolicy, task: &Task, now: Tim
 
 /// See [`skep_model::DEFAULT_RESTART_LABEL`].
 fn has_failed_first_import(view: &View, task: &Task) -> bool {
-    task.status.state == TaskState::Failed
-        && task.status.container.as_ref().is_some_and(|container| container.fills_new_data)
-        && !task.was_killed_with_host()
+    task.status.has_failed_first_import()
         && view.task_spec(task).is_some_and(|spec| spec.has_default_restart())
 }
 

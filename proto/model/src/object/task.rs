@@ -111,6 +111,12 @@ pub struct RestartHistory {
 }
 
 impl TaskStatus {
+    /// Whether its program has failed while it first wrote its data. See [`crate::DEFAULT_RESTART_LABEL`].
+    pub fn has_failed_first_import(&self) -> bool {
+        self.state == TaskState::Failed
+            && self.container.as_ref().is_some_and(|own| own.fills_new_data && !own.killed_with_host)
+    }
+
     /// How often its node has restarted the container while no manager answered.
     pub fn local_restarts(&self) -> u32 {
         match self.message {

@@ -40,6 +40,15 @@ fn had_data(mount: usize) -> String {
     format!("had-data-{mount}")
 }
 
+async fn sockets_of(pid: i32) -> Option<Listeners> {
+    Listeners::open(namespace_of(pid).ok()?).await.ok()
+}
+
+fn has_open_port(sockets: Option<&mut Listeners>) -> bool {
+    let all = sockets.and_then(|sockets| sockets.tcp().ok()).unwrap_or_default();
+    all.iter().any(|listener| !listener.address.ip().is_loopback())
+}
+
 impl ContainerController {
     /// None if the task has no ports to wait for, or no process.
     pub(super) fn port_watch(&self, container: &Container) -> Option<PortWatch<'_>> {
@@ -159,14 +168,10 @@ impl ContainerController {
             let is_server = !container.info.settings.exposed_ports.is_empty();
             let limit = if is_server { SERVER_IMPORT_MAX } else { OTHER_IMPORT_MAX };
             let ran = || Duration::from_nanos(env.now().as_nanos().saturating_sub(state.started_ns));
-            let mut sockets = async { Listeners::open(namespace_of(pid).ok()?).await.ok() }.await;
-            let mut listens = || {
-                let all = sockets.as_mut().and_then(|sockets| sockets.tcp().ok()).unwrap_or_default();
-                all.iter().any(|listener| !listener.address.ip().is_loopback())
-            };
+            let mut sockets = sockets_of(pid).await;
             let is_healthy =
                 || container.health.get().is_some_and(|health| health.status == HealthStatus::Healthy);
-            while !is_healthy() && !listens() && ran() < limit {
+            while !is_healthy() && !has_open_port(sockets.as_mut()) && ran() < limit {
                 // A server may crash soon after it has opened its port.
                 env.sleep((ran() / 10).clamp(FIRST_PORT_CHECK, IMPORT_CHECK)).await;
             }
@@ -187,13 +192,30 @@ impl ContainerController {
         if directory.is_marked(HAS_SERVED) {
             return false;
         }
-        let mut ages = self.engine.volume_data().mount_ages(&container.info).await.into_iter().enumerate();
+        let ages = self.engine.volume_data().mount_ages(&container.info).await.into_iter().enumerate();
         // The image's files are new too, but from before the start.
         let started_ns = container.state.get().started_ns;
         let is_written =
             |age| matches!(age, FileAge::AllNew { last_write_ns } if last_write_ns >= started_ns);
-        let is_own = |mount: usize| !self.engine.volume_data().has_other_writer(&container.info, mount);
-        ages.any(|(mount, age)| is_written(age) && !directory.is_marked(&had_data(mount)) && is_own(mount))
+        for (mount, age) in ages {
+            if is_written(age)
+                && !directory.is_marked(&had_data(mount))
+                && !self.is_served_by_other(container, mount).await
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Whether a server of the same image works with the volume of this mount, as a site does beside its worker.
+    async fn is_served_by_other(&self, container: &Container, mount: usize) -> bool {
+        for pid in self.engine.volume_data().other_writers(&container.info, mount) {
+            if has_open_port(sockets_of(pid).await.as_mut()) {
+                return true;
+            }
+        }
+        false
     }
 
     /// There is one watch for each mount. The mount that needs the most protection decides.

@@ -144,14 +144,18 @@ impl VolumeData {
         ages.await.unwrap_or_else(|_| vec![FileAge::Unknown; container.mounts.len()])
     }
 
-    /// Whether a running container of the same image may write to the volume of this one's mount at a position, as a site does beside its worker.
-    pub(crate) fn has_other_writer(&self, container: &ContainerInfo, position: usize) -> bool {
-        let Some(name) = container.mounts.get(position).and_then(StoredMount::volume) else { return false };
+    /// The processes of the running containers of the same image that may write to the volume of this one's mount at a position.
+    pub(crate) fn other_writers(&self, container: &ContainerInfo, position: usize) -> Vec<i32> {
+        let Some(name) = container.mounts.get(position).and_then(StoredMount::volume) else {
+            return Vec::new();
+        };
         let writes = |mount: &StoredMount| !mount.read_only && mount.volume().as_ref() == Some(&name);
         // A database's sidecar has another image, and does not fill its volume.
-        let mut others =
-            self.table.all().into_iter().filter(|other| other.info.image_id == container.image_id);
-        others.any(|other| other.state.get().phase == Phase::Running && other.info.mounts.iter().any(writes))
+        let others = self.table.all().into_iter().filter(|other| {
+            other.info.image_id == container.image_id && other.info.mounts.iter().any(writes)
+        });
+        let running = others.map(|other| other.state.get()).filter(|state| state.phase == Phase::Running);
+        running.filter_map(|state| i32::try_from(state.pid?).ok()).collect()
     }
 
     /// Fills or updates the volumes that are writable copies, which are given by their targets.
