@@ -126,8 +126,11 @@ async fn repositories(client: &Client, target: &str) -> Result<Vec<BackupReposit
 }
 
 /// The id of the volume's newest dump. Later ones may be of an empty database.
-fn newest_dump<'r>(repositories: &'r [BackupRepository], volume: &str) -> Option<&'r str> {
-    let backups = repositories.iter().filter(|own| own.volume == volume).flat_map(|own| &own.backups);
+fn newest_dump<'r>(repositories: &'r [BackupRepository], volume: &SwarmVolume) -> Option<&'r str> {
+    let backups = repositories
+        .iter()
+        .filter(|own| own.volume == volume.name && own.slot == volume.slot)
+        .flat_map(|own| &own.backups);
     Some(&backups.filter(|backup| backup.dump).max_by_key(|backup| backup.origin().1)?.id)
 }
 
@@ -155,13 +158,13 @@ async fn volumes_restored(client: &Client, target: &str, before: &[SwarmVolume])
     let protected = || before.iter().filter_map(|volume| Some((&volume.name, volume.protection.as_ref()?)));
     let earlier: BTreeSet<String> =
         protected().filter_map(|(_, own)| Some(own.operation.as_ref()?.id.clone())).collect();
-    let names = BTreeSet::from_iter(protected().filter(|(_, own)| own.backup.dump).map(|(name, _)| name));
+    let dumped = BTreeSet::from_iter(protected().filter(|(_, own)| own.backup.dump).map(|(name, _)| name));
     // The list only completes the advice, so the volumes are restored without it. The dumps may also be in another target.
     let listed =
-        if names.is_empty() { Vec::new() } else { repositories(client, target).await.unwrap_or_default() };
-    let dumps = BTreeMap::from_iter(
-        names.into_iter().map(|name| (name.as_str(), newest_dump(&listed, name).unwrap_or("ID"))),
-    );
+        if dumped.is_empty() { Vec::new() } else { repositories(client, target).await.unwrap_or_default() };
+    let dump = |volume: &SwarmVolume| {
+        dumped.contains(&volume.name).then(|| newest_dump(&listed, volume).unwrap_or("ID"))
+    };
     let backed_up = BTreeSet::from_iter(
         protected().filter(|(_, own)| !own.backup.last_success.is_empty()).map(|(name, _)| name),
     );
@@ -208,7 +211,7 @@ async fn volumes_restored(client: &Client, target: &str, before: &[SwarmVolume])
             let missing = all.iter().filter(|volume| {
                 (volume.in_use || could_be_restored(volume)) && !is_saved(volume) && volume.slot > 0
             });
-            for warning in BTreeSet::from_iter(missing.map(|volume| missing_volume(volume, &dumps))) {
+            for warning in BTreeSet::from_iter(missing.map(|volume| missing_volume(volume, dump(volume)))) {
                 output::warning(&warning);
             }
             let text = Vec::from_iter(left.iter().map(|(volume, own)| not_restored(volume, own))).join("\n");
@@ -233,17 +236,17 @@ fn not_restored(volume: &SwarmVolume, own: &skep_rest::VolumeProtection) -> Stri
     lines.join("\n")
 }
 
-/// `dumps` has the id of the dump to load, by the volume's name.
+/// `dump` is the id of the one to load, if its backups are dumps.
 fn missing_volume(
     SwarmVolume { name, service, slot, in_use, protection, hostname, .. }: &SwarmVolume,
-    dumps: &BTreeMap<&str, &str>,
+    dump: Option<&str>,
 ) -> String {
     let is_scheduled = protection.as_ref().is_some_and(|own| !own.schedule.is_empty());
     let waits = format!(
         "{service}.{slot} waits for {hostname}. To start it with an empty one, run \"skep volume rm --force --node {hostname} {name}\""
     );
     let outcome = match in_use {
-        true if let Some(id) = dumps.get(name.as_str()) => {
+        true if let Some(id) = dump => {
             format!("its backups are dumps, so {waits}. Then load the dump with \"skep backup cat {id:.8}\"")
         }
         true if is_scheduled => format!("its first backup had not been made, so {waits}"),

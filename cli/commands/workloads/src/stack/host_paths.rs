@@ -22,7 +22,7 @@ pub(super) struct Created(Vec<PathBuf>);
 impl Created {
     /// An empty directory would be in the way of the link or the copy that a refusal asks for.
     pub(super) fn undo_if_refused(&self, failure: &Failure) {
-        if matches!(failure, Failure::NeedsConsent { .. }) {
+        if matches!(failure, Failure::NeedsConsent { .. } | Failure::Daemon { status: 400..500, .. }) {
             for directory in self.0.iter().rev() {
                 drop(std::fs::remove_dir(directory));
             }

@@ -27,13 +27,7 @@ pub(crate) async fn remove(
     params: Params,
 ) -> Result<StatusCode, Refusal> {
     let managing = api.reading().await?;
-    let named = holder(&managing.view(), &name, params.get("node").unwrap_or_default())?;
-    if let Some(node) = named.filter(|id| managing.view().node(*id).is_some_and(|node| node.may_be_up())) {
-        // Otherwise a new volume would count as missing, and stay.
-        until_reported(&api, node, std::slice::from_ref(&name)).await?;
-    }
-    let view = managing.view();
-    let node = idle_volume(&view, &name, &params)?;
+    let (view, node) = idle_volume(&api, &name, &params).await?;
     let (records, force) = (Vec::from_iter(view.volumes_named(&name, Some(node))), params.flag("force"));
     if let Some(used) = records.iter().find(|record| !force && user_of(&view, record).is_some()) {
         let (service, slot) = (&used.service, used.slot);
@@ -65,9 +59,9 @@ pub(crate) async fn rename(
     Path(name): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
-    let (view, new) = (api.reading().await?.view(), params.get("name").unwrap_or_default());
+    let new = params.get("name").unwrap_or_default();
     validate_volume_name("name", new).map_err(Refusal::malformed)?;
-    let node = idle_volume(&view, &name, &params)?;
+    let (view, node) = idle_volume(&api, &name, &params).await?;
     for record in view.volumes_named(&name, Some(node)) {
         if record.target.is_empty() && user_of(&view, record).is_some() {
             let service = &record.service;
@@ -86,19 +80,29 @@ pub(crate) async fn rename(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The node of the volume that is meant, unless an operation needs the volume.
-fn idle_volume(view: &View, name: &str, params: &Params) -> Result<NodeId, Refusal> {
+/// The node of the volume that is meant, unless an operation needs the volume. The view has that node's report of it: a new volume
+/// would otherwise count as missing.
+async fn idle_volume(api: &Api, name: &str, params: &Params) -> Result<(View, NodeId), Refusal> {
     validate_volume_name("name", name).map_err(Refusal::malformed)?;
-    let on = holder(view, name, params.get("node").unwrap_or_default())?;
+    let managing = api.reading().await?;
+    let view = managing.view();
+    let on = holder(&view, name, params.get("node").unwrap_or_default())?;
     let grouped = on.filter(|node| view.group_of(*node, name).is_some());
-    let node = find_volume(view, name, None, on)?.or(grouped);
+    let node = find_volume(&view, name, None, on)?.or(grouped);
+    if let Some(node) = node.or(on).filter(|id| view.node(*id).is_some_and(|node| node.may_be_up())) {
+        until_reported(api, node, &[name.to_owned()]).await?;
+    }
+    let view = managing.view();
+    let node = node.or(find_volume(&view, name, None, on)?);
     let node = node.ok_or_else(|| Refusal::not_found(format!("get {name}: no such volume")))?;
-    let mut groups = view.volume_groups().filter(|group| group.volume(name).is_some());
-    match groups.find_map(|group| group.active().filter(|it| [group.node, it.to].contains(&node))) {
-        Some(operation) => {
-            Err(conflict(format!("a {} of volume {name} is in progress: wait for it", operation.kind)))
-        }
-        None => Ok(node),
+    let groups = view.volume_groups().filter(|group| group.volume(name).is_some());
+    let busy = groups
+        .filter_map(|group| group.active().filter(|it| [group.node, it.to].contains(&node)))
+        .map(|it| it.kind)
+        .next();
+    match busy {
+        Some(kind) => Err(conflict(format!("a {kind} of volume {name} is in progress: wait for it"))),
+        None => Ok((view, node)),
     }
 }
 

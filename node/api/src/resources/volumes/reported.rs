@@ -1,4 +1,4 @@
-//! Waits for a node's report of its volumes, so that a deletion does not overlook a new one.
+//! Waits for a node's report of its volumes, so that a deletion or rename does not overlook a new one.
 
 use std::time::Duration;
 
