@@ -18,6 +18,8 @@ mod moves;
 #[cfg(test)]
 mod names;
 #[cfg(test)]
+mod owners;
+#[cfg(test)]
 mod places;
 #[cfg(test)]
 mod projects;

@@ -100,17 +100,21 @@ fn foreign_volume<'w>(
     Some(Finding::new(FindingCode::SecondWriter, &new.spec.name, text))
 }
 
-/// Whether the volume has the data of another stack, which is down, and none of this one.
+/// Whether the volume has the data of another stack, which is down. Of those that have declared and written it, the first owns it.
 pub fn is_of_removed_stack(view: &View, stack: &str, volume: &str) -> bool {
-    let records = || view.volumes_named(volume, None);
-    // Only the services of stacks have names like `shop_db`.
-    let is_gone = |service: &str| service.contains('_') && view.service_named(service).is_none();
+    let records = || view.volumes_named(volume, None).filter(|record| !record.is_left_behind());
+    let is_gone = |service: &str| view.service_named(service).is_none();
+    if let Some(first) =
+        records().filter(|record| !record.stack.is_empty()).min_by_key(|record| record.meta.created_at)
+    {
+        return first.stack != stack && is_gone(&first.service);
+    }
+    // The records of stacks that were removed before version 0.7 have only names like `shop_db`.
     !volume.starts_with(&format!("{stack}_"))
         && records().all(|record| !is_of_stack(record, stack))
-        && records().any(|record| is_gone(&record.service) && !record.is_left_behind())
+        && records().any(|record| record.service.contains('_') && is_gone(&record.service))
 }
 
-/// A record from before version 0.7 may name no stack.
 fn is_of_stack(record: &Volume, stack: &str) -> bool {
     match record.stack.as_str() {
         "" => record.service.starts_with(&format!("{stack}_")),

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_model::{
-    BindingRule, Change, DataId, DataMount, Kind, LeftCopy, Node, NodeState, NodeVolume, ObjectKey, Service,
-    SlotPath, Task, TaskId, TaskState, TaskStatus, Timestamp, Volume, limits,
+    BindingRule, Change, DataId, DataMount, Kind, LeftCopy, MountKind, Node, NodeState, NodeVolume,
+    ObjectKey, STACK_LABEL, Service, SlotPath, Task, TaskId, TaskState, TaskStatus, Timestamp, Volume,
+    limits,
 };
 use skep_store::View;
 
@@ -118,16 +119,31 @@ fn with_image(view: &View, record: Volume) -> Volume {
     }
 }
 
-/// The record with its stack, and with what that calls the directory or with its subpaths. That outlasts the service, whose spec says it until then.
+/// The stack whose own volume it is: it declares it and writes to it. One that only reads it, or has it as `external`, is none.
+fn owning_stack(service: &Service, record: &Volume) -> String {
+    // Until its node has reported it, it may turn out to be a directory.
+    let (Some(mount), true) = (service.spec.mount_of(service.id, record), record.data.is_known()) else {
+        return record.stack.clone();
+    };
+    let is_declared =
+        matches!(&mount.kind, MountKind::Volume(volume) if volume.labels.contains_key(STACK_LABEL));
+    match service.spec.stack() {
+        Some(stack) if is_declared && !mount.read_only => stack.to_owned(),
+        _ => String::new(),
+    }
+}
+
+/// The record with its stack, and with what that calls the directory or with its subpaths. That outlasts the service, whose spec says it
+/// until then.
 fn with_path_in_file(view: &View, record: Volume) -> Volume {
-    let Some(spec) = view.service_named(&record.service).map(|service| &service.spec) else { return record };
+    let Some(service) = view.service_named(&record.service) else { return record };
+    let spec = &service.spec;
     if record.directory.is_empty() {
-        // Until its node has reported it, it may turn out to be a directory.
-        let stack = match record.data.is_known() {
-            true => spec.stack().unwrap_or_default().to_owned(),
-            false => record.stack.clone(),
+        return Volume {
+            stack: owning_stack(service, &record),
+            path_in_file: spec.written_subpaths(&record),
+            ..record
         };
-        return Volume { stack, path_in_file: spec.written_subpaths(&record), ..record };
     }
     let Some(stack) = spec.stack() else { return record };
     let path = match spec.relative_path_of(&record.directory) {
@@ -286,9 +302,8 @@ fn is_needless(view: &View, record: &Volume) -> bool {
             .is_some_and(|service| may_run_beside(view, &service.spec, other));
         // A database must find its image again, although a sidecar has used its volume too.
         let says_as_much = record.image.is_empty() || record.image == other.image;
-        // Another stack has its own name for the directory.
-        let is_of_same_stack =
-            record.directory.is_empty() || record.stack.is_empty() || record.stack == other.stack;
+        // A stack stays the owner of its volume, and another one has its own name for a directory.
+        let is_of_same_stack = record.stack.is_empty() || record.stack == other.stack;
         (other.node, &other.name) == (record.node, &record.name)
             && is_of_same_stack
             && (is_in_use || (order(other) > order(record) && says_as_much))

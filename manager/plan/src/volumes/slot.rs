@@ -203,7 +203,20 @@ impl<'v> Slot<'v> {
     fn as_own(&self, name: &str, record: Volume) -> Volume {
         let service = self.current.name.clone();
         let meta = self.record(name).map(|stored| stored.meta).unwrap_or_default();
-        Volume { id: Volume::id_of(&service, self.number, name), meta, service, slot: self.number, ..record }
+        // To use another service's volume does not make it this stack's.
+        let stack = if record.service == service || !record.directory.is_empty() {
+            record.stack.clone()
+        } else {
+            String::new()
+        };
+        Volume {
+            id: Volume::id_of(&service, self.number, name),
+            meta,
+            service,
+            slot: self.number,
+            stack,
+            ..record
+        }
     }
 
     /// The change that stores a record of this slot; none if it is stored already.

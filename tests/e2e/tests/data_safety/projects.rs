@@ -50,6 +50,8 @@ fn a_drain_moves_replicas_with_their_volume_and_a_directory_with_its_task() {
     skep(host, "node drain host0").ok();
     let nodes = skep(host, "service ps -f desired-state=running --format {{.Node}} shop_db shop_web").ok();
     assert_eq!(nodes, "host1\n".repeat(4));
+    skep(host, "node update --availability active host0").ok();
+    assert!(!skep(host, "doctor").out.contains("all replicas"));
     for (service, starts) in [("db", 2), ("web", 6)] {
         until(service, || {
             (skep(host, &format!("exec -T {service} cat /rows/starts")).out.len() == starts).then_some(())
@@ -197,28 +199,6 @@ fn a_drain_does_not_give_a_task_an_older_copy_of_what_it_has_written() {
     skep(host, "node drain host0").ok();
     fs::remove_file(host.path("shop/sites/saved")).unwrap();
     assert_eq!(skep(host, "exec -T web busybox ls /etc/nginx/conf.d").ok(), "first\nsaved\n");
-}
-
-#[test]
-fn a_copy_of_a_project_neither_takes_nor_deletes_its_volume_while_it_is_down() {
-    let host = host_with_busybox();
-    up(
-        &host,
-        &format!(" {{db: {{{WRITER}, volumes: ['rows:/rows']}}}}\nvolumes: {{rows: {{name: shared}}}}"),
-    );
-    skep(&host, "down").ok();
-    assert_eq!(skep(&host, "up -p staging").code, 8);
-    assert!(skep(&host, "down -v -p staging").failed().contains("the data of another stack"));
-    skep(&host, "up").ok();
-    until("it has both starts", || (skep(&host, "exec -T db cat /rows/starts").out == "xx").then_some(()));
-    assert!(skep(&host, "down -v").ok().contains("Deleted volume shared"));
-
-    // The names of its services begin with the other stack's name.
-    skep(&host, "up -p shop_test").ok();
-    let is_known = || on(&host, "volume ls --swarm --format {{.DataID}}").ok().trim().len() > 1;
-    until("its node has reported it", || is_known().then_some(()));
-    skep(&host, "down -p shop_test").ok();
-    assert_eq!(skep(&host, "up").code, 8);
 }
 
 #[test]
