@@ -164,7 +164,7 @@ impl<'a> Tagged<'a> {
         let (view, tag) = (state.view, &tags.image);
         let never_pulls = spec.task.container.pull == PullPolicy::Never;
         let deployed = deployed_service(state, name);
-        let recorded = stored_data::image_of(view, spec, tag)
+        let recorded = stored_data::image_of(state, spec, tag)
             .map(|image| PinnedImage { image, platforms: spec.task.placement.platforms.clone() });
         // The image of a first release that has failed is nothing to keep.
         let has_never_worked = recorded.is_none()

@@ -281,3 +281,28 @@ fn a_moved_directory_is_followed_only_by_the_service_that_reaches_it() {
         assert_eq!(swarm.needs(&intent), needed, "{path}");
     }
 }
+
+#[test]
+fn the_data_in_a_renamed_directory_keeps_its_image() {
+    let pinned = |digit: char| format!("postgres:17@sha256:{}", digit.to_string().repeat(64));
+    let (name, directory) =
+        (skep_model::directory_volume("/home/bob/old/data"), "/home/bob/old/data".to_owned());
+    let mut swarm = Swarm::with(&[]);
+    let earlier = Volume {
+        name,
+        directory: directory.clone(),
+        service: "old_db".into(),
+        image: pinned('1'),
+        ..volume(1)
+    };
+    swarm.apply([Change::Create(earlier.into())]);
+    let intent = up(&swarm, &[service("shop_db", &pinned('2'), &["/home/bob/shop/data"])], |project| {
+        project
+            .tags
+            .insert("shop_db".into(), ServiceTags { image: "postgres:17".into(), ..ServiceTags::default() });
+        project.nodes.on_hosts.values_mut().for_each(|answer| answer.exists = true);
+        (project.nodes.node, project.nodes.followed) =
+            (Some(NodeId::new(1)), vec![("/home/bob/shop/data".into(), directory)]);
+    });
+    assert_eq!(deployed(&swarm, &intent, "shop_db").task.container.image, pinned('1'));
+}

@@ -6,6 +6,8 @@ use skep_model::{ImageReference, Mount, NodeId, ServiceSpec, Volume};
 use skep_plan::user_of;
 use skep_store::View;
 
+use super::request::ProjectState;
+
 /// The data that the swarm knows of, also of services that have been removed. That of a global service goes with its node.
 pub(super) fn records(view: &View) -> impl Iterator<Item = &Volume> {
     let exists = |record: &&Volume| {
@@ -27,13 +29,14 @@ pub(crate) fn has_data(view: &View, spec: &ServiceSpec) -> bool {
 }
 
 /// The image with this tag that has last worked with the service's data.
-pub(super) fn image_of(view: &View, spec: &ServiceSpec, tag: &str) -> Option<String> {
+pub(super) fn image_of(state: &ProjectState<'_>, spec: &ServiceSpec, tag: &str) -> Option<String> {
+    let view = state.view;
     // Services that have shared a volume and an image leave one record.
     let is_mounted = |record: &&Volume| {
         written_places(spec).any(|place| {
             place.starts_with(&record.name)
                 || (!record.directory.is_empty() && place.starts_with(&record.directory))
-        })
+        }) || state.project.followers_of(record).any(|service| service == spec.name)
     };
     let own = records(view).filter(|record| record.service == spec.name);
     let record = own
