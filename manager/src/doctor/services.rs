@@ -58,6 +58,12 @@ fn needs_manager_to_start(view: &View, service: &Service) -> Option<Finding> {
 
 /// A service whose replicas all run on the same node. That is mere advice unless they could be spread as they were.
 fn on_one_host(view: &View, service: &Arc<Service>, now: Timestamp) -> Option<Finding> {
+    let spec = &service.spec;
+    if spec.keeps_replicas_together() && spec.data_writing_mounts().any(|mount| mount.bind_source().is_none())
+    {
+        // They are meant to run where their volume is.
+        return None;
+    }
     let crowding = Crowding::of(view, service)?;
     let (name, host) = (&service.spec.name, &view.node(crowding.node)?.description.hostname);
     let finding = Finding::warning(

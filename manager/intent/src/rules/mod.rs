@@ -8,6 +8,7 @@ mod jobs;
 mod left_data;
 #[cfg(test)]
 mod left_data_test;
+mod replica_limit;
 mod routes;
 #[cfg(test)]
 mod rules_test;

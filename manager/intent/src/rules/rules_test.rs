@@ -400,3 +400,13 @@ fn other_labels_or_another_role_need_consent_if_a_task_stops_and_cannot_leave() 
         }
     }
 }
+
+#[test]
+fn a_limit_of_replicas_per_node_needs_consent_if_more_have_their_data_on_one() {
+    let limited = |limit| changed(scaled(db(), 3), |spec| spec.task.placement.max_replicas_per_node = limit);
+    let mut swarm = Swarm::with(&[scaled(db(), 3)]);
+    assert_eq!(swarm.needs_for(&limited(1)), [NONE; 2]);
+    swarm.apply([record(1), record(2)]);
+    assert_eq!(swarm.needs_for(&limited(1)), [["stranded:shop_db"]; 2]);
+    assert_eq!(swarm.needs_for(&limited(2)), [NONE; 2]);
+}
