@@ -63,7 +63,7 @@ impl Disposal<'_> {
                 _ if owner.is_none() && !may_delete(name) => {
                     Some("it does not belong to the stack".to_owned())
                 }
-                None if owner.is_none() && is_of_removed_stack(view, stack, name) => Some(
+                None if owner.is_none() && is_of_removed_stack(view, stack, name, Some(node)) => Some(
                     "it has the data of another stack. To delete it anyway, use \"skep volume rm\""
                         .to_owned(),
                 ),

@@ -22,4 +22,4 @@ mod stored_data;
 pub(crate) use earlier_data::was_of_stack;
 pub(crate) use moved_tags::Followers;
 pub use request::{HostAnswer, NodeAnswers, OpenPaths, PinnedImage, Project, ProjectPath, ServiceTags};
-pub(crate) use stored_data::has_data;
+pub(crate) use stored_data::{has_data, records as stored_records};

@@ -9,7 +9,7 @@ use skep_store::View;
 use super::request::ProjectState;
 
 /// The data that the swarm knows of, also of services that have been removed. That of a global service goes with its node.
-pub(super) fn records(view: &View) -> impl Iterator<Item = &Volume> {
+pub(crate) fn records(view: &View) -> impl Iterator<Item = &Volume> {
     let exists = |record: &&Volume| {
         let is_on_node = || view.node(record.node).is_some_and(|node| node.has_volume(&record.name));
         !record.is_given_up() && (!record.is_global() || is_on_node())

@@ -5,12 +5,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use skep_model::{
-    Mount, MountKind, MountRole, STACK_LABEL, STOPPED_LABEL, Service, ServiceSpec, Volume, directory_volume,
+    Mount, MountKind, MountRole, NodeId, STACK_LABEL, STOPPED_LABEL, Service, ServiceSpec, Volume,
+    directory_volume,
 };
 use skep_plan::fit_together;
 use skep_store::View;
 
 use super::change::{ServiceChange, is_lasting, runs_same_command};
+use crate::project::stored_records;
 use crate::{Finding, FindingCode};
 
 /// The services that write to each place.
@@ -90,7 +92,7 @@ fn foreign_volume<'w>(
     };
     let is_taken = |place: &String, name: &str| {
         is_foreign(place, name)
-            || new.spec.stack().is_some_and(|stack| is_of_removed_stack(change.before, stack, name))
+            || new.spec.stack().is_some_and(|stack| is_of_removed_stack(change.before, stack, name, None))
     };
     let (_, name) = own_volumes(&new.spec).find(|(place, name)| !has_had(name) && is_taken(place, name))?;
     let text = format!(
@@ -100,9 +102,14 @@ fn foreign_volume<'w>(
     Some(Finding::new(FindingCode::SecondWriter, &new.spec.name, text))
 }
 
-/// Whether the volume has the data of another stack, which is down. Of those that have declared and written it, the first owns it.
-pub fn is_of_removed_stack(view: &View, stack: &str, volume: &str) -> bool {
-    let records = || view.volumes_named(volume, None).filter(|record| !record.is_left_behind());
+/// Whether the volume has the data of another stack, which is down: on one node, or on any. If several have shared it before its owner was
+/// recorded, the first owns it.
+pub fn is_of_removed_stack(view: &View, stack: &str, volume: &str, node: Option<NodeId>) -> bool {
+    let counts = |record: &&Volume| {
+        record.name == volume && node.is_none_or(|node| node == record.node) && !record.is_left_behind()
+    };
+    let all = Vec::from_iter(stored_records(view).filter(counts));
+    let records = || all.iter();
     let is_gone = |service: &str| view.service_named(service).is_none();
     if let Some(first) =
         records().filter(|record| !record.stack.is_empty()).min_by_key(|record| record.meta.created_at)

@@ -117,7 +117,7 @@ fn is_taken_over(view: &View, record: &Volume) -> bool {
         services.filter_map(|service| view.global_volume(&service.spec.name, record.node, &record.name));
     global.chain(view.volumes_named(&record.name, Some(record.node))).any(|other| {
         service_of(view, other).is_some()
-            && (record.directory.is_empty() || other.stack == record.stack)
+            && (record.stack.is_empty() || other.stack == record.stack)
             && ImageName::split(&other.image).repository == ImageName::split(&record.image).repository
     })
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_model::{
-    BindingRule, Change, DataId, DataMount, Kind, LeftCopy, MountKind, Node, NodeState, NodeVolume,
+    BindingRule, Change, DataId, DataMount, Kind, LeftCopy, Mount, MountKind, Node, NodeState, NodeVolume,
     ObjectKey, STACK_LABEL, Service, SlotPath, Task, TaskId, TaskState, TaskStatus, Timestamp, Volume,
     limits,
 };
@@ -119,18 +119,22 @@ fn with_image(view: &View, record: Volume) -> Volume {
     }
 }
 
-/// The stack whose own volume it is: it declares it and writes to it. One that only reads it, or has it as `external`, is none.
-fn owning_stack(service: &Service, record: &Volume) -> String {
-    // Until its node has reported it, it may turn out to be a directory.
-    let (Some(mount), true) = (service.spec.mount_of(service.id, record), record.data.is_known()) else {
-        return record.stack.clone();
+/// Whether the volume becomes that of the service's stack: that is the first one to declare it and write to it. It then stays so.
+fn becomes_owner(view: &View, service: &Service, record: &Volume) -> bool {
+    let is_declared = |mount: &Mount| {
+        !mount.read_only
+            && matches!(&mount.kind, MountKind::Volume(volume) if volume.labels.contains_key(STACK_LABEL))
     };
-    let is_declared =
-        matches!(&mount.kind, MountKind::Volume(volume) if volume.labels.contains_key(STACK_LABEL));
-    match service.spec.stack() {
-        Some(stack) if is_declared && !mount.read_only => stack.to_owned(),
-        _ => String::new(),
-    }
+    let is_of_other = |other: &Arc<Volume>| {
+        !other.stack.is_empty()
+            && Some(other.stack.as_str()) != service.spec.stack()
+            && !other.is_left_behind()
+    };
+    // Until its node has reported it, it may turn out to be a directory.
+    record.stack.is_empty()
+        && record.data.is_known()
+        && service.spec.mount_of(service.id, record).is_some_and(is_declared)
+        && !view.volumes_named(&record.name, Some(record.node)).any(is_of_other)
 }
 
 /// The record with its stack, and with what that calls the directory or with its subpaths. That outlasts the service, whose spec says it
@@ -139,8 +143,9 @@ fn with_path_in_file(view: &View, record: Volume) -> Volume {
     let Some(service) = view.service_named(&record.service) else { return record };
     let spec = &service.spec;
     if record.directory.is_empty() {
+        let owner = if becomes_owner(view, service, &record) { spec.stack() } else { None };
         return Volume {
-            stack: owning_stack(service, &record),
+            stack: owner.unwrap_or(&record.stack).to_owned(),
             path_in_file: spec.written_subpaths(&record),
             ..record
         };

@@ -35,7 +35,8 @@ pub struct Volume {
     /// The image of the last release that has worked with the data; empty if none has. A service that is deployed again after
     /// its removal keeps it.
     pub image: String,
-    /// The stack whose file has named `directory`, or declares the volume and writes to it; empty if there is none, or it is not known.
+    /// The stack whose file has named `directory`, or has been the first to declare the volume and write to it. Empty for the services of
+    /// other stacks, and if it is not known.
     pub stack: String,
     /// What that stack's file calls `directory`, such as `./data` or `/srv/pg`. Empty if an older client has deployed it. For a plain volume, see
     /// [`Self::subpaths`].

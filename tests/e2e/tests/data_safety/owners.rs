@@ -66,3 +66,33 @@ fn a_stack_that_reads_it_or_has_it_as_external_does_not_become_its_owner() {
     }
     comes_back_with_its_data(&host, 2);
 }
+
+#[test]
+fn it_stays_with_its_stack_through_a_rename_and_as_an_external_one() {
+    let host = shop();
+    let file = fs::read_to_string(host.path("shop/compose.yml")).unwrap();
+    fs::write(host.path("shop/staging.yml"), &file).unwrap();
+    skep(&host, "up -f staging.yml -p staging --consent second-writer:staging_db").ok();
+    let renamed = file.replace("db:", "pg:");
+    for text in [renamed.clone(), renamed.replace("name: shared", "name: shared, external: true")] {
+        fs::write(host.path("shop/compose.yml"), text).unwrap();
+        skep(&host, "up --remove-orphans --consent second-writer:shop_pg").ok();
+    }
+    skep(&host, "down").ok();
+    assert!(skep(&host, "down -v -f staging.yml -p staging").failed().contains("the data of another stack"));
+}
+
+#[test]
+fn a_global_service_owns_its_volume_too() {
+    let host = host_with_busybox();
+    let agent = "image: busybox, command: [sh, -c, 'echo > /rows/file; exec sleep 600'], stop_signal: KILL, volumes: ['rows:/rows']";
+    let deploy = "deploy: {mode: global, update_config: {monitor: 1ms}}";
+    up(&host, &format!(" {{agent: {{{agent}, {deploy}}}}}\nvolumes: {{rows: {{name: shared}}}}"));
+    let ids = || on(&host, "volume ls --swarm --format x{{.DataID}}").ok();
+    until("its node has reported it", || (ids().trim().len() > 1).then_some(()));
+    skep(&host, "up --force-recreate").ok();
+    skep(&host, "down").ok();
+    assert_eq!(skep(&host, "up -p staging").code, 8);
+    assert!(skep(&host, "down -v -p staging").failed().contains("the data of another stack"));
+    assert!(skep(&host, "down -v").ok().contains("Deleted volume shared"));
+}
