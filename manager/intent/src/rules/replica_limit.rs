@@ -1,6 +1,7 @@
 //! Finds a limit of replicas per node that their data does not let them keep.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU64;
 
 use skep_model::Service;
 use skep_plan::user_of;
@@ -13,18 +14,19 @@ pub(super) fn finding<'r>(
     change: ServiceChange<'_>,
     records: impl FnOnce() -> &'r Records<'r>,
 ) -> Option<Finding> {
-    let (old, new) = change.old.zip(change.new)?;
-    let limit_of = |service: &Service| service.spec.task.placement.max_replicas_per_node;
-    let limit = limit_of(new);
-    if limit == 0
-        || (1..=limit).contains(&limit_of(old))
-        || new.spec_after_success().mode.replicas()? <= limit
-    {
+    let new = change.new?;
+    let limit = NonZeroU64::new(new.spec.task.placement.max_replicas_per_node)?.get();
+    let replicas = new.spec_after_success().mode.replicas().filter(|count| *count > limit)?;
+    let is_as_before = |old: &Service| {
+        (1..=limit).contains(&old.spec.task.placement.max_replicas_per_node)
+            && old.spec.mode.replicas() >= Some(replicas)
+    };
+    if change.old.is_some_and(is_as_before) {
         return None;
     }
     let mut slots = BTreeMap::<_, BTreeSet<u32>>::new();
     for record in records().of_service(&new.spec.name) {
-        if user_of(change.before, record).is_some()
+        if (u64::from(record.slot) <= replicas || user_of(change.before, record).is_some())
             && new.spec.shows(new.id, record)
             && !new.spec.disposes_of(new.id, record)
         {

@@ -409,4 +409,9 @@ fn a_limit_of_replicas_per_node_needs_consent_if_more_have_their_data_on_one() {
     swarm.apply([record(1), record(2)]);
     assert_eq!(swarm.needs_for(&limited(1)), [["stranded:shop_db"]; 2]);
     assert_eq!(swarm.needs_for(&limited(2)), [NONE; 2]);
+    for before in [vec![], vec![scaled(limited(1), 0)]] {
+        let mut down = Swarm::with(&before);
+        down.apply([record(1), record(2)]);
+        assert_eq!(down.needs_for(&limited(1)), [["stranded:shop_db"]; 2]);
+    }
 }
