@@ -70,7 +70,12 @@ impl DaemonHost for NodeDaemon {
             let Ok(real) = std::fs::canonicalize(path) else { return NodePath::default() };
             let archive = modified.and_then(|modified| ProjectArchive::at(&real, modified).ok());
             let digest = archive.map(|archive| archive.digest).unwrap_or_default();
-            NodePath { exists: true, digest, disk: skep_engine::disk_of(&real, &volumes) }
+            NodePath {
+                exists: true,
+                is_file: real.is_file(),
+                digest,
+                disk: skep_engine::disk_of(&real, &volumes),
+            }
         };
         self.node.env.spawn_blocking("path", look).await.unwrap_or_default()
     }

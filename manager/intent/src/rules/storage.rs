@@ -60,16 +60,18 @@ pub(crate) fn undecided_mounts(service: &Service) -> Vec<Finding> {
     service.spec.undecided_mounts().map(finding).collect()
 }
 
-/// The single files that a service's `backup` should cover, and cannot.
-pub(crate) fn unsaved_files(service: &Service, paths: &[ProjectPath]) -> Vec<Finding> {
+/// The single files that a service's `backup` should cover, and cannot: among the paths of its project, and `on_hosts`.
+pub(crate) fn unsaved_files(service: &Service, paths: &[ProjectPath], on_hosts: &[String]) -> Vec<Finding> {
     let spec = &service.spec;
     let is_file = |mount: &&Mount| {
         let is_it =
             |own: &&ProjectPath| own.path.service == spec.name && own.path.mount.target == mount.target;
         spec.policy_for_all_data().is_some()
             && !spec.mode.is_global()
-            && mount.bind_source().is_some()
-            && paths.iter().find(is_it).is_some_and(|own| own.empty.is_file)
+            && mount.bind_source().is_some_and(|source| {
+                on_hosts.iter().any(|file| file == source)
+                    || paths.iter().find(is_it).is_some_and(|own| own.empty.is_file)
+            })
     };
     let finding = |mount: &Mount| {
         let text = format!(

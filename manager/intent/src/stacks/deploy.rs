@@ -36,6 +36,8 @@ pub struct StackRequest {
     pub origin: Option<ProjectOrigin>,
     /// Set if the file was read as Compose reads it.
     pub project: Option<Project>,
+    /// Those of the services' [included paths](skep_model::ServiceSpec::included_paths) that are single files on some node.
+    pub single_files: Vec<String>,
 }
 
 impl From<StackSpec> for StackRequest {
@@ -166,7 +168,7 @@ impl Intent for DeployStack {
         }
         for service in done.created.iter().chain(&done.updated).filter_map(|name| after.service_named(name)) {
             findings.extend(storage::undecided_mounts(service));
-            findings.extend(storage::unsaved_files(service, paths));
+            findings.extend(storage::unsaved_files(service, paths, &self.request.single_files));
             findings.extend(storage::moved_originals(after, service));
             findings.extend(storage::written_anonymous(after, service));
             findings.extend(storage::needed_for_failover(service));

@@ -37,6 +37,14 @@ impl ServiceSpec {
             .collect()
     }
 
+    /// The paths of the host that it lists as covered by its `backup`.
+    pub fn included_paths(&self) -> impl Iterator<Item = &str> {
+        let is_included = |mount: &&Mount| {
+            self.policy_for_all_data().is_some() && self.lists_path(BACKUP_INCLUDE_LABEL, &mount.target)
+        };
+        self.mounts_to_save().filter(is_included).filter_map(Mount::bind_source)
+    }
+
     /// The writable mounts that its `backup` would leave out although it does not say so. They may hold terabytes, so no default is
     /// right for them.
     pub fn undecided_mounts(&self) -> impl Iterator<Item = &Mount> {

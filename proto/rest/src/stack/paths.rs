@@ -18,6 +18,8 @@ pub struct StackPath {
 #[serde(rename_all = "PascalCase", default)]
 pub struct NodePath {
     pub exists: bool,
+    /// Whether it is a regular file.
+    pub is_file: bool,
     /// The digest that it would have as a project file; empty if that was not asked for, or it cannot be read.
     pub digest: String,
     /// The number of its file system, or 0 for that of the node's volumes. None if it is missing or on a file server.

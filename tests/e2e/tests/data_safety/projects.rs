@@ -43,15 +43,18 @@ fn a_drain_moves_replicas_with_their_volume_and_a_directory_with_its_task() {
     up(
         host,
         &format!(
-            " {{db: {{{WRITER}, volumes: ['./data:/rows']}}, web: {{{WRITER}, scale: 3, volumes: ['files:/rows']}}}}\nvolumes: {{files: }}"
+            " {{db: {{{WRITER}, volumes: ['./data:/rows']}}, web: {{{WRITER}, scale: 3, volumes: ['files:/rows']}}, \
+             idle: {{<<: *quick, command: [sleep, '600'], scale: 3}}}}\nvolumes: {{files: }}"
         ),
     );
     until("the directory is data", || skep(host, "volume ls --swarm").ok().contains("shop_db").then_some(()));
     skep(host, "node drain host0").ok();
     let nodes = skep(host, "service ps -f desired-state=running --format {{.Node}} shop_db shop_web").ok();
     assert_eq!(nodes, "host1\n".repeat(4));
-    skep(host, "node update --availability active host0").ok();
-    assert!(!skep(host, "doctor").out.contains("all replicas"));
+    let checkup = until("doctor names those that could spread", || {
+        Some(skep(host, "doctor").out).filter(|text| text.contains("replicas of service shop_idle"))
+    });
+    assert!(!checkup.contains("replicas of service shop_web"), "{checkup}");
     for (service, starts) in [("db", 2), ("web", 6)] {
         until(service, || {
             (skep(host, &format!("exec -T {service} cat /rows/starts")).out.len() == starts).then_some(())
@@ -285,6 +288,21 @@ fn a_backup_of_the_stack_saves_a_path_outside_the_project_once_the_file_says_so(
     skep(&host, "up").ok();
     assert!(skep(&host, "backup now").ok().contains(": saved\n"));
     assert!(skep(&host, "backup status").ok().contains("yearly"));
+}
+
+#[test]
+fn a_backup_cannot_include_a_single_file_of_the_host() {
+    let (host, outside) = (host_with_busybox(), tempfile::NamedTempFile::new().unwrap());
+    on(&host, "swarm init").ok();
+    let (file, path) = (host.path("stack.yml"), outside.path().display());
+    let text = format!(
+        "services: {{db: {{image: busybox, volumes: ['{path}:/rows.db'], x-skep: {{backup: yearly, backup_include: [/rows.db]}}}}}}"
+    );
+    fs::write(&file, text).unwrap();
+    for command in ["up --name shop -f FILE", "stack deploy -c FILE shop"] {
+        let refused = on(&host, &command.replace("FILE", &file.display().to_string()));
+        assert!(refused.code == 8 && refused.err.contains("which is a single file"), "{refused:?}");
+    }
 }
 
 /// Waits until the service `shop_db` runs, and returns its rows.

@@ -219,6 +219,7 @@ async fn intent(
         Some(sent) => Some(super::project::read(checks, sent, &spec, origin.unwrap_or_default()).await?),
         None => None,
     };
+    let single_files = super::paths::single_files(api, &spec).await?;
     let request = StackRequest {
         spec,
         registry_logins: registry_logins.clone(),
@@ -230,6 +231,7 @@ async fn intent(
         scaled,
         origin,
         project,
+        single_files,
     };
     let (intent, view) =
         (DeployStack::new(request, &|| api.env.random().id()), api.managing()?.control.view());

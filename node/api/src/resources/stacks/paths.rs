@@ -1,5 +1,7 @@
 //! Tells which nodes have a path. Docker's API has no such calls.
 
+use std::collections::BTreeSet;
+
 use axum::Json;
 use axum::extract::Path;
 use futures::{StreamExt, stream};
@@ -11,7 +13,7 @@ use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
 use skep_api_base::http::refusal::Refusal;
 use skep_api_base::relay::paths::look;
-use skep_model::{Grant, GrantKind, Node, NodeState, limits};
+use skep_model::{Grant, GrantKind, Node, NodeState, StackSpec, limits};
 use skep_rest::{NodePath, StackPath};
 
 use crate::resources::volumes::local;
@@ -54,11 +56,46 @@ pub(crate) async fn of_swarm(
     Ok(Json(on_nodes(&api, &stack, paths, params.get("volume")).await?))
 }
 
+/// A node that does not answer may have them all.
 pub(super) async fn on_nodes(
     api: &Api,
     stack: &str,
     paths: Vec<String>,
     volume: Option<&str>,
+) -> Result<Vec<StackPath>, Refusal> {
+    on_nodes_where(api, stack, paths, volume, |found| found.is_none_or(|path| path.exists)).await
+}
+
+/// The paths that a stack's backups are to cover from now on, and that are single files on some node.
+pub(super) async fn single_files(api: &Api, stack: &StackSpec) -> Result<Vec<String>, Refusal> {
+    let view = api.managing()?.view();
+    let mut new = BTreeSet::new();
+    for spec in &stack.services {
+        let deployed =
+            view.service_named(&spec.name).into_iter().flat_map(|known| known.spec.included_paths());
+        let deployed = BTreeSet::from_iter(deployed);
+        new.extend(spec.included_paths().filter(|path| !deployed.contains(path)).map(str::to_owned));
+    }
+    let mut files = Vec::new();
+    for some in Vec::from_iter(new).chunks(limits::ASKED_PATHS_MAX) {
+        let answers = on_nodes_where(api, &stack.name, some.to_vec(), None, |found| {
+            found.is_some_and(|path| path.is_file)
+        })
+        .await?;
+        files.extend(answers.into_iter().filter(|own| !own.hostnames.is_empty()).map(|own| own.path));
+    }
+    Ok(files)
+}
+
+/// What a node says of a path, or none if it does not answer, decides whether it is listed.
+type PathTest = fn(Option<&NodePath>) -> bool;
+
+async fn on_nodes_where(
+    api: &Api,
+    stack: &str,
+    paths: Vec<String>,
+    volume: Option<&str>,
+    test: PathTest,
 ) -> Result<Vec<StackPath>, Refusal> {
     let view = api.reading().await?.view();
     let access = view.access_of(stack);
@@ -77,7 +114,7 @@ pub(super) async fn on_nodes(
         Some(name) => node.has_volume(name),
         None => node.status.state == NodeState::Ready,
     });
-    let asking: Vec<_> = nodes.map(|node| has_paths(api, node, &asked, volume)).collect();
+    let asking: Vec<_> = nodes.map(|node| has_paths(api, node, &asked, volume, test)).collect();
     let mut reports = stream::iter(asking).buffered(NODES_AT_ONCE);
     while let Some((hostname, has)) = reports.next().await {
         let entries = answer.iter_mut().filter(|entry| entry.allowed);
@@ -89,11 +126,16 @@ pub(super) async fn on_nodes(
     Ok(answer)
 }
 
-/// A node that does not answer may have them all.
-async fn has_paths(api: &Api, node: &Node, paths: &[String], volume: Option<&str>) -> (String, Vec<bool>) {
+async fn has_paths(
+    api: &Api,
+    node: &Node,
+    paths: &[String],
+    volume: Option<&str>,
+    test: PathTest,
+) -> (String, Vec<bool>) {
     let has = match look(api, node.id, paths, volume.map(|name| ("volume", name.to_owned()))).await {
-        Ok(found) => found.iter().map(|path| path.exists).collect(),
-        Err(_) => vec![true; paths.len()],
+        Ok(found) => found.iter().map(|path| test(Some(path))).collect(),
+        Err(_) => vec![test(None); paths.len()],
     };
     (node.description.hostname.clone(), has)
 }
