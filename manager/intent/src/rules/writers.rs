@@ -96,8 +96,8 @@ fn foreign_volume<'w>(
     };
     let (_, name) = own_volumes(&new.spec).find(|(place, name)| !has_had(name) && is_taken(place, name))?;
     let text = format!(
-        "It would write to volume {name}, which belongs to another stack. Give it another name, or to share it, declare it with \
-         external: true."
+        "It would write to volume {name}, which belongs to another stack. To share it, or to keep it after you have renamed the project, \
+         declare it with external: true. For an empty one of its own, give it another name."
     );
     Some(Finding::new(FindingCode::SecondWriter, &new.spec.name, text))
 }
