@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 use skep_client::{Client, Failure};
+use skep_model::ServiceSpec;
 use skep_model::units::parse_duration;
 use skep_rest::{Service, StackVolumes};
 use skep_terminal::Running;
@@ -100,7 +101,14 @@ impl Down {
             }
             output::line(format!("To remove the whole stack: skep down {name}"))
         };
-        self.with_volumes(client, name, &volumes, Box::pin(removal)).await
+        let mut specs = down_volumes::specs_of(&own);
+        // A file that no longer loads must not keep its stack from being removed.
+        if self.volumes
+            && let Ok(loaded) = project.file.loaded(name)
+        {
+            specs.extend(loaded.spec.services);
+        }
+        self.with_volumes(client, name, &volumes, &specs, Box::pin(removal)).await
     }
 
     /// For Compose, the word is a service. A stack of that name comes first.
@@ -120,8 +128,9 @@ impl Down {
                 return remove_services(client, &own, self.timeout).await;
             }
         }
-        let volumes = down_volumes::of_services(name, &services);
-        self.with_volumes(client, name, &volumes, Box::pin(self.whole(client, name))).await
+        let specs = down_volumes::specs_of(&services);
+        let volumes = down_volumes::of_services(name, &specs);
+        self.with_volumes(client, name, &volumes, &specs, Box::pin(self.whole(client, name))).await
     }
 
     async fn whole(&self, client: &Client, name: &str) -> Result<(), Failure> {
@@ -135,6 +144,7 @@ impl Down {
         client: &Client,
         name: &str,
         volumes: &StackVolumes,
+        specs: &[ServiceSpec],
         removal: impl Future<Output = Result<(), Failure>>,
     ) -> Result<(), Failure> {
         if !self.volumes {
@@ -151,7 +161,7 @@ impl Down {
         }
         removal.await.inspect_err(|_| output::warning("No volume was deleted."))?;
         if saves {
-            Box::pin(down_volumes::save_last_writes(client, &doomed)).await?;
+            Box::pin(down_volumes::save_last_writes(client, &doomed, specs)).await?;
         }
         down_volumes::delete(client, name, volumes).await
     }

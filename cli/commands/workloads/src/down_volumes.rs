@@ -1,20 +1,24 @@
 //! `skep down --volumes`.
 
 use skep_client::{Client, Failure};
-use skep_cluster_commands::backup::{save_again, save_scheduled};
+use skep_cluster_commands::backup::{save_scheduled, save_stopped};
 use skep_model::{STACK_LABEL, ServiceSpec, StackSpec};
 use skep_rest::{Service, StackVolumes, SwarmVolume};
 use skep_terminal::stack_services::stack_path;
 use skep_terminal::{confirm, output};
 
+pub(super) fn specs_of(services: &[Service]) -> Vec<ServiceSpec> {
+    services.iter().filter_map(|service| ServiceSpec::try_from(service.spec.clone()).ok()).collect()
+}
+
 /// The volumes of deployed services, except the external ones.
-pub(super) fn of_services(stack: &str, services: &[Service]) -> StackVolumes {
+pub(super) fn of_services(stack: &str, specs: &[ServiceSpec]) -> StackVolumes {
     let mut volumes = StackVolumes::default();
-    for spec in services.iter().filter_map(|it| ServiceSpec::try_from(it.spec.clone()).ok()) {
+    for spec in specs {
         let own =
             spec.named_volumes().filter(|(_, it)| it.labels.get(STACK_LABEL).is_some_and(|own| own == stack));
         volumes.names.extend(own.map(|(_, it)| it.name.clone()));
-        volumes.services.push(spec.name);
+        volumes.services.push(spec.name.clone());
     }
     volumes
 }
@@ -67,9 +71,13 @@ pub(super) async fn save(client: &Client, doomed: &[SwarmVolume]) -> Result<(), 
     save_scheduled(client, doomed).await.map_err(|failure| unsaved(&failure, "Nothing was removed"))
 }
 
-/// Saves what the services have written until they ended.
-pub(super) async fn save_last_writes(client: &Client, doomed: &[SwarmVolume]) -> Result<(), Failure> {
-    save_again(client, doomed).await.map_err(|failure| unsaved(&failure, "No volume was deleted"))
+/// Saves what the services have written until they ended. If that was before their first backup, only their specs say that they want one.
+pub(super) async fn save_last_writes(
+    client: &Client,
+    doomed: &[SwarmVolume],
+    specs: &[ServiceSpec],
+) -> Result<(), Failure> {
+    save_stopped(client, doomed, specs).await.map_err(|failure| unsaved(&failure, "No volume was deleted"))
 }
 
 fn unsaved(failure: &Failure, state: &str) -> Failure {

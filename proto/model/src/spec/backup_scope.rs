@@ -1,6 +1,6 @@
 //! Which of its data the `backup` of a service or a stack covers.
 
-use crate::{Mount, MountKind, MountRole, ServiceId, ServiceSpec, Volume};
+use crate::{BackupPolicy, Mount, MountKind, MountRole, ServiceId, ServiceSpec, Volume};
 
 /// The paths in a service's containers that its `backup` covers although they are outside the project, separated by colons.
 pub const BACKUP_INCLUDE_LABEL: &str = "skep.backup-include";
@@ -35,6 +35,29 @@ impl ServiceSpec {
             .filter(is_saved)
             .filter_map(|mount| self.expand_for_slot(service, slot, mount.bind_source()?))
             .collect()
+    }
+
+    /// The backup that it asks for of a named volume.
+    pub fn backup_of_volume(&self, slot: u32, name: &str) -> Option<&BackupPolicy> {
+        let id = ServiceId::new(0);
+        let is_it = |mount: &Mount| matches!(&mount.kind, MountKind::Volume(volume) if self.expand_for_slot(id, slot, &volume.name).as_deref() == Some(name));
+        let is_covered = self.mounts_to_save().any(|mount| is_it(mount) && self.covers(mount));
+        let of_service = if is_covered { self.policy_for_all_data() } else { None };
+        self.volume_policy(id, slot, name)
+            .into_iter()
+            .chain(of_service)
+            .find_map(|policy| policy.backup.as_deref())
+    }
+
+    /// The same for the anonymous volume at a path in its containers.
+    pub fn backup_of_path(&self, target: &str) -> Option<&BackupPolicy> {
+        if self.mode.is_global()
+            || self.is_disposable(target)
+            || self.lists_path(BACKUP_EXCLUDE_LABEL, target)
+        {
+            return None;
+        }
+        self.policy_for_all_data()?.backup.as_deref()
     }
 
     /// The paths of the host that it lists as covered by its `backup`.

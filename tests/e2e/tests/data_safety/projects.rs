@@ -137,6 +137,27 @@ fn down_saves_a_volume_before_it_deletes_it_and_keeps_what_was_left_behind() {
 }
 
 #[test]
+fn down_saves_the_volumes_of_a_stack_that_was_removed_before_its_first_backup() {
+    let host = host_with_busybox();
+    up(
+        &host,
+        &format!(
+            " {{db: {{{WRITER}, volumes: [/rows, 'log:/log']}}}}\nvolumes: {{log: }}\nx-skep: {{backup: yearly}}"
+        ),
+    );
+    until("it is data", || skep(&host, "backup status").ok().contains("/rows").then_some(()));
+    let names = skep(&host, "volume ls -q").ok();
+    skep(&host, "down").ok();
+    assert!(skep(&host, "down -v").failed().contains("--no-backup"), "the swarm has no target");
+    skep(&host, &format!("backup target add {}", host.path("backups").display())).ok();
+    skep(&host, "down -v").ok();
+    assert_eq!((names.lines().count(), skep(&host, "volume ls -q").ok()), (2, String::new()));
+    for name in names.lines() {
+        assert_ne!(skep(&host, &format!("backup ls -q {name}")).ok(), "", "{name}");
+    }
+}
+
+#[test]
 fn down_also_saves_what_a_program_writes_as_it_stops() {
     let host = host_with_busybox();
     on(&host, "swarm init").ok();

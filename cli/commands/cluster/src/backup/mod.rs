@@ -15,4 +15,4 @@ mod unlock;
 mod verify;
 
 pub use command::Command;
-pub use now::{save_again, save_scheduled};
+pub use now::{save_scheduled, save_stopped};

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use skep_client::{Client, Failure, Nothing};
-use skep_model::limits;
+use skep_model::{ServiceSpec, limits};
 use skep_rest::{BackupStatus, BackupTarget, SwarmVolume, VolumeOperation, VolumeProtection, VolumeRequest};
 use skep_terminal::progress::volume::{VOLUME_POLL, amount, swarm_volumes};
 use skep_terminal::progress::{ProgressDisplay, get_patiently};
@@ -200,18 +200,29 @@ pub async fn save_scheduled(client: &Client, wanted: &[SwarmVolume]) -> Result<(
     Now { target: None, slot: None, quiet: false, volumes: Vec::from_iter(volumes) }.run(client).await
 }
 
-/// Backs up the files of those that have been saved before, each to the same target. Their schedules have gone with their services.
-pub async fn save_again(client: &Client, wanted: &[SwarmVolume]) -> Result<(), Failure> {
+/// Backs up the files of volumes whose schedules have gone with their services: each to the target that it had, or else to the one that
+/// these specs ask for.
+pub async fn save_stopped(
+    client: &Client,
+    wanted: &[SwarmVolume],
+    specs: &[ServiceSpec],
+) -> Result<(), Failure> {
     let mut by_target = BTreeMap::<String, BTreeSet<Chosen>>::new();
     for own in swarm_volumes(client).await? {
         let is_wanted = wanted.iter().any(|it| (&it.name, &it.node_id) == (&own.name, &own.node_id));
-        let Some(VolumeProtection { backup, .. }) = own.protection else { continue };
-        if is_wanted && own.node_state == "ready" && !backup.last_success.is_empty() && !backup.dump {
-            by_target.entry(backup.target).or_default().insert((own.name, 0, Some(own.node_id)));
+        if is_wanted
+            && own.node_state == "ready"
+            && let Some(target) = last_target(&own, specs)
+        {
+            by_target.entry(target.to_owned()).or_default().insert((
+                own.name.clone(),
+                0,
+                Some(own.node_id.clone()),
+            ));
         }
     }
     for (target, chosen) in by_target {
-        let now = Now { target: Some(target), slot: None, quiet: true, volumes: Vec::new() };
+        let now = Now { target: Some(target), slot: None, quiet: false, volumes: Vec::new() };
         let mut errors = Vec::new();
         now.save_volumes(client, &[], chosen, &mut errors).await?;
         if !errors.is_empty() {
@@ -219,6 +230,20 @@ pub async fn save_again(client: &Client, wanted: &[SwarmVolume]) -> Result<(), F
         }
     }
     Ok(())
+}
+
+/// Where the last backup of a volume goes; empty for the default target. None if it has dumps, which need a running service.
+fn last_target<'a>(volume: &'a SwarmVolume, specs: &'a [ServiceSpec]) -> Option<&'a str> {
+    if let Some(VolumeProtection { backup, .. }) = &volume.protection
+        && !backup.last_success.is_empty()
+    {
+        return (!backup.dump).then_some(&backup.target);
+    }
+    let asked = specs.iter().find_map(|spec| match volume.target.as_str() {
+        "" => spec.backup_of_volume(volume.slot.max(1), &volume.name),
+        path => (spec.name == volume.service).then(|| spec.backup_of_path(path))?,
+    });
+    (!volume.dispensable).then_some(&asked?.target)
 }
 
 /// What was written just before this command belongs in its backup.
