@@ -47,6 +47,8 @@ pub struct Outline {
     pub volumes: BTreeMap<String, String>,
     /// The full names that `volumes_from` has given to anonymous volumes.
     pub shared_anonymous_volumes: Vec<String>,
+    /// Whether the stack, a service or a volume has the key `backup`.
+    pub mentions_backup: bool,
 }
 
 /// Converts the files of a stack to its spec. Later files override earlier ones, key by key.
@@ -87,7 +89,14 @@ pub fn outline(sources: &[Source<'_>], caller: Caller<'_>) -> Outline {
         };
         let each = || tree.section("services").iter().map(|service| (service.key.clone(), &service.value));
         let texts = |items: &[Node]| items.iter().filter_map(|it| Some(it.scalar()?.text.clone())).collect();
+        let parts = ["services", "volumes"]
+            .into_iter()
+            .flat_map(|section| tree.section(section))
+            .map(|part| &part.value);
+        let has_backup =
+            |owner: &Node| owner.entry("x-skep").is_some_and(|own| own.value.entry("backup").is_some());
         Outline {
+            mentions_backup: parts.chain([&tree]).any(has_backup),
             services,
             host_paths: host_paths(&tree, profiles, caller),
             relative_sources: std::mem::take(&mut out.relative_sources),

@@ -102,11 +102,15 @@ impl Down {
             output::line(format!("To remove the whole stack: skep down {name}"))
         };
         let mut specs = down_volumes::specs_of(&own);
-        // A file that no longer loads must not keep its stack from being removed.
-        if self.volumes
-            && let Ok(loaded) = project.file.loaded(name)
-        {
-            specs.extend(loaded.spec.services);
+        if self.volumes && !self.no_backup && outline.mentions_backup {
+            match project.file.loaded(name) {
+                Ok(loaded) => specs.extend(loaded.spec.services),
+                Err(problems) if own.is_empty() && !client.is_confined().await => {
+                    return Err(down_volumes::unknown_backups(&problems));
+                }
+                // The deployed services tell.
+                Err(_) => {}
+            }
         }
         self.with_volumes(client, name, &volumes, &specs, Box::pin(removal)).await
     }

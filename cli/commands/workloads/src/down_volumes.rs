@@ -2,6 +2,7 @@
 
 use skep_client::{Client, Failure};
 use skep_cluster_commands::backup::{save_scheduled, save_stopped};
+use skep_compose::Problem;
 use skep_model::{STACK_LABEL, ServiceSpec, StackSpec};
 use skep_rest::{Service, StackVolumes, SwarmVolume};
 use skep_terminal::stack_services::stack_path;
@@ -78,6 +79,15 @@ pub(super) async fn save_last_writes(
     specs: &[ServiceSpec],
 ) -> Result<(), Failure> {
     save_stopped(client, doomed, specs).await.map_err(|failure| unsaved(&failure, "No volume was deleted"))
+}
+
+/// For a stack that is down, only its file says which volumes are to be saved.
+pub(super) fn unknown_backups(problems: &[Problem]) -> Failure {
+    let lines = String::from_iter(problems.iter().map(|problem| format!("{problem}\n")));
+    unsaved(
+        &Failure::Invalid(format!("{lines}So it is not known which volumes the file wants saved.")),
+        "Nothing was removed",
+    )
 }
 
 fn unsaved(failure: &Failure, state: &str) -> Failure {

@@ -150,6 +150,10 @@ fn down_saves_the_volumes_of_a_stack_that_was_removed_before_its_first_backup() 
     skep(&host, "down").ok();
     assert!(skep(&host, "down -v").failed().contains("--no-backup"), "the swarm has no target");
     skep(&host, &format!("backup target add {}", host.path("backups").display())).ok();
+    let broken = host.path("shop/compose.override.yml");
+    fs::write(&broken, "services: {db: {env_file: missing.env}}").unwrap();
+    assert!(skep(&host, "down -v").failed().contains("which volumes the file wants saved"));
+    fs::remove_file(broken).unwrap();
     skep(&host, "down -v").ok();
     assert_eq!((names.lines().count(), skep(&host, "volume ls -q").ok()), (2, String::new()));
     for name in names.lines() {
