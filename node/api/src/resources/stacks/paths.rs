@@ -11,9 +11,10 @@ use skep_api_base::host::daemon::DaemonHost;
 use skep_api_base::host::volumes::VolumeHost;
 use skep_api_base::http::body::JsonBody;
 use skep_api_base::http::params::Params;
-use skep_api_base::http::refusal::Refusal;
+use skep_api_base::http::refusal::{Refusal, unavailable};
 use skep_api_base::relay::paths::look;
-use skep_model::{Grant, GrantKind, Node, NodeState, StackSpec, limits};
+use skep_manager::groups::is_single_file;
+use skep_model::{Grant, GrantKind, Node, NodeState, StackSpec, directory_volume, limits};
 use skep_rest::{NodePath, StackPath};
 
 use crate::resources::volumes::local;
@@ -63,7 +64,7 @@ pub(super) async fn on_nodes(
     paths: Vec<String>,
     volume: Option<&str>,
 ) -> Result<Vec<StackPath>, Refusal> {
-    on_nodes_where(api, stack, paths, volume, |found| found.is_none_or(|path| path.exists)).await
+    on_nodes_where(api, stack, paths, volume, |found| Some(found.is_none_or(|path| path.exists))).await
 }
 
 /// The paths that a stack's backups are to cover from now on, and that are single files on some node.
@@ -76,19 +77,21 @@ pub(super) async fn single_files(api: &Api, stack: &StackSpec) -> Result<Vec<Str
         let deployed = BTreeSet::from_iter(deployed);
         new.extend(spec.included_paths().filter(|path| !deployed.contains(path)).map(str::to_owned));
     }
-    let mut files = Vec::new();
-    for some in Vec::from_iter(new).chunks(limits::ASKED_PATHS_MAX) {
-        let answers = on_nodes_where(api, &stack.name, some.to_vec(), None, |found| {
-            found.is_some_and(|path| path.is_file)
-        })
-        .await?;
+    // The swarm knows those that have been written, also on a node that is down.
+    let is_known = |path: &String| {
+        view.volumes_named(&directory_volume(path), None).any(|record| is_single_file(&view, record))
+    };
+    let (mut files, open): (Vec<_>, Vec<_>) = new.into_iter().partition(is_known);
+    for some in open.chunks(limits::ASKED_PATHS_MAX) {
+        let answers =
+            on_nodes_where(api, &stack.name, some.to_vec(), None, |found| Some(found?.is_file)).await?;
         files.extend(answers.into_iter().filter(|own| !own.hostnames.is_empty()).map(|own| own.path));
     }
     Ok(files)
 }
 
-/// What a node says of a path, or none if it does not answer, decides whether it is listed.
-type PathTest = fn(Option<&NodePath>) -> bool;
+/// What a node says of a path, or none if it does not answer, decides whether it is listed. With no verdict, the request fails.
+type PathTest = fn(Option<&NodePath>) -> Option<bool>;
 
 async fn on_nodes_where(
     api: &Api,
@@ -117,6 +120,12 @@ async fn on_nodes_where(
     let asking: Vec<_> = nodes.map(|node| has_paths(api, node, &asked, volume, test)).collect();
     let mut reports = stream::iter(asking).buffered(NODES_AT_ONCE);
     while let Some((hostname, has)) = reports.next().await {
+        let has = has.ok_or_else(|| {
+            unavailable(format!(
+                "{hostname} does not answer, so {} cannot be checked there: try again in a minute",
+                asked.join(", ")
+            ))
+        })?;
         let entries = answer.iter_mut().filter(|entry| entry.allowed);
         entries
             .zip(has)
@@ -132,10 +141,10 @@ async fn has_paths(
     paths: &[String],
     volume: Option<&str>,
     test: PathTest,
-) -> (String, Vec<bool>) {
+) -> (String, Option<Vec<bool>>) {
     let has = match look(api, node.id, paths, volume.map(|name| ("volume", name.to_owned()))).await {
         Ok(found) => found.iter().map(|path| test(Some(path))).collect(),
-        Err(_) => vec![test(None); paths.len()],
+        Err(_) => test(None).map(|verdict| vec![verdict; paths.len()]),
     };
     (node.description.hostname.clone(), has)
 }
