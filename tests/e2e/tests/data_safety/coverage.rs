@@ -9,6 +9,27 @@ mod tests {
     use crate::data_safety::journal::{Journal, on};
 
     #[test]
+    fn an_included_path_is_not_passed_while_a_node_does_not_answer() {
+        let (mut cluster, directory) = (Cluster::new(1, 1), tempfile::tempdir().unwrap());
+        cluster.each_at_once(|host| host.import_busybox("bb:1"));
+        let (host, top) = (cluster.host(0), directory.path().display());
+        let deploy = |name: &str, settings: &str| {
+            let file = format!(
+                "services: {{db: {{image: 'bb:1', command: [sh, -c, 'echo >> /rows; exec sleep 600'], volumes: ['{top}/{name}:/rows'], \
+                 deploy: {{placement: {{constraints: [node.hostname==host1]}}}}, x-skep: {{{settings}}}}}}}"
+            );
+            host.skep_with_input(&["stack", "deploy", "--detach", "-c", "-", name], &file)
+        };
+        fs::write(format!("{top}/written"), "").unwrap();
+        deploy("written", "").ok();
+        until("it is data", || on(host, "backup status").ok().contains("/written").then_some(()));
+        cluster.set_cut(1, true);
+        let included = "backup: yearly, backup_include: [/rows]";
+        assert!(deploy("new", included).failed().contains("host1 does not answer"));
+        assert!(deploy("written", included).failed().contains("which is a single file"));
+    }
+
+    #[test]
     fn the_backup_of_a_stack_brings_back_its_directory_and_its_anonymous_volume() {
         let mut cluster = Cluster::new(1, 0);
         let directory = tempfile::tempdir().unwrap();
