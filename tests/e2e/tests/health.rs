@@ -113,6 +113,46 @@ mod tests {
     }
 
     #[test]
+    fn a_server_is_checked_every_second_until_it_passes_and_a_program_without_a_port_is_not() {
+        let host = host();
+        let check = json!({ "Test": ["CMD", "cat", "/tmp/good"], "Interval": 36_000 * SHORT, "Retries": 1 });
+        serve(&host, "import", "echo > /tmp/good; exec busybox httpd -f -p 127.0.0.1:80", check.clone());
+        in_state(&host, "import", "starting");
+        serve(&host, "web", "exec busybox httpd -f", check);
+        let id = until("it has a container", || {
+            Some(host.skep(&["ps", "-q", "-f", "name=web"]).ok()).filter(|id| !id.is_empty())
+        });
+        let state = until("it has failed twice", || {
+            let state =
+                Api::new(host.socket()).get(&format!("/containers/{}/json", id.trim())).unwrap()["State"]
+                    .clone();
+            (state["Health"]["Log"].as_array()?.len() >= 2).then_some(state)
+        });
+        assert_eq!(
+            (&state["Health"]["Status"], &state["Health"]["FailingStreak"]),
+            (&json!("starting"), &json!(0))
+        );
+        std::fs::write(format!("/proc/{}/root/tmp/good", state["Pid"]), "").unwrap();
+        in_state(&host, "web", "running");
+        assert_eq!(status(&host, "import")["State"], "starting");
+    }
+
+    #[test]
+    fn a_check_that_the_node_cannot_start_is_no_verdict() {
+        let host = host();
+        let check = ["--health-cmd", "true", "--health-interval", "100ms", "--health-retries", "1"];
+        host.skep(&[&["run", "-d", "--name", "full"], &check[..], &[IMAGE, "sleep", "1000"]].concat()).ok();
+        until("it is healthy", || listed(&host).contains("(healthy)").then_some(()));
+        host.skep(&["update", "--pids-limit", "1", "full"]).ok();
+        let health = until("no check has started for a while", || {
+            let health =
+                Api::new(host.socket()).get("/containers/full/json").unwrap()["State"]["Health"].clone();
+            health["Log"].as_array()?.iter().all(|result| result["ExitCode"] == -1).then_some(health)
+        });
+        assert_eq!((&health["Status"], &health["FailingStreak"]), (&json!("healthy"), &json!(0)), "{health}");
+    }
+
+    #[test]
     fn an_image_brings_its_check_along_and_a_service_can_do_without() {
         let host = host();
         let archive = host.path("busybox.tar").display().to_string();

@@ -9,6 +9,7 @@
 //! creation/         from a spec and an image to a process that waits for its start
 //! lifecycle/        starts, pauses and stops processes, and cleans up after them
 //! health_check.rs   runs health checks
+//! open_ports.rs     whether a container listens
 //! exec/             commands, hooks, consoles and connections in running containers
 //! logs/             reads logs, and forwards them to log servers
 //! cgroups/          quotas, usage, and lists of processes
@@ -30,6 +31,7 @@ pub(crate) mod health_check;
 pub(crate) mod lifecycle;
 pub(crate) mod logs;
 pub(crate) mod model;
+pub(crate) mod open_ports;
 pub(crate) mod parts;
 pub(crate) mod secrets;
 pub(crate) mod standalone;

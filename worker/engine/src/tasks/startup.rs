@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use skep_executor::ControllerError;
 use skep_model::{Redactable, TaskError, TaskMessage};
-use skep_network::{Listeners, namespace_of};
 
 use super::controller::ContainerController;
 use super::errors::temporary;
@@ -16,6 +15,7 @@ use super::readiness::Readiness;
 use crate::containers::model::container::Container;
 use crate::containers::model::health::HealthStatus;
 use crate::containers::model::state::Phase;
+use crate::containers::open_ports::{has_open_port, sockets_of};
 use crate::volumes::age::FileAge;
 
 /// Marks a container whose post-start hooks have all run.
@@ -38,15 +38,6 @@ const FIRST_PORT_CHECK: Duration = Duration::from_millis(20);
 /// Marks a container whose mount at this position had data before its start.
 fn had_data(mount: usize) -> String {
     format!("had-data-{mount}")
-}
-
-async fn sockets_of(pid: i32) -> Option<Listeners> {
-    Listeners::open(namespace_of(pid).ok()?).await.ok()
-}
-
-fn has_open_port(sockets: Option<&mut Listeners>) -> bool {
-    let all = sockets.and_then(|sockets| sockets.tcp().ok()).unwrap_or_default();
-    all.iter().any(|listener| !listener.address.ip().is_loopback())
 }
 
 impl ContainerController {

@@ -79,6 +79,11 @@ impl Health {
                 self.status = HealthStatus::Unhealthy;
             }
         }
+        self.keep(result);
+    }
+
+    /// Adds a result that is no verdict.
+    pub(crate) fn keep(&mut self, result: HealthResult) {
         self.results.push_back(result);
         while self.results.len() > RESULTS_KEPT {
             self.results.pop_front();
