@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_image::{Image, ImageId, ImageStore, builtin};
+use skep_image::{Image, ImageStore, builtin};
 use skep_model::{Content, ImageReference, PullPolicy, TaskMessage, is_builtin_image};
 use skep_registry::Credentials;
 use skep_runtime::{Env, Latest};
@@ -95,19 +95,17 @@ impl Images {
         progress: &Latest<TaskMessage>,
     ) -> Result<Image, EngineError> {
         let here = self.find(needed.image).await;
-        let is_builtin = is_builtin_image(needed.image);
+        let is_final = is_builtin_image(needed.image) || (here.is_ok() && is_exact(needed.image));
         match (needed.policy, here) {
-            (PullPolicy::Always, here) if !is_builtin && !is_exact(needed.image, &here) => {
-                match (self.pull(needed, progress).await, here) {
-                    (Ok(image), _) => Ok(image),
-                    (Err(error), Ok(image)) => {
-                        let image_name = needed.image;
-                        tracing::warn!(image = image_name, %error, "the pull failed; the node's own image is used");
-                        Ok(image)
-                    }
-                    (Err(error), Err(_)) => self.or_from_swarm(needed.image, error, progress).await,
+            (PullPolicy::Always, here) if !is_final => match (self.pull(needed, progress).await, here) {
+                (Ok(image), _) => Ok(image),
+                (Err(error), Ok(image)) => {
+                    let image_name = needed.image;
+                    tracing::warn!(image = image_name, %error, "the pull failed; the node's own image is used");
+                    Ok(image)
                 }
-            }
+                (Err(error), Err(_)) => self.or_from_swarm(needed.image, error, progress).await,
+            },
             (PullPolicy::Missing, Err(EngineError::Image(skep_image::Error::NotFound(_)))) => {
                 if let Some(image) = self.image_of_swarm(needed.image, ImageSearch::Certain, progress).await?
                 {
@@ -206,10 +204,9 @@ impl Images {
     }
 }
 
-/// Whether the node has the very image that the name gives by its id. No registry has another version of it.
-fn is_exact(name: &str, here: &Result<Image, EngineError>) -> bool {
-    let id = name.parse().ok().as_ref().and_then(ImageId::in_name);
-    here.as_ref().is_ok_and(|image| Some(&image.id) == id.as_ref())
+/// Whether the name has a digest or an id. No registry has another version of such an image.
+fn is_exact(name: &str) -> bool {
+    name.parse::<ImageReference>().is_ok_and(|reference| reference.digest().is_some())
 }
 
 /// Reads the login in the form that managers send.
@@ -232,6 +229,12 @@ fn login(content: &Content) -> Option<Credentials> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_name_with_a_digest_is_exact() {
+        assert!(is_exact(&format!("example.com/app:1@sha256:{}", "1".repeat(64))));
+        assert!(!is_exact("example.com/app:1"));
+    }
 
     #[test]
     fn a_login_is_dockers_json() {
