@@ -90,6 +90,25 @@ CMD [\"/srv/all\"]
     }
 
     #[test]
+    fn a_build_dies_first_when_memory_runs_out_and_says_so() {
+        let host = host();
+        let limit = "cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null";
+        let step = format!(
+            "test $(cat /proc/self/oom_score_adj) = 1000 || exit 9; until test \"$({limit})\" = 33554432; do sleep 0.1; done; \
+             busybox tail /dev/zero"
+        );
+        let dir = context(&host, &format!("FROM busybox\nRUN {step}\n"));
+        let failed = std::thread::scope(|scope| {
+            let build = scope.spawn(|| host.skep(&["build", "-q", dir.to_str().unwrap()]).failed());
+            let id =
+                until("the step runs", || Some(host.skep(&["ps", "-q"]).ok()).filter(|id| !id.is_empty()));
+            host.skep(&["update", "--memory", "32m", "--memory-swap", "32m", id.trim()]).ok();
+            build.join().unwrap()
+        });
+        assert!(failed.contains("ran out of memory"), "{failed}");
+    }
+
+    #[test]
     fn dockers_client_builds() {
         let host = host();
         let dir = context(&host, "FROM busybox\nCOPY src/text /\nCMD [\"cat\", \"/text\"]\n");

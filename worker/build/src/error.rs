@@ -30,6 +30,11 @@ pub enum BuildError {
     /// A command ended with this code.
     #[error("the command failed with exit code {0}")]
     Exit(i32),
+    /// The same, after the kernel has killed one of its processes.
+    #[error(
+        "the command ran out of memory, and failed with exit code {0}: let it run fewer jobs at once, or build on a larger host"
+    )]
+    OutOfMemory(i32),
     /// The request or an instruction asks for something that can't be done. The text says what to do.
     #[error("{0}")]
     Refused(String),
@@ -60,7 +65,7 @@ impl BuildError {
     /// The exit code of the command that made the build fail.
     pub fn exit_code(&self) -> Option<i32> {
         match self {
-            Self::Exit(code) => Some(*code),
+            Self::Exit(code) | Self::OutOfMemory(code) => Some(*code),
             Self::Step { source, .. } => source.exit_code(),
             _ => None,
         }

@@ -30,6 +30,10 @@ const IMAGE: &str = "skep-build";
 /// What the engine puts into every container, and directories that are always mounted.
 const OWN_TARGETS: [&str; 7] =
     [".dockerenv", "etc/hosts", "etc/hostname", "etc/resolv.conf", "proc", "sys", "dev"];
+/// The highest score, so that the kernel ends a build before a service when memory runs out.
+const OOM_SCORE: i32 = 1000;
+/// A tenth of a container's usual weight. It matters only while the CPUs are busy.
+const CPU_SHARES: u64 = 102;
 
 /// A container that is removed with its files when this is dropped.
 struct StepContainer {
@@ -92,7 +96,9 @@ impl BuildMachine {
         }
         let code = self.follow(&id, console, output).await.map_err(BuildError::build_host)?;
         if code != 0 {
-            return Err(BuildError::Exit(code));
+            let was_killed =
+                self.engine.containers.store.find(&id).is_ok_and(|own| own.state.get().oom_killed);
+            return Err(if was_killed { BuildError::OutOfMemory(code) } else { BuildError::Exit(code) });
         }
         let written = self.engine.containers.directories.of(&id).path("upper");
         let layer = self.keep(move |layers| {
@@ -187,7 +193,7 @@ fn relative(target: &str) -> PathBuf {
 }
 
 fn spec(command: &RunRequest, named: Option<String>) -> StandaloneSpec {
-    let container = ContainerSpec {
+    let mut container = ContainerSpec {
         image: IMAGE.into(),
         entrypoint: command.args.clone(),
         environment: command.env.iter().map(variable).collect(),
@@ -203,8 +209,10 @@ fn spec(command: &RunRequest, named: Option<String>) -> StandaloneSpec {
         // The same for all, so that it makes no difference to the files.
         hostname: "build".into(),
         stop_signal: "SIGKILL".into(),
+        oom_score_adj: OOM_SCORE,
         ..ContainerSpec::default()
     };
+    container.host_settings.shares.cpu_shares = CPU_SHARES;
     let network = match command.network {
         Network::Default => named.map_or(StandaloneNetwork::Bridge, |network| {
             StandaloneNetwork::Named(vec![NamedNetwork { network, ..NamedNetwork::default() }])
