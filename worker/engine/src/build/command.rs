@@ -32,7 +32,7 @@ const OWN_TARGETS: [&str; 7] =
     [".dockerenv", "etc/hosts", "etc/hostname", "etc/resolv.conf", "proc", "sys", "dev"];
 /// The highest score, so that the kernel ends a build before a service when memory runs out.
 const OOM_SCORE: i32 = 1000;
-/// A tenth of a container's usual weight. It matters only while the CPUs are busy.
+/// A container usually has 1024. It matters only while the CPUs are busy.
 const CPU_SHARES: u64 = 102;
 
 /// A container that is removed with its files when this is dropped.
