@@ -138,18 +138,31 @@ mod tests {
     }
 
     #[test]
-    fn a_check_that_the_node_cannot_start_is_no_verdict() {
+    fn a_check_that_cannot_start_counts_only_at_the_containers_own_limit() {
         let host = host();
         let check = ["--health-cmd", "true", "--health-interval", "100ms", "--health-retries", "1"];
         host.skep(&[&["run", "-d", "--name", "full"], &check[..], &[IMAGE, "sleep", "1000"]].concat()).ok();
         until("it is healthy", || listed(&host).contains("(healthy)").then_some(()));
-        host.skep(&["update", "--pids-limit", "1", "full"]).ok();
+        // A limit that the container has not asked for stands in for a full host.
+        let pid = host.skep(&["inspect", "--format", "{{.State.Pid}}", "full"]).ok();
+        let groups = std::fs::read_to_string(format!("/proc/{}/cgroup", pid.trim())).unwrap();
+        let group = |kind: &str| groups.lines().find_map(|line| Some(line.split_once(kind)?.1));
+        let path =
+            group(":pids:").map_or_else(|| group("::").unwrap().to_owned(), |own| format!("/pids{own}"));
+        std::fs::write(format!("/sys/fs/cgroup{path}/pids.max"), "1").unwrap();
         let health = until("no check has started for a while", || {
             let health =
                 Api::new(host.socket()).get("/containers/full/json").unwrap()["State"]["Health"].clone();
             health["Log"].as_array()?.iter().all(|result| result["ExitCode"] == -1).then_some(health)
         });
         assert_eq!((&health["Status"], &health["FailingStreak"]), (&json!("healthy"), &json!(0)), "{health}");
+
+        host.skep(&[&["run", "-d", "--name", "limited"], &check[..], &[IMAGE, "sleep", "1000"]].concat())
+            .ok();
+        let status = || host.skep(&["inspect", "--format", "{{.State.Health.Status}}", "limited"]).ok();
+        until("it is healthy", || (status() == "healthy\n").then_some(()));
+        host.skep(&["update", "--pids-limit", "1", "limited"]).ok();
+        until("it is unhealthy", || (status() == "unhealthy\n").then_some(()));
     }
 
     #[test]

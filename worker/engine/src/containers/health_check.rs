@@ -14,6 +14,7 @@ use std::time::Duration;
 use skep_keeper::{Error as KeeperError, FailureKind};
 use skep_runtime::Env;
 
+use super::cgroups::usage::UsageMeter;
 use super::dependencies::Dependencies;
 use super::exec::run_program::ContainerExec;
 use super::model::container::Container;
@@ -32,12 +33,14 @@ const EXIT_REPORT_WAIT: Duration = Duration::from_secs(30);
 const FROZEN_REPEATS_MAX: usize = 2;
 /// The time between the extra checks before the first success.
 const EARLY_INTERVAL: Duration = Duration::from_secs(1);
+/// A check starts with two processes: one joins the container, and creates the other.
+const CHECK_PROCESSES: u64 = 2;
 
 /// What became of one check.
 struct Checked {
     result: HealthResult,
-    /// False if the node could not start it, for example for lack of processes.
-    has_run: bool,
+    /// False if it did not start for a reason outside the container, such as a host without free processes.
+    is_about_container: bool,
 }
 
 /// Runs the health checks of containers.
@@ -47,15 +50,21 @@ pub(crate) struct HealthChecks {
     volumes: Arc<Volumes>,
     store: Arc<ContainerStore>,
     exec: Arc<ContainerExec>,
+    meter: Arc<UsageMeter>,
 }
 
 impl HealthChecks {
-    pub(crate) fn new(shared: &Dependencies, exec: &Arc<ContainerExec>) -> Arc<Self> {
+    pub(crate) fn new(
+        shared: &Dependencies,
+        exec: &Arc<ContainerExec>,
+        meter: &Arc<UsageMeter>,
+    ) -> Arc<Self> {
         Arc::new(Self {
             env: shared.env.clone(),
             volumes: shared.volumes.clone(),
             store: shared.store.clone(),
             exec: exec.clone(),
+            meter: meter.clone(),
         })
     }
 
@@ -95,7 +104,8 @@ impl HealthChecks {
     async fn check_once(&self, container: &Container, plan: &HealthPlan) -> Checked {
         let began_ns = self.env.now().as_nanos();
         let outcome = self.exec.run_in(&container.info.id, &plan.process, plan.timeout).await;
-        let has_run = outcome.as_ref().err().is_none_or(is_fault_of_check);
+        let is_about_container =
+            outcome.as_ref().err().is_none_or(is_fault_of_check) || self.is_at_process_limit(container).await;
         let (exit_code, output) = match outcome {
             Ok(ended) => match ended.exit_code {
                 Some(code) => (code, ended.text()),
@@ -105,8 +115,15 @@ impl HealthChecks {
         };
         Checked {
             result: HealthResult { began_ns, ended_ns: self.env.now().as_nanos(), exit_code, output },
-            has_run,
+            is_about_container,
         }
+    }
+
+    /// Whether it has used up its own limit, which a restart cures.
+    async fn is_at_process_limit(&self, container: &Container) -> bool {
+        let Ok((current, Some(usage))) = self.meter.usage(&container.info.id).await else { return false };
+        let (_, _, limit) = current.info.limits;
+        limit != 0 && usage.groups.pids + CHECK_PROCESSES > limit
     }
 }
 
@@ -160,7 +177,7 @@ async fn check(
         container.state.wait_for(|state| !state.paused).await;
         let Some(checks) = checks.upgrade() else { return };
         let began = runs();
-        let Checked { result, has_run } = checks.check_thawed(container, plan).await;
+        let Checked { result, is_about_container } = checks.check_thawed(container, plan).await;
         if result.exit_code != 0 && container.state.get().pid.is_some_and(is_exiting) {
             // The exit made the check fail. Its report ends this loop, and is the real cause.
             env.sleep(EXIT_REPORT_WAIT).await;
@@ -168,7 +185,7 @@ async fn check(
         let (status, is_due) = (health.status, env.uptime() >= due);
         has_passed |= result.exit_code == 0;
         // A container whose checks have never run would otherwise be starting for ever.
-        let is_verdict = has_run || !(has_passed || before);
+        let is_verdict = is_about_container || !(has_passed || before);
         if has_passed || is_due {
             if is_verdict {
                 health.note(plan, result, began)

@@ -66,7 +66,7 @@ impl Containers {
         let logs = ContainerLogs::new(&shared);
         let exec = ContainerExec::new(&shared);
         let consoles = Consoles::new(&shared);
-        let health_checks = HealthChecks::new(&shared, &exec);
+        let health_checks = HealthChecks::new(&shared, &exec, &meter);
         let processes = ProcessControl::new(&shared, &logs, &exec, &consoles, &health_checks);
         let cleanup = Cleanup::new(&shared, &quota_groups, &logs);
         let factory = ContainerFactory::new(&shared);
