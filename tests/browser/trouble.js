@@ -197,6 +197,15 @@ async function aHungDaemonIsNotLive() {
   await see(/^live$/, page.locator('header'));
 }
 
+async function aFocusedLinkStaysWhenTheMenuChanges() {
+  const link = (name) => page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name, exact: true });
+  await link('Routes').waitFor();
+  await link('Events').focus();
+  skep('service rm shop_web');
+  await link('Routes').waitFor({ state: 'detached' });
+  assert.equal(await page.locator(':focus').innerText(), 'Events');
+}
+
 run(async (open) => {
   fs.writeFileSync(`${directory}/stack.yml`, STACK);
   skep('stack deploy -c', `${directory}/stack.yml`, 'shop');
@@ -213,6 +222,7 @@ run(async (open) => {
     aSearchGetsTheLinesOfANodeThatReturns,
     aHungDaemonIsNotLive,
     aDeadNodesTaskWaitsAsTheDialogsSay,
+    aFocusedLinkStaysWhenTheMenuChanges,
   ];
   for (const step of steps) {
     await step(open);

@@ -93,7 +93,7 @@ function name() {
 
 function header() {
   const entries = ROUTES.filter(([path, entry], at) => entry !== ROUTES[at - 1]?.[1] && (path !== 'deploy' || may('deploy')) && (path !== 'routes' || routes.size > 0));
-  const entry = ([path, title]) => h('a', { href: `#/${path}`, 'aria-current': title === section && 'page' }, title);
+  const entry = ([path, title]) => h('a', { key: path, href: `#/${path}`, 'aria-current': title === section && 'page' }, title);
   const state = connection.error ? h('span.badge.bad', 'not live') : version > 0 && h('span.badge.good', 'live');
   return [
     h('a.brand', { href: '#/' }, h('img', { src: 'icon.svg', alt: '' }), 'Skep', name() && h('span.swarm.cut', { title: name() }, name())),

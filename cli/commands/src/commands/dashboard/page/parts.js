@@ -35,7 +35,7 @@ export function stackBadge(all) {
   return worst ? h(`span.badge.${tone(worst.State)}`, `${all.filter(({ State }) => State === worst.State).length} ${worst.State}`) : badge('ok');
 }
 
-export const tabs = (label, all) => h('nav.tabs', { 'aria-label': label }, all.map(([name, href]) => h('a', { href, 'aria-current': location.hash === href && 'page' }, name)));
+export const tabs = (label, all) => h('nav.tabs', { 'aria-label': label }, all.map(([name, href]) => h('a', { key: href, href, 'aria-current': location.hash === href && 'page' }, name)));
 
 export function toggles(label, all, chosen, choose) {
   const button = ([name, value]) => h('button', { 'aria-pressed': `${value === chosen}`, onclick: changing(() => choose(value)) }, name);
