@@ -16,6 +16,7 @@ mod change;
 mod commit_notices;
 mod contact;
 mod directory;
+mod election_backoff;
 mod error;
 mod fence;
 mod idle;

@@ -1,5 +1,7 @@
 //! The receiving side: checks that a message is from the same cluster and epoch, then does what it asks.
 
+use std::sync::Arc;
+
 use openraft::Snapshot;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::Fatal;
@@ -22,12 +24,12 @@ pub(crate) struct MessageReceiver {
     snapshots: Snapshots,
     incoming: Mutex<SnapshotReceiver>,
     /// Notified when entries or a heartbeat were accepted.
-    pub(crate) heard: Notify,
+    pub(crate) heard: Arc<Notify>,
 }
 
 impl MessageReceiver {
     pub(crate) fn new(id: u64, cluster: u128, fence: Fence, witness: Witness, snapshots: Snapshots) -> Self {
-        Self { id, cluster, fence, witness, snapshots, incoming: Mutex::default(), heard: Notify::new() }
+        Self { id, cluster, fence, witness, snapshots, incoming: Mutex::default(), heard: Arc::default() }
     }
 
     pub(crate) async fn receive(&self, raft: &Raft, message: &RaftMessage) -> Vec<u8> {

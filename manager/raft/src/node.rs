@@ -19,7 +19,6 @@ use crate::commit_notices;
 use crate::directory::{check_owner, load};
 use crate::error::{OpenError, ProposeError, ReadError, RekeyError, Stopped};
 use crate::fence::Fence;
-use crate::idle;
 use crate::leadership::{self, Leadership};
 use crate::log_store::LogStore;
 use crate::message::{self, RaftMessage, Refusal};
@@ -36,6 +35,7 @@ use crate::state_machine::StateMachine;
 use crate::transport::Transport;
 use crate::types::{Command, Member, Raft, TypeConfig};
 use crate::witness::{self, Witness};
+use crate::{election_backoff, idle};
 
 /// A command that was applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -173,6 +173,7 @@ impl RaftNode {
         };
         let inner = Arc::new(inner);
         idle::watch(Arc::downgrade(&inner));
+        election_backoff::watch(&inner);
         witness::keep(Arc::downgrade(&inner));
         spawn_on(runtime.clone(), proposals::run(Arc::downgrade(&inner), proposed));
         spawn_on(runtime, commit_notices::follow(Arc::downgrade(&inner), notices));
