@@ -42,10 +42,14 @@ async fn start(client: &Client, quiet: bool, generic: &[String]) -> Result<(), F
 async fn manage(client: &Client, quiet: bool) -> Result<(), Failure> {
     let swarm = client.get::<Info>("/info").await?.swarm;
     match swarm.local_node_state.as_str() {
-        "inactive" => {
-            let node = init_swarm(client).await?;
-            tell(quiet, &format!("Started a swarm with this node ({node}) as its manager"))
-        }
+        "inactive" => match init_swarm(client).await {
+            Ok(node) => tell(quiet, &format!("Started a swarm with this node ({node}) as its manager")),
+            Err(failure) => {
+                // The command of another project may have been quicker.
+                client.forget();
+                if client.get::<Info>("/info").await?.swarm.control_available { Ok(()) } else { Err(failure) }
+            }
+        },
         "active" if swarm.control_available => Ok(()),
         "active" => Err(Failure::Invalid("This node is a worker: deploy on a manager of its swarm".into())),
         state => Err(Failure::Invalid(format!(
