@@ -7,6 +7,7 @@ use skep_backup::{CancelGuard, Error, Progress, Repository, Snapshot, SnapshotMe
 use skep_engine::Lineages;
 use skep_executor::ShowProgress;
 use skep_model::{BackupPlace, DataId, Generation, OrderReport, Timestamp, VolumeOrder};
+use skep_runtime::with_low_priority;
 use tokio::runtime::Handle;
 
 use crate::expiry::{Ancestry, commit_and_expire, retention};
@@ -126,7 +127,8 @@ impl DataWorker {
         self.blocking(show, move |progress| {
             let (storage, key) = access.open()?;
             let repository = Repository::open_or_create(storage, &key)?;
-            let upload = progress.once_unlocked(|| send(&repository, &about, progress))?;
+            let upload =
+                with_low_priority(|| progress.once_unlocked(|| send(&repository, &about, progress)))?;
             Ok(PendingBackup { repository, upload: Some(upload), ancestry })
         })
         .await

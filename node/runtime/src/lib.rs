@@ -30,7 +30,7 @@ pub use clock::{Clock, SystemClock};
 pub use duplex::Duplex;
 pub use env::{Env, TimedOut};
 pub use latest::Latest;
-pub use own_thread::{raise_priority, reset_priority};
+pub use own_thread::{raise_priority, reset_priority, with_low_priority};
 pub use random::Random;
 pub use skep_backoff::Backoff;
 pub use task::{Lost, Task};

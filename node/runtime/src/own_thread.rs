@@ -12,6 +12,8 @@ use crate::task::Task;
 
 /// Nice value of these threads: the kernel schedules them before ordinary ones.
 const PRIORITY: i32 = -10;
+/// Nice value of work that yields. It still gets a tenth of a busy CPU, so that it ends.
+const LOW_PRIORITY: i32 = 10;
 
 /// Runs a future on its own thread. Dropping the handle ends it, as with any other task.
 pub(crate) fn spawn<T: Send + 'static>(
@@ -84,6 +86,17 @@ pub fn raise_priority() {
     }
 }
 
+/// Runs blocking work, and the threads that it starts, with a low priority. The kernel derives that for disks from it too: see
+/// ioprio_set(2).
+pub fn with_low_priority<T>(work: impl FnOnce() -> T) -> T {
+    if let Err(error) = rustix::process::setpriority_process(Some(rustix::thread::gettid()), LOW_PRIORITY) {
+        tracing::debug!(%error, "cannot lower the thread's priority");
+    }
+    let done = work();
+    reset_priority();
+    done
+}
+
 /// Gives the calling thread the priority of the process. A new thread has that of the one that started it.
 pub fn reset_priority() {
     let usual = rustix::process::getpriority_process(Some(rustix::process::getpid()));
@@ -119,6 +132,7 @@ fn run<T>(
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
+    use std::thread::Builder;
     use std::time::Duration;
 
     use crate::Env;
@@ -144,6 +158,14 @@ mod tests {
         })
         .await
         .unwrap();
+    }
+
+    #[test]
+    fn the_threads_of_work_that_yields_have_its_priority() {
+        let own = || rustix::process::getpriority_process(Some(rustix::thread::gettid())).unwrap();
+        let inner = move || super::with_low_priority(|| Builder::new().spawn(own).unwrap().join().unwrap());
+        // Only root may raise a priority, so a test that is run with nice keeps its own.
+        assert!(Builder::new().spawn(inner).unwrap().join().unwrap() >= super::LOW_PRIORITY);
     }
 
     #[test]

@@ -56,13 +56,16 @@ impl VolumeData {
         if matches!(what.source, Source::Stopped) {
             self.next_generations(what.volumes.to_vec()).await?;
         }
+        // Tasks wait for the passes of a move.
+        let is_routine = matches!(what.source, Source::Point(_));
         let prepared = self.prepare(what);
         let sending = self.blocking(move |_, stop| {
             let _held = (closed, turn);
             let mut stream = stream;
             let (sources, note) = prepared.inspect_err(|error| refuse(&mut stream, &error.to_string()))?;
             let offer = Offer { sources: &sources, label: label.as_deref(), note: &note };
-            Ok(skep_snapshot::send(offer, stream, &progress, stop)?)
+            let send = || skep_snapshot::send(offer, stream, &progress, stop);
+            Ok(if is_routine { skep_runtime::with_low_priority(send) } else { send() }?)
         });
         let sent = sending.await?;
         tracing::debug!(key = what.key, sent.size_bytes, sent.sent_bytes, "sent a copy of volumes");
