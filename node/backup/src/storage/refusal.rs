@@ -30,7 +30,11 @@ pub(super) fn explain(action: &str, path: &str, status: StatusCode, body: &[u8])
                 None => refused("check the host and the region"),
             }
         }
-        (401 | 403, _) => refused("check the credentials and what they allow"),
+        // B2 also answers like this when a spending cap is reached.
+        (401 | 403, _) => {
+            let said = message(&body).map(|text| format!("it says \"{text}\"; ")).unwrap_or_default();
+            refused(&format!("{said}check the credentials and what they allow"))
+        }
         (408 | 429 | 500 | 502.., _) | (_, "RequestTimeout" | "OperationAborted" | "IncompleteBody") => {
             Error::Unreachable(format!("cannot {what}"))
         }
