@@ -64,10 +64,10 @@ pub use skep_intent as intent;
 pub use skep_log::{Key as LogKey, Keys as LogKeys};
 pub use skep_plan::{
     Delays, PreStartSteps, ProjectOrigin, Refusal, RollbackOptions, StackState, Staleness, Verdict,
-    begins_with_canary, copied_files, current_revision, current_run, data_prevents_overlap, depends_on,
-    explain, fit_together, fits_elsewhere, gave_up, groups, health, is_host_path, recorded_spec,
-    rollback_advice, rollback_target, runs_once, serving_release, stack_state, stranded_by_drain,
-    unfinished_tasks, unplaceable, user_of, way_back,
+    begins_with_canary, copied_files, current_revision, current_run, depends_on, explain, fit_together,
+    fits_elsewhere, gave_up, groups, health, is_host_path, recorded_spec, rollback_advice, rollback_target,
+    runs_once, serving_release, stack_state, stranded_by_drain, unfinished_tasks, unplaceable,
+    update_config_of, user_of, way_back,
 };
 pub use skep_raft::{Metrics as RaftMetrics, ReadError, RekeyError};
 pub use skep_store::{ProposeError, Store, View};

@@ -32,7 +32,7 @@ use crate::grpc::raft::RaftServer;
 use crate::grpc::relay::RelayServer;
 use crate::grpc::routes::ProxiesServer;
 use crate::relay::OwnCall;
-use crate::routes::{Acme, judge_canaries, keep_certificates};
+use crate::routes::{Acme, judge_trials, keep_certificates};
 
 /// Time limit for closing the port.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -189,7 +189,7 @@ impl Manager {
                     biased;
                     () = slot.until_without(&proxies) => {}
                     () = keep_certificates(&env, &writer, &proxies, &*acme) => {}
-                    () = judge_canaries(&env, &writer, &proxies) => {}
+                    () = judge_trials(&env, &writer, &proxies) => {}
                 }
             }
         };
@@ -219,8 +219,14 @@ impl Manager {
     pub fn look_after_alerts(&mut self, courier: Arc<dyn Courier>, file: PathBuf) {
         let (env, store) = (self.env.clone(), Arc::clone(self.core.store()));
         let (quorum, raft_id) = (self.core.quorum(), self.core.raft().id());
-        let lookout =
-            Arc::new(QuorumLookout { env: env.clone(), quorum, store: store.clone(), raft_id, file });
+        let lookout = Arc::new(QuorumLookout {
+            env: env.clone(),
+            quorum,
+            store: store.clone(),
+            raft_id,
+            file,
+            last_term: Default::default(),
+        });
         let leading = self.core.send_alerts(courier.clone());
         let watching = self.env.spawn("quorum alerts", Rounds { env, store, courier, lookout }.run());
         self.alerting = vec![watching, self.env.spawn("alerts", leading)];

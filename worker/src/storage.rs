@@ -13,6 +13,8 @@ use skep_wire::{Wire, decode, encode};
 const ENDPOINTS: &[u8] = b"endpoints";
 /// Prefix of the keys of those parts.
 const PARTS: &[u8] = b"part/";
+/// Key of the time of the last write that has tested the disk.
+const TOUCHED: &[u8] = b"touched";
 
 /// Stores assignments, final statuses and the endpoint table.
 #[derive(Clone, Debug)]
@@ -163,6 +165,11 @@ impl TaskStorage for DurableStorage {
         let bytes = status.to_wire().encode_to_vec();
         self.run(move |own| own.ended.put(&key(task), &bytes).map_err(failed)).await
     }
+
+    async fn touch(&self) -> Result<(), StorageError> {
+        let time = self.env.now().as_nanos().to_be_bytes();
+        self.run(move |own| own.network.put(TOUCHED, &time).map_err(failed)).await
+    }
 }
 
 fn readable<T: Wire>(bytes: &[u8], what: &str) -> Option<T>
@@ -221,6 +228,7 @@ mod tests {
             data: Default::default(),
             expected_ports: Default::default(),
             waits_for_health: false,
+            has_no_fallback: false,
             monitor: None,
             generic: Vec::new(),
             registry_login: Content::default(),

@@ -50,7 +50,6 @@ pub enum FindingCode {
     /// A service is down while its host reboots.
     Interrupted,
     CutOffDependant,
-    UnawaitedMigration,
     /// Says where a service has its data.
     DataPlace,
     /// Says which image a service gets.
@@ -105,7 +104,6 @@ impl FindingCode {
             Self::Interrupted => "interrupted",
             Self::PausedRoute => "paused-route",
             Self::CutOffDependant => "cut-off-dependant",
-            Self::UnawaitedMigration => "unawaited-migration",
             Self::DataPlace => "data-place",
             Self::MovedTag => "moved-tag",
             Self::KeptRoute => "kept-route",

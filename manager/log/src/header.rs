@@ -18,7 +18,7 @@ pub(crate) const HEADER: usize = 76;
 pub(crate) const KEY_NUMBER_END: usize = 10;
 /// The newest format that can be read. The file layout is the same in all formats; only the stored content
 /// differs.
-pub(crate) const FORMAT: u8 = 10;
+pub(crate) const FORMAT: u8 = 11;
 
 /// The type of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

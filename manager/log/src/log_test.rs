@@ -79,10 +79,10 @@ mod tests {
         let formats: Vec<u8> = segments.map(|name| disk.content(&name).unwrap()[8]).collect();
         assert!(formats.contains(&1) && formats.last() == Some(&2), "{formats:?}");
         let newer = Keys::from(key());
-        newer.raise_format(11);
+        newer.raise_format(12);
         SegmentedLog::open(disk.clone(), newer, small()).unwrap().0.reseal().unwrap();
         let refused = SegmentedLog::open(disk.clone(), key(), small()).map(drop);
-        assert!(matches!(refused, Err(Error::Format { found: 11, supported: 10, .. })), "{refused:?}");
+        assert!(matches!(refused, Err(Error::Format { found: 12, supported: 11, .. })), "{refused:?}");
     }
 
     #[test]

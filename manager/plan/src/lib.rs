@@ -74,16 +74,20 @@ pub use rollout::release::{
     DeployKind, NoRollback, PreStartSteps, Recovery, ReleaseStates, RollbackOptions, RollbackTarget,
     Transition, defer_taken_routes, depends_on, describe_kept_restriction, follows_rollback,
     inherited_pauses, is_migration_among, is_same_release, is_unproven, monitor_time, reached_spec,
-    rollback_advice, rollback_target, runs_once, serving_release, waits_for_health, way_back,
+    replaces_proven, rollback_advice, rollback_target, runs_once, serving_release, waits_for_health,
+    way_back,
 };
-pub use rollout::update::{Staleness, Updater, begins_with_canary, judge_canary};
+pub use rollout::update::{
+    Staleness, Updater, begins_with_canary, fail_by_answers, is_judged_by_answers, judge_canary,
+};
 pub use rounds::delays::Delays;
 pub use rounds::driver::Driver;
 pub use rounds::phases::planners;
 pub use rounds::reconciler::{Plan, Reconciler};
 pub use rounds::round::plan_once;
 pub use status::{alerts, health};
-pub use tasks::handover::{Handovers, data_prevents_overlap};
+pub use tasks::handover::{Handovers, data_prevents_overlap, update_config_of};
+pub use tasks::slots::takes_tasks;
 pub use tasks::stop_order::last_spec;
 pub use upkeep::orphans::Orphans;
 pub use upkeep::reaper::Reaper;

@@ -1,7 +1,7 @@
 //! What managers need of the channels of alerts.
 
 use skep_macros::boxed_async;
-use skep_model::{Notice, Receiver};
+use skep_model::{Notice, Receiver, SendFailure};
 
 /// Takes messages to receivers.
 #[boxed_async]
@@ -9,6 +9,6 @@ pub trait Courier: std::fmt::Debug + Send + Sync {
     /// Makes one attempt, which has a time limit.
     ///
     /// # Errors
-    /// Why the receiver has not accepted it, for users. The text holds no part of the URL.
-    async fn send(&self, receiver: &Receiver, notice: &Notice) -> Result<(), String>;
+    /// If the receiver has not accepted it.
+    async fn send(&self, receiver: &Receiver, notice: &Notice) -> Result<(), SendFailure>;
 }

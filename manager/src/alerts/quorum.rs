@@ -3,14 +3,18 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_macros::boxed_async;
-use skep_model::{AlertHistory, Alerting, Check, Finding};
+use skep_model::{AlertHistory, Alerting, Check, Finding, deadlines};
 use skep_plan::alerts::Survey;
 use skep_runtime::Env;
-use skep_store::{ProposeError, Store};
+use skep_store::Store;
 
 use super::rounds::Lookout;
 use crate::consensus::quorum::Quorum;
+
+/// So many elections between two surveys show that no leader lasts.
+const ELECTIONS_MAX: u64 = 3;
 
 pub(crate) struct QuorumLookout {
     pub(crate) env: Env,
@@ -20,26 +24,46 @@ pub(crate) struct QuorumLookout {
     /// Holds the history, since the store cannot be written then. The cure often restarts this manager, and the end must
     /// still be reported.
     pub(crate) file: PathBuf,
+    /// Raft's term at the last survey.
+    pub(crate) last_term: Mutex<Option<u64>>,
+}
+
+impl QuorumLookout {
+    /// A leader that is gone again after a second counts as none.
+    async fn trouble(&self) -> Option<Finding> {
+        let outcome = self.quorum.read_barrier(deadlines::LEADER_WAIT).await;
+        let term = self.quorum.leadership().term;
+        let elections = self.last_term.lock().replace(term).map_or(0, |last| term.saturating_sub(last));
+        if outcome.is_ok() && elections < ELECTIONS_MAX {
+            return None;
+        }
+        let cause = match self.quorum.expect_leader(self.env.uptime()).await {
+            Ok(()) => {
+                let finding = Finding::fault(
+                    Check::Managers,
+                    "the managers have no lasting leader, so they can change nothing",
+                )
+                .cause("enough of them answer, but too slowly, or this one cannot use its log");
+                return Some(
+                    finding.fix("check their CPU load, disks and network; \"skep top\" shows what uses them"),
+                );
+            }
+            // Its own text advises a forced recovery, which would split a swarm whose other managers are well.
+            Err(_) => "it reaches no leader: the other managers are down, or it is cut off itself",
+        };
+        let finding = Finding::fault(Check::Managers, "this manager has no quorum, so it can change nothing")
+            .cause(cause);
+        Some(finding.fix("run \"skep node ls\" on each manager; start those that are down, or repair the network between them"))
+    }
 }
 
 #[boxed_async]
 impl Lookout for QuorumLookout {
     async fn survey(&self) -> Survey {
-        let Err(error) = self.quorum.catch_up().await else { return Survey::default() };
-        let cause = match error {
-            // Its own text advises a forced recovery, which would split a swarm whose other managers are well.
-            ProposeError::NoQuorum { .. } => {
-                "it reaches no leader: the other managers are down, or it is cut off itself".into()
-            }
-            other => other.to_string(),
-        };
+        let Some(trouble) = self.trouble().await else { return Survey::default() };
         let view = self.store.view();
         let name = view.member(self.raft_id).map_or("a manager", |node| &node.description.hostname);
-        let finding = Finding::fault(Check::Managers, "this manager has no quorum, so it can change nothing")
-            .cause(cause)
-            .fix("run \"skep node ls\" on each manager; start those that are down, or repair the network between them")
-            .at(name)
-            .about("quorum");
+        let finding = trouble.at(name).about("quorum");
         Survey { findings: vec![finding], ..Survey::default() }
     }
 

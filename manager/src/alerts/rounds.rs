@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use skep_macros::boxed_async;
-use skep_model::{AlertHistory, Alerting, Channel, Notice, Receiver};
+use skep_model::{AlertHistory, Alerting, Channel, Notice, Receiver, Timestamp};
 use skep_plan::alerts::{AlertPlanner, Survey};
 use skep_runtime::{Env, Task};
 use skep_store::{Store, View};
@@ -61,6 +61,8 @@ struct Attempt {
     receiver: Receiver,
     /// The uptime at its start.
     began: Duration,
+    /// The last change that it has told of.
+    latest: Timestamp,
     task: Task<()>,
 }
 
@@ -94,10 +96,11 @@ impl Rounds {
                 let due =
                     self.due(&histories.current.lock(), &settings, receiver, attempts.get(&receiver.id));
                 if let Some(notice) = due {
+                    let latest = notice.alerts.iter().map(|alert| alert.changed_at).max().unwrap_or_default();
                     let delivery =
                         self.clone().deliver(histories.clone(), settings.clone(), receiver.clone(), notice);
                     let (began, task) = (self.env.uptime(), self.env.spawn("alert", delivery));
-                    attempts.insert(receiver.id, Attempt { receiver: receiver.clone(), began, task });
+                    attempts.insert(receiver.id, Attempt { receiver: receiver.clone(), began, latest, task });
                 }
             }
             let pause = survey_pause(&self.store.view());
@@ -118,6 +121,12 @@ impl Rounds {
         let pause = match (receiver.channel, failing) {
             (Channel::Heartbeat, _) if self.lookout.sends_heartbeats() => HEARTBEAT,
             _ if alerts.is_empty() => return None,
+            // The message that has failed may have reached other recipients, who must get the next one at once.
+            (_, Some(delivery))
+                if delivery.sent_until >= last.map_or(Timestamp::NEVER, |last| last.latest) =>
+            {
+                Duration::ZERO
+            }
             (_, Some(delivery)) => (self.env.now().since(delivery.failing_since) / 4).min(RETRY_LONGEST),
             (_, None) => Duration::ZERO,
         };
@@ -137,7 +146,11 @@ impl Rounds {
     ) {
         let error = self.courier.send(&receiver, &notice).await.err();
         if let Some(error) = &error {
-            tracing::warn!(receiver = receiver.name, error, "a receiver of alerts did not get its message");
+            tracing::warn!(
+                receiver = receiver.name,
+                error = error.reason,
+                "a receiver of alerts did not get its message"
+            );
         }
         histories.current.lock().note_attempt(&receiver, &notice, error, self.env.now());
         self.save(&histories, &settings).await;

@@ -54,11 +54,11 @@ impl Lookout for Outside {
 
 #[boxed_async]
 impl Courier for Outside {
-    async fn send(&self, receiver: &Receiver, notice: &Notice) -> Result<(), String> {
+    async fn send(&self, receiver: &Receiver, notice: &Notice) -> Result<(), skep_model::SendFailure> {
         self.attempts.lock().push((receiver.name.clone(), notice.id.clone()));
         if receiver.name == "slow" && *self.is_slow_down.lock() {
             self.env.sleep(Duration::from_secs(15)).await;
-            return Err("no answer".into());
+            return Err("no answer".to_owned().into());
         }
         Ok(())
     }

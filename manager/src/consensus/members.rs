@@ -127,12 +127,12 @@ fn next_step(view: &View, metrics: &Metrics) -> Option<MembershipChange> {
 
 /// A leader whose disk is full would stop the swarm once its reserve is used up.
 fn relieved(view: &View, metrics: &Metrics) -> Option<MembershipChange> {
-    view.member(metrics.id).filter(|own| own.description.disk_full)?;
+    view.member(metrics.id).filter(|own| !own.description.can_write())?;
     let is_fit = |id: u64| {
         view.member(id).is_some_and(|node| {
             node.status.state == NodeState::Ready
                 && !node.status.raft_unreachable
-                && !node.description.disk_full
+                && node.description.can_write()
         })
     };
     let heirs = metrics.members.iter().filter(|(id, member)| member.voter && is_fit(**id));

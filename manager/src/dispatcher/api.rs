@@ -22,7 +22,7 @@ use super::error::DispatchError;
 use super::host_notes::{HostNotes, bounded};
 use super::session::Sessions;
 use super::status::StatusWriter;
-use super::{announce, assignments, clock, identities, liveness, needed};
+use super::{announce, assignments, clock, disk_faults, identities, liveness, needed};
 use crate::doctor::Checkups;
 use crate::images::ImageCatalogue;
 use crate::relay::CallQueue;
@@ -98,6 +98,7 @@ impl Dispatcher {
     ) -> Result<BoxStream<'static, SessionUpdate>, DispatchError> {
         let ahead_ms = clock::greeted_ahead_ms(arrival.clock, self.env.now());
         self.refuse_clone(node, &arrival).await?;
+        self.refuse_for_failover(node, &arrival).await?;
         let turn = self.turn(node, &arrival).await?;
         self.writer.until_calm().await;
         let id = SessionId::new(self.env.random().id());
@@ -277,6 +278,7 @@ impl Dispatcher {
                 self.check_host(known, arrival)?;
                 let mut next = skep_model::Node::clone(known);
                 next.description = arrival.description.clone();
+                next.description.disk_fault = disk_faults::storable(view, arrival);
                 identities::greeted(&mut next);
                 next.description.ranges = arrival.description.ranges.as_ref().map(bounded);
                 self.notes.greeted(node);

@@ -19,6 +19,9 @@ pub enum DispatchError {
     /// The session is not the node's current one.
     #[error("session {0} is not open")]
     NoSession(SessionId),
+    /// The node gets no session, so that its lease ends.
+    #[error("this node cannot write to its disk, so another one takes over its volumes")]
+    CannotWrite,
     /// Too many other nodes wait for a session. The agent should ask again.
     #[error("the leader is busy with other nodes that connect")]
     Busy,

@@ -35,6 +35,7 @@ mod assignments;
 pub mod attachments;
 mod clock;
 mod diagnosis;
+mod disk_faults;
 #[cfg(test)]
 mod dispatcher_test;
 mod endpoints;

@@ -4,18 +4,22 @@
 //! clients would lose it otherwise.
 
 use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
 
-use skep_model::{ExpectedPorts, Protocol, ServiceSpec, Task, TaskState, TaskStatus};
+use skep_model::{ExpectedPorts, Protocol, ReleaseCause, ServiceSpec, Task, TaskState, TaskStatus};
 use skep_store::View;
 
 /// How many tasks of the slot, and of the service, are looked at. So a large service costs no more than a small one.
 const SAMPLE: usize = 32;
 
 pub(super) fn expected(view: &View, task: &Task) -> ExpectedPorts {
-    let Some(spec) = view.task_spec(task).filter(|spec| spec.uses_ingress() && !spec.mode.is_job()) else {
+    let has_clients = |spec: &ServiceSpec| spec.uses_ingress() || spec.hands_over_unnamed_ports();
+    let Some(spec) = view.task_spec(task).filter(|spec| has_clients(spec) && !spec.mode.is_job()) else {
         return ExpectedPorts::default();
     };
-    let others: Vec<&Task> = siblings(view, task).filter(|other| has_run(other)).collect();
+    // Nothing says that a task without named ports listens, so it waits for that only while another one serves.
+    let counts = |other: &&Task| if spec.uses_ingress() { has_run(other) } else { serves(other) };
+    let others: Vec<&Task> = siblings(view, task).filter(counts).collect();
     let is_same_program =
         |other: &Task| view.task_spec(other).is_some_and(|own| own.task.container == spec.task.container);
     let predecessor = others
@@ -41,7 +45,18 @@ pub(super) fn expected(view: &View, task: &Task) -> ExpectedPorts {
             Some(other) => http_port(&other.status),
             None => recorded_http_port(view, task),
         },
+        old_version_at: if spec.is_proxied() { old_version_at(view, task, &others) } else { None },
     }
+}
+
+/// A rollback is not compared with the version that it leaves.
+fn old_version_at(view: &View, task: &Task, others: &[&Task]) -> Option<Ipv4Addr> {
+    let service = view.service(task.service)?;
+    if service.releases.wanted.cause == ReleaseCause::Rollback || !skep_plan::replaces_proven(view, task) {
+        return None;
+    }
+    let old = others.iter().find(|other| serves(other) && !skep_plan::replaces_proven(view, other))?;
+    old.address_on(view.ingress()?.id)
 }
 
 /// Adds the known ports to a reported status. An agent forgets them when it restarts.

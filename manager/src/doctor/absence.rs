@@ -22,9 +22,10 @@ enum Absence {
     Retired,
 }
 
-/// A finding for each node that did not answer. It marks those of the other findings that these explain.
+/// A finding for each node that did not answer, or cannot write. It marks those of the other findings that these explain.
 pub(super) fn account(evidence: &Evidence<'_>, findings: &mut [Finding]) -> Vec<Finding> {
-    let silent = evidence.view.nodes().filter(|node| !evidence.answers.contains_key(&node.id));
+    let silent =
+        evidence.view.nodes().filter(|node| !evidence.answers.contains_key(&node.id) || has_disk_fault(node));
     let silent: BTreeMap<NodeId, _> =
         silent.map(|node| (node.id, (node, absence(node, evidence.now)))).collect();
     let mut affected = BTreeMap::<NodeId, BTreeSet<String>>::new();
@@ -48,7 +49,11 @@ pub(super) fn account(evidence: &Evidence<'_>, findings: &mut [Finding]) -> Vec<
     }
     let mut found = Vec::new();
     for (id, (node, why)) in silent {
-        let mut finding = nodes::silent(evidence, node).about("down");
+        let mut finding = if has_disk_fault(node) {
+            nodes::cannot_write(evidence, node)
+        } else {
+            nodes::silent(evidence, node).about("down")
+        };
         let names = affected.remove(&id).unwrap_or_default();
         if !names.is_empty() {
             let shown = Vec::from_iter(names.iter().take(AFFECTED_SHOWN).map(String::as_str)).join(", ");
@@ -61,6 +66,10 @@ pub(super) fn account(evidence: &Evidence<'_>, findings: &mut [Finding]) -> Vec<
         found.push(finding);
     }
     found
+}
+
+fn has_disk_fault(node: &Node) -> bool {
+    !node.description.disk_fault.is_empty()
 }
 
 fn absence(node: &Node, now: Timestamp) -> Absence {

@@ -57,8 +57,8 @@ pub fn without_managers(
 ) -> Diagnosis {
     let (first, path_fix) = if own_state.is_some() {
         let first = Finding::fault(Check::Managers, "this manager has no quorum, so only this node was checked")
-            .cause(format!("the other managers are down, or this one cannot reach them: {reason}"))
-            .fix("start the managers that are down, and allow incoming TCP port 2377 on all; \"skep node ls\" shows which do not answer");
+            .cause(format!("the other managers are down or short of CPU, or this one cannot reach them: {reason}"))
+            .fix("\"skep node ls\" shows which managers do not answer: start those, and allow incoming TCP port 2377 on all. If all answer, check their load");
         (first, "start that host, or repair the network between the two")
     } else {
         let first = Finding::fault(Check::Managers, format!("no manager answers, so only this node was checked: {reason}"))

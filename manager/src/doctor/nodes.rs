@@ -80,6 +80,27 @@ pub(super) fn silent(evidence: &Evidence<'_>, node: &Node) -> Finding {
     finding.at(name)
 }
 
+/// The problem of a node whose disk is read-only, broken or stalled.
+pub(super) fn cannot_write(evidence: &Evidence<'_>, node: &Node) -> Finding {
+    let name = evidence.name(node.id);
+    let groups = evidence.view.volume_groups().filter(|group| group.node == node.id);
+    let volume = groups.flat_map(|group| &group.volumes).next();
+    let rescue = volume.map(|volume| {
+        format!(
+            "; to run its data elsewhere: \"skep volume move {0}\", or \"skep volume failover --force {0}\"",
+            volume.name
+        )
+    });
+    Finding::fault(Check::DiskSpace, "it cannot write to its disk, so it gets no tasks")
+        .cause(&node.description.disk_fault)
+        .fix(format!(
+            "read the kernel's log on {name} (dmesg), and repair or replace the disk{}",
+            rescue.unwrap_or_default()
+        ))
+        .at(name)
+        .about("writes")
+}
+
 /// Advice on how to start the services that wait for the node because of their volumes.
 fn failover(evidence: &Evidence<'_>, node: &Node) -> String {
     let mut groups = evidence.view.volume_groups().filter(|group| group.node == node.id);

@@ -7,7 +7,7 @@ pub(super) fn findings(view: &View) -> Vec<Finding> {
     let Some(alerting) = view.alerting() else { return Vec::new() };
     let finding = |receiver: &Receiver| {
         let (name, delivery) = (&receiver.name, alerting.history.delivery(receiver)?);
-        let finding = Finding::warning(Check::Managers, format!("the receiver {name} gets no messages"))
+        let finding = Finding::warning(Check::Managers, format!("the receiver {name} misses messages"))
             .cause(&delivery.error)
             .fix(format!(
                 "the leader tries again by itself; if the URL is wrong, run \"skep alert add --name {name} URL\""

@@ -44,7 +44,9 @@ impl From<DispatchError> for Status {
             DispatchError::Cloned(_) => Self::permission_denied(message),
             DispatchError::NoSession(_) => Self::not_found(message),
             DispatchError::Busy => Reason::Busy.on(Self::unavailable(message)),
-            DispatchError::Write(_) | DispatchError::Stopped => Self::unavailable(message),
+            DispatchError::CannotWrite | DispatchError::Write(_) | DispatchError::Stopped => {
+                Self::unavailable(message)
+            }
         }
     }
 }

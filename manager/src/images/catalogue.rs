@@ -243,7 +243,7 @@ fn place(
             && !unfit.contains(&node.id)
             && node.status.state == NodeState::Ready
             && node.spec.availability != Availability::Drain
-            && !node.description.disk_full
+            && node.description.can_write()
             && node.description.architecture == own_description.architecture
     };
     let fit = reports.iter().filter(|(node, _)| now.view.node(**node).is_some_and(|node| is_fit(node)));

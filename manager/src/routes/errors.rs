@@ -1,46 +1,53 @@
-//! Finds routes whose tasks look healthy, but fail their requests.
+//! Judges a route by its requests. Its tasks may look healthy, and still fail them.
 
-use skep_model::{Check, Finding, ProxyStatus, Route, Service, Traffic};
+use skep_model::{Check, Finding, Route, Service, Traffic};
 use skep_store::View;
 
 use super::table::backends;
 
-/// Fewer requests a minute are shown with their route, but are no reason to wake anybody.
-const REQUESTS_MIN: u64 = 20;
-
-/// The routes that fail most of a meaningful number of requests, each with its service.
-pub(super) fn error_problems<'v>(view: &'v View, proxies: &ProxyStatus) -> Vec<(&'v Service, Finding)> {
-    let failing =
-        proxies.traffic.iter().filter(|it| it.traffic.requests >= REQUESTS_MIN && fails(&it.traffic));
-    let failing: std::collections::BTreeMap<_, _> = failing.map(|it| (&it.route, &it.traffic)).collect();
-    if failing.is_empty() {
-        return Vec::new();
-    }
-    let found = view.routes().filter_map(|(service, route)| {
-        Some((&**service, error_problem(view, service, route, failing.get(&route.name())?)?))
-    });
-    found.collect()
-}
-
-fn fails(traffic: &Traffic) -> bool {
-    traffic.errors > traffic.requests / 2
-}
+/// Fewer failures are no reason to wake anybody.
+const FAILURES_MIN: u64 = 5;
+/// It is high, because clients of a sound site give up too, and it answers 404.
+const NEARLY_ALL_PERCENT: f64 = 90.0;
+/// The number of requests from which their 4xx responses are worth a word.
+const REFUSALS_MIN: u64 = 20;
 
 /// A route that is paused or has no ready task is left out: that is its state, or its service's problem.
-pub fn error_problem(view: &View, service: &Service, route: &Route, traffic: &Traffic) -> Option<Finding> {
-    if !fails(traffic) || service.paused_routes.contains(&route.name()) {
+pub(super) fn request_problem(
+    view: &View,
+    service: &Service,
+    route: &Route,
+    traffic: &Traffic,
+) -> Option<Finding> {
+    let unanswered = traffic.errors.saturating_add(traffic.abandoned);
+    let fails = traffic.errors >= FAILURES_MIN && traffic.errors > traffic.requests / 2;
+    let hangs = unanswered >= FAILURES_MIN && traffic.percent(unanswered) >= NEARLY_ALL_PERCENT;
+    // Refusing is the job of an internal route.
+    let refuses = traffic.requests >= REFUSALS_MIN
+        && !route.internal
+        && traffic.percent(traffic.unsuccessful()) >= NEARLY_ALL_PERCENT;
+    if !(fails || hangs || refuses) || service.paused_routes.contains(&route.name()) {
         return None;
     }
-    let (name, port) = (&service.spec.name, backends(view, service, route).first()?.port);
+    let (name, url, port) = (&service.spec.name, route.url(), backends(view, service, route).first()?.port);
     let mut fix = format!("read \"skep logs {name}\"");
+    let finding = if fails {
+        Finding::fault(Check::Services, format!("most requests to {url} fail")).cause(format!(
+            "{name} answers with 5xx errors, or does not speak {} on port {port}",
+            route.protocol()
+        ))
+    } else if hangs {
+        fix += &format!(", and run \"skep restart {name}\"; a healthcheck would do that for you");
+        Finding::fault(Check::Services, format!("visitors of {url} give up waiting"))
+            .cause(format!("{name} takes their connections, but does not answer"))
+    } else {
+        // One scanner is enough for this at night.
+        Finding::warning(Check::Services, format!("hardly any request to {url} succeeds"))
+            .cause(traffic.to_string())
+            .advice()
+    };
     if let Some(rollback) = skep_plan::rollback_advice(view, service) {
         fix += &format!("; if it began with a deployment, run \"{rollback}\"");
     }
-    let finding = Finding::fault(
-        Check::Services,
-        format!("most requests to {} failed in the last minute", route.url()),
-    )
-    .cause(format!("{name} answers with 5xx errors, or does not speak {} on port {port}", route.protocol()))
-    .fix(fix);
-    Some(finding.at(name).about(format!("errors of {}", route.name())))
+    Some(finding.fix(fix).at(name).about(format!("errors of {}", route.name())))
 }

@@ -110,11 +110,12 @@ impl Proxies {
     pub(crate) fn status(&self, now: Duration) -> ProxyStatus {
         self.traffic().forget_replaced_releases(&self.table.get());
         let (traffic, period) = self.traffic().recent(now);
+        let judged = self.traffic().judged(&self.table.get(), now);
         let reports = self.reports.lock();
         let problems = reports.iter().flat_map(|(node, (_, report))| {
             report.problems.iter().map(|problem| NodeProblem { node: *node, problem: problem.clone() })
         });
-        ProxyStatus { traffic, period, problems: problems.collect() }
+        ProxyStatus { traffic, period, judged, problems: problems.collect() }
     }
 
     pub(super) fn traffic(&self) -> MutexGuard<'_, TrafficLog> {

@@ -41,20 +41,20 @@ pub fn route_for<'v>(view: &'v View, host: &str, path: &str) -> Option<(&'v Arc<
 pub(crate) fn findings(view: &View, proxies: &ProxyStatus, now: Timestamp) -> Vec<Finding> {
     view.routes()
         .flat_map(|(service, route)| {
-            route_state(view, service, route, &proxies.problems, now)
+            route_state(view, service, route, Some(proxies), now)
                 .findings
                 .into_iter()
                 .chain(super::forward_auth_problem(view, route))
         })
-        .chain(super::error_problems(view, proxies).into_iter().map(|(_, finding)| finding))
         .collect()
 }
 
+/// `proxies` is none if no leader answers.
 pub fn route_state(
     view: &View,
     service: &Service,
     route: &Route,
-    problems: &[NodeProblem],
+    proxies: Option<&ProxyStatus>,
     now: Timestamp,
 ) -> RouteState {
     let ports = backends(view, service, route).iter().map(|backend| backend.port).collect();
@@ -75,19 +75,32 @@ pub fn route_state(
     }
     state.findings.extend(super::basic_auth::unsupported_hash(view, route));
     state.findings.extend(super::redirect::redirect_loop(view, route));
-    state.findings.extend(proxy_problems(view, route, problems));
+    if let Some(proxies) = proxies {
+        state.findings.extend(proxy_problems(view, route, &proxies.problems));
+        let name = route.name();
+        let judged = proxies
+            .judged
+            .binary_search_by(|one| one.route.cmp(&name))
+            .ok()
+            .and_then(|at| proxies.judged.get(at));
+        state.findings.extend(
+            judged.and_then(|one| super::errors::request_problem(view, service, route, &one.traffic)),
+        );
+    }
     state
 }
 
-/// The faults that keep requests from ready tasks, or show that these fail them, each with its service.
-pub fn request_problems<'v>(view: &'v View, proxies: &ProxyStatus) -> Vec<(&'v Service, Finding)> {
-    let mut found = super::error_problems(view, proxies);
-    for (service, route) in view.routes() {
-        found.extend(
-            proxy_problems(view, route, &proxies.problems).next().map(|finding| (&**service, finding)),
-        );
-    }
-    found
+/// The services whose visitors are not served although they may have ready tasks, each with a fault of one of its routes.
+pub fn request_problems<'v>(
+    view: &'v View,
+    proxies: &ProxyStatus,
+    now: Timestamp,
+) -> Vec<(&'v Service, Finding)> {
+    let faults = view.routes().filter_map(|(service, route)| {
+        let findings = route_state(view, service, route, Some(proxies), now).findings;
+        Some((&**service, findings.into_iter().find(Finding::is_fault)?))
+    });
+    faults.collect()
 }
 
 /// A finding for each node that cannot serve the route.

@@ -9,7 +9,7 @@ use skep_model::{
     Availability, Content, Kind, LeavingTask, NodeId, ProxyUpdate, Route, RouteBackend, SecretReference,
     ServedCertificate, ServedRoute, Service, ServiceId, Task, TaskState,
 };
-use skep_plan::{Staleness, is_on_standby, should_restart};
+use skep_plan::{Staleness, is_judged_by_answers, is_on_standby, should_restart};
 use skep_store::View;
 
 use super::serving;
@@ -31,6 +31,8 @@ pub(super) struct Table {
     pub(super) leaving: OrdMap<ServiceId, Vec<LeavingTask>>,
     /// The proven spec version of each service. Errors count against the release that has produced them.
     pub(super) proven: OrdMap<ServiceId, u64>,
+    /// The spec version of each service whose answers are compared with those of its older tasks, once it has any.
+    pub(super) compared: OrdMap<ServiceId, u64>,
     /// The names of each service's routes.
     names: OrdMap<ServiceId, Vec<String>>,
 }
@@ -65,6 +67,7 @@ impl Table {
         for id in &changed {
             next.leaving.remove(id);
             next.proven.remove(id);
+            next.compared.remove(id);
             next.names.remove(id).into_iter().flatten().for_each(|name| drop(next.routes.remove(&name)));
         }
         changed.iter().filter_map(|id| view.service(*id)).for_each(|service| next.add(view, service));
@@ -108,6 +111,10 @@ impl Table {
         }
     }
 
+    pub(super) fn service_of(&self, route: &str) -> Option<ServiceId> {
+        self.routes.get(route).map(|served| served.service)
+    }
+
     /// Whether requests wait for a task of this service.
     pub(super) fn awaits_task(&self, service: ServiceId) -> bool {
         let names = self.names.get(&service).into_iter().flatten();
@@ -144,13 +151,17 @@ impl Table {
             if has_none_ready {
                 backends = backends_among(view, service, route, &|task| is_on_standby(view, task));
             }
+            let compared = backends.iter().map(|backend| backend.version).max().unwrap_or(0);
+            if compared != 0 {
+                self.compared.insert(service.id, compared);
+            }
             let served = ServedRoute {
                 route: route.clone(),
                 service: service.id,
                 paused: service.paused_routes.contains(&name),
                 users: content(view, route.basic_auth.as_ref()),
                 certificate: content(view, route.certificate.as_ref()),
-                canary: backends.iter().map(|backend| backend.version).max().unwrap_or(0),
+                canary: if service.is_on_trial() { compared } else { 0 },
                 canary_share_ppm: service.spec.canary.map_or(0, |canary| canary.share_ppm),
                 awaits_task: has_none_ready && (!backends.is_empty() || has_task_coming(view, service)),
                 backends,
@@ -208,6 +219,7 @@ fn backends_among(
     serves: &dyn Fn(&Task) -> bool,
 ) -> Vec<RouteBackend> {
     let staleness = Staleness::new(view, service);
+    let is_compared = service.is_on_trial() || is_judged_by_answers(view, service);
     let ready = running(view, service).filter(|task| route.forwards() && serves(task));
     let backend = |task: &Arc<Task>| {
         let is_stale = staleness.is_stale(task);
@@ -221,7 +233,7 @@ fn backends_among(
         let found = task.status.container.as_ref().map_or(0, |container| container.http_port);
         let port = [own.unwrap_or(route).port, found].into_iter().find(|port| *port != 0);
         let port = port.unwrap_or(PORT_DEFAULT);
-        let version = if service.is_on_trial() && !is_stale { service.spec_version } else { 0 };
+        let version = if is_compared && !is_stale { service.spec_version } else { 0 };
         Some(RouteBackend { address: address(view, task)?, port, version })
     };
     ready.filter_map(backend).collect()

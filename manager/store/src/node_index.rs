@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
-use skep_model::{Node, NodeId, Subnet, TaskId};
+use skep_model::{Availability, Node, NodeId, NodeState, Subnet, TaskId};
 
 use crate::index::{recount, rekey};
 use crate::task_index::TaskIndexes;
@@ -18,6 +18,8 @@ pub(crate) struct NodeIndexes {
     pub(crate) keys: OrdSet<(Arc<str>, NodeId)>,
     /// Nodes that are down, drained or removed, and still have tasks in any state.
     pub(crate) emptied: OrdSet<NodeId>,
+    /// Nodes that are connected and keep their tasks, but get no new ones.
+    pub(crate) passed_over: OrdSet<NodeId>,
     /// The addresses and routes of all nodes, and how often each is listed.
     pub(crate) ranges: OrdMap<Subnet, u32>,
     /// Nodes that keep their tasks.
@@ -37,6 +39,8 @@ impl NodeIndexes {
         let [old, new] = both.map(|node| node?.keeps_tasks().then_some(id));
         rekey(&mut self.keeping, old, new);
         self.check_emptied(id, tasks);
+        let [old, new] = both.map(|node| is_passed_over(node?).then_some(id));
+        rekey(&mut self.passed_over, old, new);
         let ranges = |node: Option<&Node>| -> Vec<Subnet> {
             node.into_iter().flat_map(Node::ranges).map(|range| range.widened(32)).collect()
         };
@@ -54,4 +58,9 @@ impl NodeIndexes {
         let is = (!self.keeping.contains(&id) && has_tasks()).then_some(id);
         rekey(&mut self.emptied, was, is);
     }
+}
+
+fn is_passed_over(node: &Node) -> bool {
+    let is_open = node.spec.availability == Availability::Active && node.description.can_write();
+    node.status.state == NodeState::Ready && node.keeps_tasks() && !is_open
 }

@@ -19,25 +19,29 @@ pub struct TaskCounts {
     pub complete: u32,
     /// Wanted tasks that have not been assigned to a node yet.
     pub unplaced: u32,
+    /// Wanted tasks that were not ready in time, and are left running.
+    pub overdue: u32,
 }
 
 impl TaskCounts {
     pub(crate) fn add(&mut self, task: &Task) {
-        let [wanted, running, complete, unplaced] = shares(task);
+        let [wanted, running, complete, unplaced, overdue] = shares(task);
         self.all += 1;
         self.wanted += wanted;
         self.running += running;
         self.complete += complete;
         self.unplaced += unplaced;
+        self.overdue += overdue;
     }
 
     pub(crate) fn subtract(&mut self, task: &Task) {
-        let [wanted, running, complete, unplaced] = shares(task);
+        let [wanted, running, complete, unplaced, overdue] = shares(task);
         self.all = self.all.saturating_sub(1);
         self.wanted = self.wanted.saturating_sub(wanted);
         self.running = self.running.saturating_sub(running);
         self.complete = self.complete.saturating_sub(complete);
         self.unplaced = self.unplaced.saturating_sub(unplaced);
+        self.overdue = self.overdue.saturating_sub(overdue);
     }
 
     /// Counts one more slot with a wanted task; `node` is the node for a global service.
@@ -53,10 +57,16 @@ impl TaskCounts {
     }
 }
 
-/// Whether a task counts as wanted, running, complete and unplaced, as 0 or 1.
-fn shares(task: &Task) -> [u32; 4] {
+/// Whether a task counts as wanted, running, complete, unplaced and overdue, as 0 or 1.
+fn shares(task: &Task) -> [u32; 5] {
     let state = task.status.state;
-    let all = [true, state == TaskState::Running, state == TaskState::Complete, !task.is_assigned()];
+    let all = [
+        true,
+        state == TaskState::Running,
+        state == TaskState::Complete,
+        !task.is_assigned(),
+        task.is_overdue(),
+    ];
     all.map(|counts| u32::from(counts && task.is_wanted()))
 }
 

@@ -79,6 +79,11 @@ impl View {
         around.chain(inside)
     }
 
+    /// The nodes that are connected and keep their tasks, but get no new ones: they are paused, or cannot write.
+    pub fn passed_over_nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
+        self.reading(&[Kind::Node]).indexes.nodes.passed_over.iter().copied().map(visit)
+    }
+
     /// The nodes that are down, drained or removed, and still have tasks in any state.
     pub fn emptied_nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.reading(&[Kind::Node, Kind::Task]).indexes.nodes.emptied.iter().copied().map(visit)

@@ -1,5 +1,6 @@
 //! Sends a message by SMTP.
 
+use lettre::address::Envelope;
 use lettre::message::Mailbox;
 use lettre::message::header::ContentType;
 use lettre::transport::smtp::authentication::Credentials;
@@ -9,7 +10,7 @@ use lettre::transport::smtp::{self, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT
 use lettre::{AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
 use percent_encoding::percent_decode_str;
 use reqwest::Url;
-use skep_model::Notice;
+use skep_model::{Notice, SendFailure};
 use skep_runtime::Env;
 
 use crate::send::unreachable;
@@ -63,7 +64,7 @@ impl Mailing {
         Ok(Self { host, port: url.port().unwrap_or(port), tls, login, from, to })
     }
 
-    pub(crate) async fn send(self, env: &Env, notice: &Notice) -> Result<(), String> {
+    pub(crate) async fn send(self, env: &Env, notice: &Notice) -> Result<(), SendFailure> {
         let (message, host) = (self.message(notice)?, self.host.clone());
         let name =
             hello_name(&rustix::system::uname().nodename().to_string_lossy(), self.from.email.domain());
@@ -74,11 +75,38 @@ impl Mailing {
             let trusted = trusted.map_err(|error| error.to_string())?;
             server = server.tls(tls(trusted.map_err(|error| unreachable(&error, &self.host))?));
         }
-        if let Some(login) = self.login {
+        if let Some(login) = self.login.clone() {
             server = server.credentials(login);
         }
-        let sent = server.build::<Tokio1Executor>().send(message).await;
-        sent.map(drop).map_err(|error| refusal(&error, &self.host))
+        let (server, bytes) = (server.build::<Tokio1Executor>(), message.formatted());
+        match server.send_raw(message.envelope(), &bytes).await {
+            Ok(_) => Ok(()),
+            // The library gives up at the first recipient that is refused.
+            Err(error) if error.status().is_some() && self.to.len() > 1 && !is_about_login(&error) => {
+                self.send_to_each(&server, &bytes).await
+            }
+            Err(error) => Err(refusal(&error, &self.host).into()),
+        }
+    }
+
+    async fn send_to_each(
+        &self,
+        server: &AsyncSmtpTransport<Tokio1Executor>,
+        message: &[u8],
+    ) -> Result<(), SendFailure> {
+        let (mut reached_others, mut refused) = (false, None);
+        for (position, to) in (1..).zip(&self.to) {
+            let envelope = Envelope::new(Some(self.from.email.clone()), vec![to.email.clone()]);
+            match server.send_raw(&envelope.map_err(|error| error.to_string())?, message).await {
+                Ok(_) => reached_others = true,
+                Err(error) => refused = refused.or(Some((position, refusal(&error, &self.host)))),
+            }
+        }
+        let Some((position, mut reason)) = refused else { return Ok(()) };
+        if reached_others {
+            reason = format!("address {position} of to= did not get the message, but others did: {reason}");
+        }
+        Err(SendFailure { reason, reached_others })
     }
 
     fn message(&self, notice: &Notice) -> Result<Message, String> {
@@ -108,14 +136,34 @@ fn decoded(text: &str) -> String {
     percent_decode_str(text).decode_utf8_lossy().into_owned()
 }
 
-/// The server's own words may quote the user and the addresses. The codes are those of RFC 5321 and RFC 4954.
+/// The codes are those of RFC 4954.
+fn is_about_login(error: &smtp::Error) -> bool {
+    matches!(error.status().map(u16::from), Some(530 | 534 | 535))
+}
+
+/// The code of RFC 3463, like 5.7.30, by which providers explain their refusals.
+fn enhanced_code(answer: &str) -> Option<&str> {
+    answer.split_whitespace().find(|word| {
+        let numbers = Vec::from_iter(word.split('.').map(str::parse::<u16>));
+        matches!(numbers[..], [Ok(4 | 5), Ok(_), Ok(_)])
+    })
+}
+
+/// The server's own words may quote the user and the addresses. The codes are those of RFC 5321.
 fn refusal(error: &smtp::Error, host: &str) -> String {
+    let words = error.to_string();
+    let enhanced = enhanced_code(&words);
     match error.status().map(u16::from) {
-        Some(code @ (530 | 534 | 535)) => {
-            format!("the mail server answered {code}: check the user and the password")
+        Some(code) => {
+            let advice = match enhanced {
+                _ if is_about_login(error) => ": check the user and the password",
+                Some(enhanced) if !enhanced.starts_with("5.1.") => ": look that code up with your provider",
+                _ if matches!(code, 550 | 551 | 553) => ": check from= and to=",
+                _ => "",
+            };
+            let codes = enhanced.map_or_else(|| code.to_string(), |enhanced| format!("{code} {enhanced}"));
+            format!("the mail server answered {codes}{advice}")
         }
-        Some(code @ (550 | 551 | 553)) => format!("the mail server answered {code}: check from= and to="),
-        Some(code) => format!("the mail server answered {code}"),
         None if error.is_response() => {
             "its answer is not SMTP: check the port, and smtp:// or smtps://".into()
         }

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use reqwest::{StatusCode, Url};
-use skep_model::{Channel, Notice, Receiver, limits};
+use skep_model::{Channel, Notice, Receiver, SendFailure, limits};
 use skep_runtime::Env;
 
 use crate::mail::Mailing;
@@ -14,7 +14,7 @@ use crate::{chat, discord, http, webhook};
 /// Time limit for one attempt.
 const TIMEOUT: Duration = Duration::from_secs(15);
 
-type Sending<'a> = Pin<Box<dyn Future<Output = Result<(), String>> + Send + 'a>>;
+type Sending<'a> = Pin<Box<dyn Future<Output = Result<(), SendFailure>> + Send + 'a>>;
 
 /// The channel for this URL. `format` names it, or is empty.
 ///
@@ -54,17 +54,19 @@ pub fn send<'a>(env: &'a Env, receiver: &'a Receiver, notice: &'a Notice) -> Sen
     })
 }
 
-async fn attempt(env: &Env, receiver: &Receiver, notice: &Notice) -> Result<(), String> {
+async fn attempt(env: &Env, receiver: &Receiver, notice: &Notice) -> Result<(), SendFailure> {
     let url = parse(&String::from_utf8_lossy(&receiver.url.0))?;
     let request = match receiver.channel {
         Channel::Mail => return Box::pin(Mailing::of(&url)?.send(env, notice)).await,
         Channel::Webhook | Channel::Slack if discord::is_webhook(&url) => discord::request(url, notice),
         Channel::Webhook => webhook::request(url, &receiver.signing_key.0, notice, env.now())?,
-        Channel::Slack => return send_text(env, |bytes| Ok(chat::slack(url.clone(), notice, bytes))).await,
-        Channel::Ntfy => return send_text(env, |bytes| chat::ntfy(&url, notice, bytes)).await,
+        Channel::Slack => {
+            return Ok(send_text(env, |bytes| Ok(chat::slack(url.clone(), notice, bytes))).await?);
+        }
+        Channel::Ntfy => return Ok(send_text(env, |bytes| chat::ntfy(&url, notice, bytes)).await?),
         Channel::Heartbeat => http::Request { url, headers: Vec::new(), json: None },
     };
-    http::check_status(request.send(env).await?)
+    Ok(http::check_status(request.send(env).await?)?)
 }
 
 /// Servers that take these formats have limits of their own. A message that is too long for one would only grow with each

@@ -115,7 +115,7 @@ async fn sent(channel: Channel, url: &str, answer: &str) -> Result<(), String> {
         stream
     };
     let (env, notice) = (Env::real(), notice(1, "no"));
-    tokio::join!(send(&env, &receiver, &notice), serve).0
+    tokio::join!(send(&env, &receiver, &notice), serve).0.map_err(|failure| failure.reason)
 }
 
 #[tokio::test]
@@ -197,4 +197,44 @@ async fn mail_greets_with_a_fully_qualified_name() {
     let (env, notice) = (Env::real(), notice(1, "no"));
     let (_, greeting) = tokio::join!(send(&env, &receiver, &notice), serve);
     assert!(greeting.starts_with("EHLO ") && !greeting.contains('['), "{greeting}");
+}
+
+#[tokio::test]
+async fn a_closed_mailbox_is_reported_and_the_other_recipients_get_the_message() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    let url = format!("smtp://{address}?from=a@example.com&to=ops@example.com,former@example.com&tls=off");
+    let receiver = Receiver { channel: Channel::Mail, url: Content(url.into()), ..Receiver::default() };
+    let mut delivered = 0;
+    let serve = async {
+        while let Ok((stream, _)) = listener.accept().await {
+            let (reading, mut writing) = stream.into_split();
+            writing.write_all(b"220 a\r\n").await.unwrap();
+            let (mut lines, mut is_in_message) = (BufReader::new(reading).lines(), false);
+            while let Ok(Some(line)) = lines.next_line().await {
+                let answer = match line.as_str() {
+                    "." => "250 taken\r\n",
+                    _ if is_in_message => continue,
+                    "DATA" => "354 go on\r\n",
+                    line if line.contains("former@") => "550 5.2.1 former@example.com is closed\r\n",
+                    _ => "250 fine\r\n",
+                };
+                is_in_message = line == "DATA";
+                delivered += u32::from(line == ".");
+                drop(writing.write_all(answer.as_bytes()).await);
+            }
+        }
+    };
+    let (env, notice) = (Env::real(), notice(1, "no"));
+    let failure = tokio::select! {
+        biased;
+        outcome = send(&env, &receiver, &notice) => outcome.unwrap_err(),
+        () = serve => panic!("the server has ended"),
+    };
+    assert_eq!((delivered, failure.reached_others), (1, true));
+    let reason = failure.reason;
+    assert!(
+        reason.starts_with("address 2 of to=") && reason.contains("550 5.2.1") && !reason.contains("former"),
+        "{reason}"
+    );
 }

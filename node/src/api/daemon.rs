@@ -95,7 +95,7 @@ impl DaemonHost for NodeDaemon {
     }
 
     async fn notify(&self, receiver: Receiver, notice: Notice) -> Result<(), String> {
-        skep_alerts::send(&self.node.env, &receiver, &notice).await
+        skep_alerts::send(&self.node.env, &receiver, &notice).await.map_err(|failure| failure.reason)
     }
 
     async fn daemon_restart(&self) -> Result<String, HostError> {

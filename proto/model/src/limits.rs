@@ -342,8 +342,10 @@ pub const REDIRECT_PATTERNS_MAX: usize = 16;
 pub const REDIRECT_PATTERN_BYTES_MAX: usize = 16 * 1024;
 /// Largest maintenance page of a route.
 pub const MAINTENANCE_PAGE_BYTES_MAX: usize = 64 << 10;
-/// How long a task may take to listen, after its hooks and its health check have succeeded.
-pub const LISTEN_TIME_MAX: Duration = Duration::from_secs(600);
+/// The address from which tasks get the requests of routes. It is private, so that applications trust its headers.
+pub const PROXY_ADDRESS: std::net::Ipv4Addr = std::net::Ipv4Addr::new(10, 254, 254, 254);
+/// How long a task may take to become ready, beyond its `start_period`.
+pub const READY_TIME: Duration = Duration::from_secs(120);
 /// How long the stop of a task waits for its open requests, unless it has a `stop_grace_period`.
 pub const REQUEST_DRAIN_DEFAULT: Duration = Duration::from_secs(30);
 /// The same if no other task is ready, so that new requests wait for its successor.

@@ -9,10 +9,12 @@ use skep_model::{Change, Object, SERVICE_SETTINGS, SettingRow, Transaction};
 
 /// The newest format that this version reads and writes. Increase it when adding the first field or message
 /// that the last release does not know, and name the field in the table of settings or in [`needed`].
-pub const FORMAT: u32 = 10;
+pub const FORMAT: u32 = 11;
 /// The format of the last release. Every peer can read it, and the leader migrates an older state to it before it does
 /// anything else. So no other code asks whether the swarm has it.
 pub const OLDEST_LIVE_FORMAT: u32 = 10;
+/// The first format with [`skep_model::NodeDescription::disk_fault`].
+pub const DISK_FAULT_FORMAT: u32 = 11;
 const _: () = assert!(
     SettingRow::newest_format(SERVICE_SETTINGS, FORMAT) == FORMAT,
     "a setting names a format that does not exist yet: raise FORMAT, here and in manager/log"
@@ -20,7 +22,7 @@ const _: () = assert!(
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1149,
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 1150,
     "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
      it is released, let `of_object` name the field, then correct this number"
 );
@@ -54,6 +56,9 @@ fn of_object(object: &Object) -> Option<(u32, &'static str)> {
     match object {
         Object::Service(service) => Some(service.spec.needed_format()),
         Object::Cluster(cluster) => Some((cluster.format, "the swarm's new format")),
+        Object::Node(node) if !node.description.disk_fault.is_empty() => {
+            Some((DISK_FAULT_FORMAT, "the fault of a node's disk"))
+        }
         _ => None,
     }
 }

@@ -24,6 +24,6 @@ pub mod v1 {
 
 pub use convert::{Certified, Session, SessionUpdate, Wire, decode, encode};
 pub use error::WireError;
-pub use format::{FORMAT, OLDEST_LIVE_FORMAT, needed, too_new};
+pub use format::{DISK_FAULT_FORMAT, FORMAT, OLDEST_LIVE_FORMAT, needed, too_new};
 pub use packed_peers::UpdateReader;
 pub use status::{Reason, leader_of, with_leader};

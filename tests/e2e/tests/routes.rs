@@ -13,6 +13,9 @@ mod front;
 #[path = "routes/handover.rs"]
 mod handover;
 #[cfg(test)]
+#[path = "routes/plain_releases.rs"]
+mod plain_releases;
+#[cfg(test)]
 #[path = "routes/traefik.rs"]
 mod traefik;
 #[cfg(test)]
@@ -255,7 +258,8 @@ secrets: {users: {external: true}}";
         let file = "services: {web: {image: skep/whoami, environment: {WHOAMI_FAIL_PERCENT: 100}, \
                     volumes: ['data:/data'], x-skep: {http: shop.internal}}}\n\
                     volumes: {data: {x-skep: {backup: daily}}}";
-        deploy(host, "shop", &file.replace("100", "0")).ok();
+        // A release may be as broken as the one before.
+        deploy(host, "shop", &file.replace("100", "100, VERSION: 0")).ok();
         let deployed = deploy(host, "shop", file);
         assert!(deployed.code == 0 && deployed.err.contains("shop_data gets no backups"), "{deployed:?}");
         assert!(host.skep(&["why", "shop"]).ok().starts_with("stack shop is ok"));

@@ -65,7 +65,7 @@ struct Pager(Mutex<BTreeMap<String, Alert>>);
 
 #[boxed_async]
 impl Courier for Pager {
-    async fn send(&self, _: &Receiver, notice: &Notice) -> Result<(), String> {
+    async fn send(&self, _: &Receiver, notice: &Notice) -> Result<(), skep_model::SendFailure> {
         self.0.lock().extend(notice.alerts.iter().map(|alert| (alert.key.clone(), alert.clone())));
         Ok(())
     }

@@ -179,6 +179,7 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-durable",
             "skep-executor",
             "skep-files",
+            "skep-http",
             "skep-image",
             "skep-keeper",
             "skep-logstore",

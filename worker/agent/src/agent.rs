@@ -9,6 +9,7 @@ use skep_model::{SwarmView, deadlines};
 use skep_runtime::{Backoff, Env, Latest, Shutdown};
 
 use crate::contact::Contact;
+use crate::disk::WatchedDisk;
 use crate::manager::{Manager, Managers, SessionError};
 use crate::reporter::Outbox;
 use crate::restart_notice::RestartNotice;
@@ -80,9 +81,10 @@ impl Agent {
     /// If the stored tasks cannot be read.
     pub async fn run(self, shutdown: Shutdown) -> Result<(), StorageError> {
         let AgentOptions { env, executor, volumes, storage, managers, swarm } = self.options;
+        let storage = WatchedDisk::new(storage);
         let checkup = Latest::new(None);
         let tables = TableWriter::new();
-        let writing = tables.clone().write(env.clone(), Arc::clone(&storage));
+        let writing = tables.clone().write(env.clone(), storage.clone());
         let _writing = env.spawn("endpoint tables", writing);
         let shared = TaskContext {
             env,
@@ -103,6 +105,7 @@ impl Agent {
             () = shutdown.cancelled() => {}
             () = keep_session(&shared, &*managers, &self.current, &mut tasks) => {}
             () = crate::volume_orders::follow(&shared, volumes) => {}
+            () = shared.storage.watch(&shared.env) => {}
         }
         shared.tables.settle(&shared.env).await;
         Ok(())

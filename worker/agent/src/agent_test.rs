@@ -202,6 +202,7 @@ pub(crate) fn assignment(id: u128, desired: TaskState) -> TaskAssignment {
         data: Default::default(),
         expected_ports: Default::default(),
         waits_for_health: false,
+        has_no_fallback: false,
         monitor: None,
         generic: Vec::new(),
         registry_login: Content::default(),

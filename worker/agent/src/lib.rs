@@ -11,6 +11,7 @@
 //! local_restarts.rs, contact.rs            restarts of tasks while no manager answers
 //! reporter.rs                              the newest status of each task, until managers have it
 //! records.rs, table_writer.rs, storage.rs  assignments and endpoint tables on disk
+//! disk.rs                                  whether the node can write
 //! lease.rs                                 the lease of tasks that fail over automatically
 //! writers.rs                               makes a task wait for the last writer of its volumes
 //! volume_orders.rs                         orders to copy, save and restore volumes
@@ -25,6 +26,7 @@ mod agent;
 mod calls;
 mod contact;
 mod diagnosis;
+mod disk;
 mod grpc;
 mod lease;
 mod local_restarts;

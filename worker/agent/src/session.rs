@@ -26,6 +26,7 @@ use crate::volume_orders;
 
 /// Time between attempts to write to a disk that refused a write.
 const DISK_RETRY: Duration = Duration::from_secs(3);
+const DISK_FAULT_REPEATED: Duration = Duration::from_secs(30);
 
 /// A session that has just been opened.
 struct Opened {
@@ -34,6 +35,7 @@ struct Opened {
     updates: Updates,
     /// The ranges that the greeting named.
     ranges: Option<HostRanges>,
+    had_disk_fault: bool,
 }
 
 /// Runs a session until it ends, and returns the reason.
@@ -41,7 +43,7 @@ pub(crate) async fn run(shared: &TaskContext, manager: Arc<dyn Manager>, tasks: 
     let last_checkup = shared.checkup.get_versioned().0;
     match open_in_turn(shared, &*manager, tasks.kept_running().await).await {
         Err(error) => error,
-        Ok(Opened { first, updates, ranges }) => {
+        Ok(Opened { first, updates, ranges, had_disk_fault }) => {
             let session = first.session;
             tracing::info!(session = %session.id, "session opened");
             shared.outbox.new_session();
@@ -61,6 +63,7 @@ pub(crate) async fn run(shared: &TaskContext, manager: Arc<dyn Manager>, tasks: 
                 error = diagnose(shared, &*manager, session.id, last_checkup) => error,
                 error = report_ranges(shared, &*manager, session.id, ranges) => error,
                 () = shared.executor.description_changed() => SessionError::DescriptionChanged,
+                () = until_disk_is_news(shared, had_disk_fault) => SessionError::DescriptionChanged,
                 error = heartbeats.join() => error.unwrap_or_else(|lost| SessionError::Unreachable(lost.to_string())),
             }
         }
@@ -88,16 +91,32 @@ async fn open(
     running_tasks: Vec<TaskId>,
 ) -> Result<Opened, SessionError> {
     let unreachable = |error: &dyn std::fmt::Display| SessionError::Unreachable(error.to_string());
-    let description = shared.executor.describe().await?;
+    let mut description = shared.executor.describe().await?;
+    let fault = shared.storage.fault();
+    let had_disk_fault = !fault.is_empty();
+    // A full disk refuses writes too, but has other cures.
+    if !description.disk_full {
+        description.disk_fault = fault;
+    }
     let first = async {
         let ranges = description.ranges.clone();
         let leaving = shared.executor.is_leaving();
         let greeting = Greeting { description, clock: shared.env.now(), leaving, running_tasks };
         let mut updates = manager.session(greeting).await?;
         let first = updates.next().await.unwrap_or_else(|| Err(unreachable(&"the stream ended at once")))?;
-        Ok(Opened { first, updates, ranges })
+        Ok(Opened { first, updates, ranges, had_disk_fault })
     };
     shared.env.timeout(deadlines::SESSION_OPENED, first).await.map_err(|late| unreachable(&late))?
+}
+
+/// A node that cannot write greets the leader again and again, since another node may have become able to take over.
+async fn until_disk_is_news(shared: &TaskContext, had_fault: bool) {
+    let changed = shared.storage.until_changed(had_fault);
+    if had_fault {
+        let _ = shared.env.timeout(DISK_FAULT_REPEATED, changed).await;
+    } else {
+        changed.await;
+    }
 }
 
 /// Tells the manager when the first update arrived. Never ends: the session does not depend on it.
@@ -170,6 +189,7 @@ async fn apply(
     mut update: SessionUpdate,
 ) -> Result<(), ControllerError> {
     if let Some(view) = update.swarm {
+        shared.executor.set_takes_tasks(!view.gets_no_tasks);
         shared.swarm.set(Some(view));
     }
     if let Some(checkup) = update.checkup {
@@ -220,7 +240,7 @@ fn refusal(shared: &TaskContext, assignment: &TaskAssignment, error: &StorageErr
         state: TaskState::Rejected,
         at: shared.env.now(),
         message: TaskMessage::Preparing,
-        error: Some(TaskError::Node { detail: error.to_string() }.into()),
+        error: Some(TaskError::NodeCannotWrite { detail: crate::disk::innermost(error) }.into()),
         ..TaskStatus::default()
     })
 }

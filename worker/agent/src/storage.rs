@@ -35,6 +35,11 @@ pub trait TaskStorage: Send + Sync {
 
     /// Stores the final status of a task.
     async fn put_ended(&self, task: TaskId, status: &TaskStatus) -> Result<(), StorageError>;
+
+    /// Makes a small write whose only purpose is to show that the disk works.
+    async fn touch(&self) -> Result<(), StorageError> {
+        Ok(())
+    }
 }
 
 #[cfg(any(test, feature = "testing"))]

@@ -8,8 +8,8 @@ use skep_model::{Checkup, OrderReport, SwarmView, VolumeGroupId};
 use skep_runtime::{Env, Latest};
 
 use crate::contact::Contact;
+use crate::disk::WatchedDisk;
 use crate::reporter::Outbox;
-use crate::storage::TaskStorage;
 use crate::table_writer::TableWriter;
 use crate::writers::Stopping;
 
@@ -18,7 +18,7 @@ use crate::writers::Stopping;
 pub(crate) struct TaskContext {
     pub(crate) env: Env,
     pub(crate) executor: Arc<dyn Executor>,
-    pub(crate) storage: Arc<dyn TaskStorage>,
+    pub(crate) storage: Arc<WatchedDisk>,
     pub(crate) outbox: Outbox,
     pub(crate) contact: Contact,
     pub(crate) swarm: Latest<Option<SwarmView>>,

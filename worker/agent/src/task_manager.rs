@@ -12,6 +12,7 @@ use skep_model::{
 use skep_runtime::{Backoff, Latest};
 
 use crate::local_restarts::LocalRestarts;
+use crate::storage::TaskStorage;
 use crate::task_context::TaskContext;
 
 /// Delay before the first retry after a temporary error.
@@ -202,8 +203,7 @@ impl TaskManager {
             };
             seen = version;
             self.status.message = message;
-            let is_left_unhealthy = matches!(self.status.message, TaskMessage::NeverHealthy { .. });
-            if self.status.state == TaskState::Running || is_left_unhealthy {
+            if self.status.state == TaskState::Running || self.status.message.kind().is_overdue() {
                 let known = self.status.container.as_deref().cloned().unwrap_or_default();
                 let ContainerStatus { monitored_ms, may_take_over, .. } = known;
                 self.status.container = controller
@@ -327,7 +327,17 @@ impl TaskManager {
 
     async fn watch(&mut self) -> Result<TaskStatus, ControllerError> {
         let controller = Arc::clone(&self.controller);
-        match self.with_progress(controller.wait()).await {
+        let shared = self.shared.clone();
+        let ended = tokio::select! {
+            biased;
+            ended = self.with_progress(controller.wait()) => ended,
+            () = until_dead_on_stalled_disk(&shared, &*controller) => {
+                let error = TaskError::NodeCannotWrite { detail: shared.storage.fault() };
+                let failed = self.new_status(TaskState::Failed, TaskMessage::Started);
+                return Ok(TaskStatus { error: Some(error.into()), ..failed });
+            }
+        };
+        match ended {
             Ok(container) => Ok(self.status_after_exit(container).await),
             Err(error) if error.is_temporary() => Err(error),
             Err(error) => Ok(self.status_after_error(TaskState::Failed, TaskMessage::Started, &error).await),
@@ -418,6 +428,17 @@ impl TaskManager {
         }
         self.status = status.clone();
         self.shared.outbox.put(task, status);
+    }
+}
+
+/// The controller writes to the disk before it tells of a task's end, so it would never return.
+async fn until_dead_on_stalled_disk(shared: &TaskContext, controller: &dyn Controller) {
+    loop {
+        shared.storage.until_stalled().await;
+        if !controller.is_running() {
+            return;
+        }
+        shared.env.sleep(RETRY_LONGEST).await;
     }
 }
 

@@ -1,7 +1,6 @@
 //! All tasks on the node, including their start and removal.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use skep_model::{TaskAssignment, TaskId, TaskState, TaskStatus};
 use skep_runtime::{Latest, Task};
@@ -28,7 +27,7 @@ struct ManagedTask {
 
 impl Tasks {
     pub(crate) fn new(shared: TaskContext) -> Self {
-        let records = AssignmentWriter::new(Arc::clone(&shared.storage));
+        let records = AssignmentWriter::new(shared.storage.clone());
         Self { shared, records, running: BTreeMap::new(), is_confirmed: false }
     }
 

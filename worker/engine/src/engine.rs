@@ -50,6 +50,8 @@ pub struct Engine {
     pub build_contexts: crate::KeptContexts,
     pub(crate) disk_user: LastMeasurement,
     pub(crate) downtime: DowntimeLog,
+    /// Whether managers give this node new tasks, as far as it has heard.
+    pub(crate) takes_tasks: Latest<bool>,
 }
 
 impl Engine {
@@ -91,6 +93,7 @@ impl Engine {
             build_contexts: crate::KeptContexts::default(),
             disk_user: Arc::default(),
             downtime,
+            takes_tasks: Latest::new(true),
         });
         engine.remove_interrupted_builds().await;
         Ok(engine)

@@ -43,6 +43,9 @@ pub trait Executor: Send + Sync {
         false
     }
 
+    /// Notes whether managers give this machine new tasks. While they do not, it ends no task for being unhealthy.
+    fn set_takes_tasks(&self, _takes_tasks: bool) {}
+
     /// Lets tasks with a lease start and run until [`skep_model::deadlines::TASK_LEASE`] after the leader was asked, which
     /// was `_age` ago. The machine ends them then, whatever becomes of the agent.
     async fn renew_lease(&self, _age: std::time::Duration) {}

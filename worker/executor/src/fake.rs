@@ -255,6 +255,7 @@ impl Executor for FakeExecutor {
             generic: Vec::new(),
             volumes: machine.disk.volumes.keys().cloned().collect(),
             disk_full: false,
+            disk_fault: String::new(),
             ranges: None,
             host_id: machine.disk.host_id(),
             data: machine.disk.report(),

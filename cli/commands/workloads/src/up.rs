@@ -65,9 +65,10 @@ pub struct Up {
     /// Suppress progress output.
     #[arg(short, long)]
     quiet: bool,
-    /// Maximum time to wait for the services, in addition to the trial time of a canary.
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "5m")]
-    timeout: Duration,
+    /// Maximum time to wait for the services, in addition to the trial time of a canary [default: 5m, beyond start
+    /// periods and pre_start steps].
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    timeout: Option<Duration>,
     /// The same in seconds, as Compose has it.
     #[arg(long, value_name = "SECONDS", conflicts_with = "timeout")]
     wait_timeout: Option<u32>,
@@ -235,12 +236,12 @@ impl Up {
         ensure_swarm(client, self.quiet, &self.generic).await
     }
 
-    fn timeout(&self) -> Duration {
+    fn timeout(&self) -> Option<Duration> {
         match self.wait_timeout {
             None => self.timeout,
             // For Compose, that means no limit.
-            Some(0) => Duration::from_secs(u32::MAX.into()),
-            Some(seconds) => Duration::from_secs(seconds.into()),
+            Some(0) => Some(Duration::from_secs(u32::MAX.into())),
+            Some(seconds) => Some(Duration::from_secs(seconds.into())),
         }
     }
 

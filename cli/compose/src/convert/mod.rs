@@ -17,6 +17,7 @@ mod mode;
 mod name;
 mod network;
 mod network_mode;
+mod order;
 mod placement;
 mod port;
 mod process;

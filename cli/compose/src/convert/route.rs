@@ -3,14 +3,9 @@
 use std::time::Duration;
 
 use skep_model::units::{parse_bytes, parse_duration};
-use skep_model::{
-    Canary, ForwardAuth, Labels, MountKind, RateLimit, RedirectPattern, Route, ServiceSpec, UpdateOrder,
-    check_route,
-};
+use skep_model::{Canary, ForwardAuth, Labels, RateLimit, RedirectPattern, Route, ServiceSpec, check_route};
 
 use super::declared::DeclaredObjects;
-use super::static_address::has_static_address;
-use crate::Dialect;
 use crate::keys::EXTENSION;
 use crate::reader::{Diagnostics, Field};
 
@@ -21,7 +16,6 @@ pub(super) fn routes(
     entries: &[Field<'_>],
     spec: &mut ServiceSpec,
     declared: &DeclaredObjects,
-    dialect: Dialect,
     out: &mut Diagnostics,
 ) {
     let find = |key: &str| entries.iter().find(|entry| entry.key == key);
@@ -40,26 +34,6 @@ pub(super) fn routes(
             _ => {}
         }
     }
-    let config = find("deploy").and_then(|deploy| deploy.node.entry("update_config"));
-    let has_order = config.is_some_and(|config| config.value.entry("order").is_some());
-    let keeps_address =
-        dialect == Dialect::Compose && spec.is_single() && find("networks").is_some_and(has_static_address);
-    // Otherwise a service with one replica would answer 503 during each update.
-    if spec.is_proxied() && !has_order && (spec.canary.is_some() || (can_run_twice(spec) && !keeps_address)) {
-        spec.update.get_or_insert_default().order = UpdateOrder::StartFirst;
-    }
-}
-
-/// Whether an old and a new task can run side by side without sharing data or a place. The image's volumes are not known here;
-/// managers change the order once a task has written to one.
-fn can_run_twice(spec: &ServiceSpec) -> bool {
-    let writes = spec
-        .task
-        .container
-        .mounts
-        .iter()
-        .any(|mount| !mount.read_only && !matches!(mount.kind, MountKind::Tmpfs { .. }));
-    !writes && spec.endpoint.host_ports().next().is_none() && spec.task.placement.max_replicas_per_node == 0
 }
 
 /// None if it is wrong, which is then reported.
@@ -99,6 +73,7 @@ fn route(item: &Field<'_>, declared: &DeclaredObjects, out: &mut Diagnostics) ->
             "max_body" => route.max_body = entry.parsed(out, parse_bytes)?,
             "timeout" => route.timeout = Some(entry.parsed(out, parse_duration)?),
             "idle_timeout" => route.idle_timeout = Some(entry.parsed(out, parse_duration)?),
+            "check" => route.check = entry.word(out)?,
             "sticky" => route.sticky = entry.switch(out)?,
             "access_log" => route.access_log = entry.switch(out)?,
             "maintenance_page" => route.maintenance_page = entry.text(out)?,

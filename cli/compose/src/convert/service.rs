@@ -73,7 +73,7 @@ pub(super) fn service(
         warn_of_contexts(entry, out);
     }
     release(&entries, &mut spec, caller, out);
-    routes(&entries, &mut spec, declared, caller.dialect, out);
+    routes(&entries, &mut spec, declared, out);
     if let Some(entry) = find(EXTENSION) {
         marked_paths(entry, &mut spec, out);
     }

@@ -7,6 +7,7 @@ use super::content::DeclaredContents;
 use super::declared::DeclaredObjects;
 use super::dependency::{run_awaited_once, warn_of_inactive};
 use super::network::DeclaredNetworks;
+use super::order::choose_orders;
 use super::release::policy;
 use super::service::service;
 use super::validate;
@@ -60,6 +61,7 @@ pub(crate) fn convert(
     }
     spec.release = section(EXTENSION).and_then(|field| policy(field, out));
     run_awaited_once(&mut wanted, out);
+    choose_orders(&mut wanted, caller.dialect);
     add_backups(&Field::root(root), &mut wanted, out);
     spec.services = wanted.into_iter().map(|(_, service)| service).collect();
     spec.services.sort_by(|one, other| one.name.cmp(&other.name));

@@ -40,10 +40,3 @@ pub(super) fn static_addresses(
     addresses.sort();
     spec.labels.extend((!addresses.is_empty()).then(|| (ADDRESSES_LABEL.into(), addresses.join(","))));
 }
-
-/// Whether a service's `networks` asks for an address.
-pub(super) fn has_static_address(networks: &Field<'_>) -> bool {
-    let mut addresses =
-        networks.node.entries().iter().filter_map(|network| network.value.text_at("ipv4_address"));
-    addresses.any(|address| !address.is_empty())
-}

@@ -80,6 +80,7 @@ const ROUTE: &[Key] = &[
     honoured("max_body", "The largest request body"),
     honoured("timeout", "The longest silence before a response begins"),
     honoured("idle_timeout", "The longest silence after that"),
+    honoured("check", "A path that must answer before a task is ready"),
     honoured("sticky", "Keeps a client on its task, with a cookie").of(ValueType::Switch),
     honoured("access_log", "Logs each request").of(ValueType::Switch),
     honoured("maintenance_page", "The HTML that is served while the route is paused"),

@@ -187,3 +187,34 @@ networks: {meet.example: {driver: bridge}}"#;
     assert_eq!((warnings(&loaded).as_str(), loaded.spec.networks[0].name.as_str()), ("", "app_meet.example"));
     assert_eq!(service(&loaded, "web").task.container.command, ["serve"]);
 }
+
+#[test]
+fn under_up_a_service_starts_first_if_it_has_clients_and_competes_for_nothing() {
+    let nfs = "{driver_opts: {type: nfs, o: addr=files, device: ':/data'}}";
+    for (keys, client, starts_first) in [
+        ("ports: ['80:80']", "", true),
+        ("", "depends_on: [web]", true),
+        ("ports: ['80:80'], volumes: ['data:/data:ro'], tmpfs: /tmp", "", true),
+        ("ports: ['80:80'], volumes: ['data:/cache'], x-skep: {disposable: [/cache]}", "", true),
+        ("ports: ['80:80'], deploy: {update_config: {parallelism: 2}}", "", true),
+        // A scheduler that nobody calls.
+        ("", "", false),
+        ("ports: ['80:80'], deploy: {update_config: {order: stop-first}}", "", false),
+        ("ports: ['80:80'], volumes: ['data:/data']", "", false),
+        ("ports: ['80:80'], volumes: ['files:/sqlite']", "", false),
+        ("ports: [{target: 80, published: 80, mode: host}]", "", false),
+        ("ports: ['80:80'], mac_address: '02:42:ac:11:00:02'", "", false),
+        ("ports: ['80:80'], devices: [/dev/ttyUSB0]", "", false),
+        ("network_mode: host", "depends_on: [web]", false),
+        ("ports: ['80:80']", "network_mode: 'service:web'", false),
+        ("", "depends_on: {web: {condition: service_completed_successfully}}", false),
+    ] {
+        let text = format!(
+            "services: {{web: {{image: a, {keys}}}, client: {{image: a, {client}}}}}\nvolumes: {{data: {{}}, files: {nfs}}}"
+        );
+        let order = |loaded: Result<_, _>| service(&loaded.unwrap(), "web").update.unwrap_or_default().order;
+        let is_start_first = order(World::default().up(&[&text])) == skep_model::UpdateOrder::StartFirst;
+        assert_eq!(is_start_first, starts_first, "{keys} {client}");
+        assert_eq!(order(World::default().load(&[&text])), skep_model::UpdateOrder::StopFirst);
+    }
+}

@@ -11,6 +11,7 @@ use skep_rest::{Service, Task};
 use super::baseline::Baseline;
 use super::count::{Count, is_global, is_good};
 use super::ending::Ending;
+use super::goal::steps_id;
 use super::phase::phase;
 use super::tasks::{ended_badly, has_ended, is_current, place};
 use crate::output::age_of;
@@ -32,6 +33,7 @@ pub(crate) struct ServiceProgress {
     /// Whether all that is left of its change comes with the success of the other services.
     pub(crate) is_waiting_for_stack: bool,
     pub(crate) is_rolling_back: bool,
+    pub(crate) runs_step: bool,
     /// Set if an update has left it without a running task: the command that ends that.
     pub(crate) way_out_of_outage: Option<String>,
     /// Whether a task with its current spec has just failed, so that those which run may be in a crash loop.
@@ -117,6 +119,7 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
         is_waiting_for_stack: is_deferred && converged,
         way_out_of_outage: is_down(service).then(|| super::advice::way_back(service)),
         is_rolling_back: update.is_some_and(|update| update.state == "rollback_started"),
+        runs_step: tasks.iter().any(|task| is_running_step(service, task)),
         has_crashed: !count.is_job && mine.iter().any(|task| has_just_crashed(service, task)),
         phase,
         no_node,
@@ -131,6 +134,10 @@ fn ended_phase(service: &Service, ending: &Ending, count: Count) -> String {
         0 => ending.phase().to_owned(),
         old => format!("{}; {old} running with an earlier release", ending.phase()),
     }
+}
+
+fn is_running_step(service: &Service, task: &Task) -> bool {
+    task.status.known_state() == "running" && steps_id(&service.id).is_some_and(|id| id == task.service_id)
 }
 
 fn has_just_crashed(service: &Service, task: &Task) -> bool {
@@ -180,6 +187,7 @@ fn scheduled(service: &Service, phase: String) -> ServiceProgress {
         has_verdict: true,
         is_waiting_for_stack: false,
         is_rolling_back: false,
+        runs_step: false,
         way_out_of_outage: None,
         has_crashed,
         phase,

@@ -96,6 +96,7 @@ mod tests {
             has_verdict: true,
             is_waiting_for_stack: false,
             is_rolling_back: false,
+            runs_step: false,
             way_out_of_outage: None,
             phase,
             no_node: None,

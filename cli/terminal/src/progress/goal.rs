@@ -36,6 +36,8 @@ pub struct Goal {
     /// How long the services must be stable.
     pub(super) steady_for: Duration,
     pub(crate) timeout: Duration,
+    /// Whether the timeout begins again while a `pre_start` step runs. A step has a limit of its own.
+    pub outlasts_steps: bool,
     pub(crate) quiet: bool,
 }
 
@@ -72,6 +74,7 @@ impl Goal {
             addresses_of: None,
             steady_for: STEADY_FOR,
             timeout,
+            outlasts_steps: false,
             quiet,
         }
     }
@@ -159,6 +162,7 @@ impl Goal {
             addresses_of: None,
             steady_for: STEADY_FOR,
             timeout,
+            outlasts_steps: false,
             quiet,
         };
         let (tasks, services) = (goal.tasks(client).await?, goal.services(client).await?);

@@ -25,6 +25,7 @@ pub(super) async fn warn(client: &Client, services: &[&Service], tasks: &[Task])
         let node: Node = retry::get(client, &format!("/nodes/{}", task.node_id)).await?;
         let reason = match () {
             () if node.description.disk_full => "its disk is full",
+            () if !node.description.disk_fault.is_empty() => "it cannot write to its disk",
             () if node.spec.availability == "pause" => "it is paused",
             () if node.status.unreachable => "other nodes cannot reach it",
             () => continue,

@@ -45,6 +45,7 @@ mod tests {
                 has_verdict: true,
                 is_waiting_for_stack: false,
                 is_rolling_back: false,
+                runs_step: false,
                 way_out_of_outage: None,
                 phase: String::new(),
                 no_node: None,

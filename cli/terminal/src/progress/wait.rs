@@ -46,7 +46,7 @@ pub async fn converge(client: &Client, goal: &Goal) -> Result<(), Failure> {
 }
 
 async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
-    let deadline = Instant::now() + goal.timeout;
+    let mut deadline = Instant::now() + goal.timeout;
     let mut display = ProgressDisplay::new(goal.quiet);
     let (mut steady, mut patience) = (Stability::default(), Patience::default());
     let mut interrupted = std::pin::pin!(tokio::signal::ctrl_c());
@@ -101,7 +101,9 @@ async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
         if is_done || lacks_node {
             return finish(client, goal).await;
         }
-        if Instant::now() >= deadline {
+        if goal.outlasts_steps && services.iter().any(|service| service.runs_step) {
+            deadline = Instant::now() + goal.timeout;
+        } else if Instant::now() >= deadline {
             return Err(timed_out(&services, goal.timeout));
         }
         tokio::select! {

@@ -1,7 +1,6 @@
-//! Warns of changes that break the order or the connections between the services of a stack.
+//! Warns of changes that break the connections between the services of a stack.
 
 use skep_model::Service;
-use skep_plan::depends_on;
 use skep_store::View;
 
 use super::change::ServiceChange;
@@ -15,15 +14,6 @@ pub(super) fn findings(change: ServiceChange<'_>) -> Vec<Finding> {
         && let Some(text) = cut_off_dependant(change.before, old, new)
     {
         findings.push(Finding::new(FindingCode::CutOffDependant, name, text));
-    }
-    if old.spec.task.container.image != new.spec.task.container.image
-        && let Some(stack) = new.spec.stack()
-        && let Some(other) = unawaited_migration(change.after, stack, new)
-    {
-        let text = format!(
-            "It has the image of {other}, but does not wait for its pre_start steps: add that service to depends_on."
-        );
-        findings.push(Finding::new(FindingCode::UnawaitedMigration, name, text));
     }
     findings
 }
@@ -48,16 +38,4 @@ fn cut_off_dependant(before: &View, old: &Service, new: &Service) -> Option<Stri
         "The running tasks of {} will not reach it. To avoid that, remove the old network in a later deployment.",
         dependant.spec.name
     ))
-}
-
-/// Another service with the same image, whose steps are about to run while this one gets the new code anyway.
-fn unawaited_migration<'v>(view: &'v View, stack: &str, service: &Service) -> Option<&'v str> {
-    let is_unawaited = |other: &Service| {
-        other.awaited_steps().is_some()
-            && other.spec.task.container.image == service.spec.task.container.image
-            && service.spec.pre_start.is_empty()
-            && !depends_on(view, service, other)
-            && !depends_on(view, other, service)
-    };
-    Some(&view.stack_services(stack).into_iter().find(|other| is_unawaited(other))?.spec.name)
 }

@@ -108,7 +108,8 @@ pub fn written_anonymous(view: &View, service: &Service) -> Vec<Finding> {
     let records =
         view.anonymous_volumes_of_service(&spec.name).filter(|record| user_of(view, record).is_some());
     let by_target: BTreeMap<&String, &Arc<Volume>> = records.map(|record| (&record.target, record)).collect();
-    let asks_for_overlap = spec.update.is_some_and(|update| update.order == UpdateOrder::StartFirst);
+    let asks_for_overlap = !spec.has_default_order()
+        && spec.update.is_some_and(|update| update.order == UpdateOrder::StartFirst);
     for (target, record) in by_target {
         let Volume { name, hostname, node, .. } = &**record;
         if spec

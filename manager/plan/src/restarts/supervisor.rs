@@ -21,6 +21,8 @@ use crate::tasks::slots::{in_same_slot, is_stopped, may_be_running, reason_to_le
 use crate::volumes::groups::stays_for_move;
 use crate::volumes::{Slot, may_have_data, stopping_writer};
 
+const TURNED_AWAY_PAUSE: Duration = Duration::from_secs(2);
+
 /// Creates replacements (with desired state `Ready`) for tasks that ended or lost their node. Lets them start
 /// when the restart delay is over and the old task has ended. Everything it needs to remember is stored in
 /// the tasks, so a new leader can continue.
@@ -98,6 +100,9 @@ fn settle(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan
 
 /// Whether an ended task should be replaced. `now` matters only for policies with a window.
 pub fn should_restart(view: &View, policy: &RestartPolicy, task: &Task, now: Timestamp) -> bool {
+    if task.was_turned_away() {
+        return true;
+    }
     let wanted = wants_restart(policy, task) && !has_failed_first_import(view, task);
     // The maximum number of restarts is meant for failing programs, not for restarted machines or the outages of other services.
     if !wanted || policy.attempts_max == 0 || task.was_killed_with_host() {
@@ -188,6 +193,15 @@ fn restart(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, pla
     }
     if task.was_killed_with_host() {
         plan.group(Replacement::of(view, now, service, task).replace_now(&StopReason::NodeRestarted));
+        return;
+    }
+    if task.was_turned_away() {
+        // The pause lets the node report its disk, so that the next task goes elsewhere.
+        if plan.has_passed(task.status.at, TURNED_AWAY_PAUSE, now) {
+            let host = task.node.and_then(|id| view.node(id)).map(|node| node.description.hostname.clone());
+            let why = StopReason::NodeCannotWrite { host: host.unwrap_or_default() };
+            plan.group(Replacement::of(view, now, service, task).replace_now(&why));
+        }
         return;
     }
     let version = version_for_replacement(view, service, task);

@@ -93,9 +93,9 @@ pub(crate) fn reason_to_leave(view: &View, id: NodeId) -> StopReason {
 }
 
 /// Whether a node accepts new tasks.
-pub(crate) fn takes_tasks(node: &Node) -> bool {
+pub fn takes_tasks(node: &Node) -> bool {
     let ready = node.status.state == NodeState::Ready && node.spec.availability == Availability::Active;
-    ready && !node.description.disk_full && !node.status.shutting_down
+    ready && node.description.can_write() && !node.status.shutting_down
 }
 
 /// Whether others connect to the tasks of a spec, over a network or a published port.

@@ -13,7 +13,7 @@ use skep_store::View;
 use super::home::outdated;
 use crate::placement::node_matcher::NodeMatcher;
 use crate::placement::project_home::has_started;
-use crate::rollout::release::waits_for_health_with_data;
+use crate::rollout::release::is_spared_once_written;
 
 /// One slot of a service, with one of its specs.
 #[derive(Debug)]
@@ -405,7 +405,7 @@ pub fn task_data(view: &View, task: &Task) -> TaskData {
         new_directories: super::new_directories::on_node(view, &slot, spec, task.node),
         copies,
         restarts,
-        waits_for_health_once_written: waits_for_health_with_data(view, task),
+        waits_for_health_once_written: is_spared_once_written(view, task),
         lent_by: if borrows { slot.current.name.clone() } else { String::new() },
         borrows_copies: borrows && view.is_one_off(task.service),
     }

@@ -14,8 +14,7 @@ use crate::{dismiss_dead_replicas, readopt_tasks, taken_port, waits_for_health};
 
 #[test]
 fn only_a_release_that_can_be_undone_fails_for_its_first_health_check() {
-    let strict = ServiceSpec { update: Some(UpdateConfig::default()), ..db("rows", 1) };
-    for (mut spec, update_waits) in [(spec(1), false), (db("rows", 1), true), (strict, false)] {
+    for mut spec in [spec(1), db("rows", 1)] {
         let mut world = World::new(1);
         let mut waits = |spec: &ServiceSpec| {
             world.deploy(spec.clone());
@@ -29,7 +28,7 @@ fn only_a_release_that_can_be_undone_fails_for_its_first_health_check() {
         spec.task.force_update += 1;
         assert!(waits(&spec), "a restart");
         spec.task.container.image = "web:2".into();
-        assert_eq!(waits(&spec), update_waits);
+        assert!(!waits(&spec), "an update");
     }
 }
 

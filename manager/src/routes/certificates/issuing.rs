@@ -27,6 +27,8 @@ const CHECK_LATE: Duration = Duration::from_secs(3_600);
 const WINDOW_LATE: Duration = Duration::from_secs(86_400);
 /// The pause after a TXT record could not be removed, and how many such records a name remembers.
 const CLEAN_AGAIN: Duration = Duration::from_secs(300);
+/// Let's Encrypt allows five failed validations of a name in an hour.
+const EARLY_RETRY_PAUSE: Duration = Duration::from_secs(900);
 const RECORDS_MAX: usize = 16;
 /// How long a challenge waits for nodes that do not confirm it.
 const CONFIRMATION_WAIT: Duration = Duration::from_secs(15);
@@ -41,6 +43,8 @@ pub(super) struct Issuing<'a> {
     accounts: Accounts<'a>,
     /// When the server may next be asked about the renewal of each name.
     windows: Mutex<BTreeMap<String, Timestamp>>,
+    /// The last attempt for each name that a change of its addresses has brought forward.
+    early_retries: Mutex<BTreeMap<String, Timestamp>>,
 }
 
 impl<'a> Issuing<'a> {
@@ -57,6 +61,7 @@ impl<'a> Issuing<'a> {
             acme,
             accounts: Accounts::new(env, writer, acme),
             windows: Mutex::default(),
+            early_retries: Mutex::default(),
         }
     }
 
@@ -141,13 +146,11 @@ impl<'a> Issuing<'a> {
             }
         }
         let lot = self.env.random().fraction();
+        let is_changed = known.looked_up && !addresses.is_empty() && addresses != known.addresses;
+        let retry_at = (is_changed && known.request.failures > 0).then(|| self.early_retry(name, now));
         self.change(name, |it| {
-            // A corrected record need not wait for the back-off. One that changes all the time must.
-            let is_corrected = it.looked_up
-                && !addresses.is_empty()
-                && !addresses.iter().any(|new| it.addresses.contains(new));
-            if is_corrected && !it.request.is_limited && it.request.failures < 5 {
-                it.request.retry_at = Timestamp::NEVER;
+            if let Some(at) = retry_at.filter(|_| !it.request.is_limited) {
+                it.request.retry_at = it.request.retry_at.min(at);
             }
             // An order that was given up at another server must not go on when the swarm returns there.
             if it.request.server != spec.acme_server() {
@@ -168,6 +171,20 @@ impl<'a> Issuing<'a> {
         } else {
             CHECK_SOON
         })
+    }
+
+    /// When to order again now that the name has other addresses. A corrected record need not wait for the back-off, but one that
+    /// changes all the time must stay below the authority's limit of failures.
+    fn early_retry(&self, name: &str, now: Timestamp) -> Timestamp {
+        let mut retries = self.early_retries.lock();
+        retries.retain(|_, at| now.since(*at) < EARLY_RETRY_PAUSE);
+        let at = match retries.get(name) {
+            Some(&planned) if planned > now => planned,
+            Some(last) => last.plus(EARLY_RETRY_PAUSE),
+            None => now,
+        };
+        retries.insert(name.to_owned(), at);
+        at
     }
 
     /// Stores the next certificate, or why there is none.

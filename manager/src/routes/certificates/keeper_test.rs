@@ -231,7 +231,7 @@ impl Swarm {
     fn findings(&self) -> String {
         let view = self.writer.view();
         let (service, route) = view.routes().next().unwrap();
-        let findings = route_state(&view, service, route, &[], self.fake.env.now()).findings;
+        let findings = route_state(&view, service, route, None, self.fake.env.now()).findings;
         findings.iter().map(|it| format!("{}: {}\n", it.failed, it.cause)).collect()
     }
 }

@@ -10,6 +10,7 @@ use tonic::Status;
 use super::client_files::{build_file, patterns};
 use super::sessions::Sessions;
 use super::transfer::Transfer;
+use crate::resources::images::builders::check_builder;
 
 uses! {
     /// What starts builds, with the files and secrets from clients' sessions.
@@ -33,6 +34,7 @@ pub(crate) async fn start(
     mut build: ImageBuild,
     source: ContextSource,
 ) -> Result<BuildEvents, Status> {
+    check_builder(&builder.api).map_err(|refusal| Status::failed_precondition(refusal.message))?;
     let find = async |id: &str| builder.sessions.find(&builder.api.env, id).await;
     let session = find(session).await?;
     let context = match source {

@@ -47,6 +47,7 @@ impl HostFacts {
             volumes: Vec::new(),
             data: None,
             disk_full: false,
+            disk_fault: String::new(),
             ranges: None,
             host_id: 0,
             data_path_address: data_path.map(|address| address.to_string()).unwrap_or_default(),

@@ -22,6 +22,8 @@ pub struct SwarmView {
     pub certificate: Option<NodeCertificate>,
     /// Whether the swarm has routes, so that the node must run a proxy.
     pub has_routes: bool,
+    /// Whether managers give it no new tasks, so that a task which ends here may get no successor.
+    pub gets_no_tasks: bool,
     /// Whether the node shuts down, and managers are still moving its tasks.
     pub hands_over: bool,
     /// Whether managers have recorded that the node shuts down.

@@ -57,6 +57,20 @@ pub struct Notice {
     pub alerts: Vec<Alert>,
 }
 
+/// Why a message has not reached all of a receiver. The text holds no part of the URL.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SendFailure {
+    pub reason: String,
+    /// Whether other recipients have it, so that it must not be sent again.
+    pub reached_others: bool,
+}
+
+impl From<String> for SendFailure {
+    fn from(reason: String) -> Self {
+        Self { reason, reached_others: false }
+    }
+}
+
 impl AlertHistory {
     pub fn delivery(&self, receiver: &Receiver) -> Option<&Delivery> {
         self.deliveries.iter().find(|delivery| delivery.receiver == receiver.id)
@@ -78,19 +92,20 @@ impl AlertHistory {
         &mut self,
         receiver: &Receiver,
         sent: &Notice,
-        error: Option<String>,
+        failure: Option<SendFailure>,
         now: Timestamp,
     ) {
         let old = self.deliveries.extract_if(.., |delivery| delivery.receiver == receiver.id).next();
         let old = Delivery { receiver: receiver.id, ..old.unwrap_or_default() };
-        self.deliveries.push(match error {
-            Some(error) if old.error.is_empty() => Delivery { error, failing_since: now, ..old },
-            Some(error) => Delivery { error, ..old },
-            None => Delivery {
-                receiver: receiver.id,
-                sent_until: sent.alerts.iter().map(|alert| alert.changed_at).fold(old.sent_until, Ord::max),
-                ..Delivery::default()
-            },
+        let is_sent = failure.as_ref().is_none_or(|failure| failure.reached_others);
+        let changes = sent.alerts.iter().map(|alert| alert.changed_at);
+        let sent_until = if is_sent { changes.fold(old.sent_until, Ord::max) } else { old.sent_until };
+        self.deliveries.push(match failure {
+            Some(failure) => {
+                let failing_since = if old.error.is_empty() { now } else { old.failing_since };
+                Delivery { receiver: receiver.id, sent_until, error: failure.reason, failing_since }
+            }
+            None => Delivery { receiver: receiver.id, sent_until, ..Delivery::default() },
         });
         self.deliveries.sort_by_key(|delivery| delivery.receiver);
     }

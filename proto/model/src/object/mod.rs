@@ -32,7 +32,7 @@ mod update_status;
 mod volume;
 mod volume_group;
 
-pub use alert_history::{Alert, AlertHistory, Delivery, Notice};
+pub use alert_history::{Alert, AlertHistory, Delivery, Notice, SendFailure};
 pub use alerting::{Alerting, Channel, Receiver, Silence};
 pub use attachment::{AttachedNetwork, Attachment};
 pub use audit_entry::{AuditClass, AuditEntry, AuditResult};

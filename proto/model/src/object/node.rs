@@ -41,6 +41,8 @@ impl Node {
     pub const UPGRADE_LABEL: &str = "skep.upgrade";
     /// Marks a node that `skep node add` has made a worker by default, and may promote later. A change of its role removes the label.
     pub const PROMOTABLE_LABEL: &str = "skep.promotable";
+    /// While any node has this label with the value `true`, no other manager builds images.
+    pub const BUILDER_LABEL: &str = "skep.builder";
 
     /// Whether its daemon has announced a restart, and is not back yet.
     pub fn is_restarting(&self) -> bool {
@@ -190,6 +192,8 @@ pub struct NodeDescription {
     pub data: Option<NodeData>,
     /// Whether its disk has no room for another container.
     pub disk_full: bool,
+    /// Why its last small write has failed or not ended, although its disk has room; empty if it has succeeded.
+    pub disk_fault: String,
     /// The addresses and routes of its host; none if it has not reported them.
     pub ranges: Option<HostRanges>,
     /// Tells its host from a copy of that host; 0 if unknown.
@@ -197,6 +201,11 @@ pub struct NodeDescription {
 }
 
 impl NodeDescription {
+    /// Whether its disk is neither full nor broken.
+    pub fn can_write(&self) -> bool {
+        !self.disk_full && self.disk_fault.is_empty()
+    }
+
     /// Notes that it has no volume of this name any more. Returns what was known of it.
     pub fn remove_volume(&mut self, name: &str) -> Option<crate::NodeVolume> {
         self.volumes.retain(|listed| listed != name);

@@ -91,7 +91,7 @@ pub struct ContainerStatus {
     pub monitored_ms: Option<u64>,
     /// True once the node has seen it run for [`crate::UpdateConfig::handover_time`], if it monitors it for longer than that.
     pub may_take_over: bool,
-    /// True while it is left running unhealthy and may be importing, because it has made all files of a volume or directory.
+    /// True while it is overdue and writes to its data, as for an import or a recovery.
     pub fills_new_data: bool,
 }
 
@@ -173,6 +173,22 @@ impl Task {
     /// Whether it ended because its machine restarted, which is not the program's fault.
     pub fn was_killed_with_host(&self) -> bool {
         self.status.container.as_deref().is_some_and(|container| container.killed_with_host)
+    }
+
+    /// Whether its node has turned it away for lack of a working disk.
+    pub fn was_turned_away(&self) -> bool {
+        self.status.state == TaskState::Rejected
+            && matches!(self.status.error.as_deref(), Some(TaskError::NodeCannotWrite { .. }))
+    }
+
+    /// Whether its end says nothing about its program or its spec.
+    pub fn is_blameless(&self) -> bool {
+        self.was_killed_with_host() || self.was_turned_away()
+    }
+
+    /// Whether it has missed its deadline to become ready, and is left running.
+    pub fn is_overdue(&self) -> bool {
+        self.status.state == TaskState::Starting && self.status.message.kind().is_overdue()
     }
 
     /// Whether it is a job's task that has completed.

@@ -52,7 +52,7 @@ pub struct ServedRoute {
 pub struct RouteBackend {
     pub address: Ipv4Addr,
     pub port: u16,
-    /// The spec version if it is a canary, else 0.
+    /// The spec version while its answers are compared with those of the older tasks, else 0.
     pub version: u64,
 }
 
@@ -113,6 +113,8 @@ pub struct ProxyStatus {
     pub traffic: Vec<RouteTraffic>,
     /// The time in which they were counted.
     pub period: Duration,
+    /// The requests by which each route is judged, sorted by route. On a quiet route, they reach back further.
+    pub judged: Vec<RouteTraffic>,
     pub problems: Vec<NodeProblem>,
 }
 

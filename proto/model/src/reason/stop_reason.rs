@@ -15,6 +15,7 @@ reasons! {
     NodeShuttingDown { host: String } = "node-shutting-down" => ("its node {host} is shutting down");
     NodeDrained { host: String } = "node-drained" => ("its node {host} is drained");
     NodeRestarted = "node-restarted" => ("its node was restarted");
+    NodeCannotWrite { host: String } = "node-cannot-write" => ("its node {host} cannot write to its disk");
     NodeTooSmall { host: String } = "node-too-small" => ("its node {host} has fewer resources than its tasks reserve");
     ConstraintUnmet { host: String, constraint: String } = "constraint-unmet" => ("its node {host} does not meet {constraint}");
     ConstraintInvalid = "constraint-invalid" => ("a constraint of its service is invalid");
@@ -32,7 +33,8 @@ reasons! {
     BackToProvenRelease = "back-to-proven-release" => ("its slot returns to the release that has worked");
     ServiceRestarted = "service-restarted" => ("the service was restarted with the release that has worked");
     RestartPolicy = "restart-policy" => ("it had ended, and the restart policy replaced it");
-    StillUnhealthy = "still-unhealthy" => ("it did not become healthy, although its release has worked before");
+    StillUnhealthy = "still-unhealthy" => ("it did not become ready, although its release has worked before");
+    Unhealthy = "unhealthy" => ("it had turned unhealthy, and its node could not take another task");
     OtherRelease = "other-release" => ("it had ended, and another release took its place");
     Surplus = "surplus" => ("its slot keeps another task");
     EndedBeforeHandover = "ended-before-handover" => ("it has ended before it could take over");

@@ -107,6 +107,7 @@ reasons! {
     PortInUse { detail: String } = "port-in-use" => ("{detail}");
     ResourceLimit { detail: String } = "resource-limit" => ("{detail}");
     DiskFull { detail: String } = "disk-full" => ("{detail}");
+    NodeCannotWrite { detail: String } = "node-cannot-write" => ("its node cannot write to its disk: {detail}");
     /// Any other error of the node.
     Node { detail: String } = "node" => ("{detail}");
     NetworkUnknown { network: String } = "network-unknown" => ("network {network} is not known on this node yet");
@@ -124,7 +125,7 @@ reasons! {
     Unhealthy { code: i32, output: Redactable } = "unhealthy" => ("{}dockerexec: unhealthy container: {output}", stopped(*code));
     HookFailed { code: i32, output: Redactable } = "hook-failed" => ("{}post-start hook failed: {output}", stopped(*code));
     NeverReady { code: i32, awaited: String } = "never-ready"
-        => ("{}gave up after {} minutes of waiting for {awaited}", stopped(*code), limits::LISTEN_TIME_MAX.as_secs() / 60);
+        => ("{}not ready in time: gave up waiting for {awaited}", stopped(*code));
     LeaseExpired = "lease-expired" => ("stopped because this node lost contact with the managers and its lease expired");
 
     // Nobody knows how it ended.
@@ -139,6 +140,7 @@ reasons! {
     StepStopped = "step-stopped" => ("it was stopped by hand");
     StepTimedOut { timeout: String } = "step-timed-out" => ("it took longer than its timeout of {timeout}");
     CanaryFailed { verdict: String } = "canary-failed" => ("{verdict}");
+    AnswersWithErrors { verdict: String } = "answers-with-errors" => ("{verdict}");
     CanaryRejected = "canary-rejected" => ("a user rejected the canary");
 
     /// An error of another version.

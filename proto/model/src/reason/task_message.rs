@@ -34,6 +34,8 @@ reasons! {
     /// It is left running, as under Compose.
     NeverHealthy { output: Redactable } = "never-healthy" => ("waiting for its health check, which fails: {output}");
     WaitingForPort { awaited: String } = "waiting-for-port" => ("waiting for {awaited}");
+    /// Its time to become ready is over, and it is left running.
+    NotReady { awaited: String } = "not-ready" => ("not ready in time, and still waiting for {awaited}");
     StartedWithoutPort { awaited: String } = "started-without-port" => ("started without {awaited}");
     ProcessesKilled { count: u64 } = "processes-killed" => ("the kernel has killed {count} of its processes because memory ran out");
     Paused = "paused" => ("its container is paused");
@@ -48,10 +50,13 @@ reasons! {
 impl TaskMessageKind {
     /// Whether it says what a starting task waits for.
     pub fn is_waiting(self) -> bool {
-        matches!(
-            self,
-            Self::WaitingForVolume | Self::WaitingForHealth | Self::NeverHealthy | Self::WaitingForPort
-        )
+        matches!(self, Self::WaitingForVolume | Self::WaitingForHealth | Self::WaitingForPort)
+            || self.is_overdue()
+    }
+
+    /// Whether a starting task has missed its deadline, and is left running.
+    pub fn is_overdue(self) -> bool {
+        matches!(self, Self::NeverHealthy | Self::NotReady)
     }
 }
 

@@ -9,6 +9,10 @@ pub const COMPOSE_LABEL: &str = "skep.compose";
 /// images such as PostgreSQL's would skip the rest of their first import.
 pub const DEFAULT_RESTART_LABEL: &str = "skep.default-restart";
 
+/// Marks a service without routes that is `start-first` although its file does not say so. Managers stop its old task first after
+/// all wherever they find that the two would compete.
+pub const DEFAULT_ORDER_LABEL: &str = "skep.default-order";
+
 /// The defaults are Swarm's. Whoever depends on a difference asks for that one, and never for the command that read the file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Conventions {
@@ -48,6 +52,11 @@ impl ServiceSpec {
     pub fn has_default_restart(&self) -> bool {
         self.labels.contains_key(DEFAULT_RESTART_LABEL)
             && self.task.restart.condition == RestartCondition::OnFailure
+    }
+
+    /// See [`DEFAULT_ORDER_LABEL`].
+    pub fn has_default_order(&self) -> bool {
+        self.labels.contains_key(DEFAULT_ORDER_LABEL)
     }
 
     /// What [`COMPOSE_LABEL`] sets. Compose has neither jobs nor global services.

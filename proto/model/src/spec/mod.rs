@@ -59,7 +59,7 @@ pub use constraint::{Constraint, NodeProperty};
 pub use container::ContainerSpec;
 pub use content::ContentSpec;
 pub use content_reference::{ConfigReference, ContentReference, FileTarget, SecretReference};
-pub use conventions::{COMPOSE_LABEL, Conventions, DEFAULT_RESTART_LABEL};
+pub use conventions::{COMPOSE_LABEL, Conventions, DEFAULT_ORDER_LABEL, DEFAULT_RESTART_LABEL};
 pub use dependency::{Dependency, DependencyCondition};
 pub use endpoint::{EndpointMode, EndpointSpec, PortConfig, PortMode, Protocol};
 pub use grant::{Grant, GrantKind};

@@ -58,6 +58,8 @@ pub struct Route {
     pub redirect_status: u16,
     /// The first one that matches a request answers it.
     pub redirect_patterns: Vec<RedirectPattern>,
+    /// A path of the tasks that must answer with a status below 400 before a task is ready; empty for none.
+    pub check: String,
 }
 
 /// A service that decides about each request of a route.

@@ -67,6 +67,21 @@ impl ServiceSpec {
         !self.endpoint.ports.is_empty() || self.is_proxied()
     }
 
+    /// Whether only other services call it, and a new task gets those calls while the old one still runs. Its spec names no
+    /// ports, so its tasks report all that they open.
+    pub fn hands_over_unnamed_ports(&self) -> bool {
+        !self.uses_ingress()
+            && self.task.network_mode == NetworkMode::Swarm
+            && self.has_default_order()
+            && self.update.is_some_and(|update| update.order == crate::UpdateOrder::StartFirst)
+    }
+
+    /// How long a task has to become ready.
+    pub fn time_to_be_ready(&self) -> std::time::Duration {
+        let health = self.task.container.health.as_ref();
+        crate::limits::READY_TIME.saturating_add(health.map(|health| health.start_period).unwrap_or_default())
+    }
+
     /// The secrets of its containers and routes.
     pub fn secrets(&self) -> impl Iterator<Item = &SecretReference> {
         self.task.container.secrets.iter().chain(self.routes.iter().flat_map(Route::secrets))

@@ -46,6 +46,8 @@ pub struct TaskAssignment {
     pub expected_ports: ExpectedPorts,
     /// Whether it keeps starting, instead of failing, until its health check passes for the first time.
     pub waits_for_health: bool,
+    /// Whether no other release could take its place, so that ending it for being slow would not help.
+    pub has_no_fallback: bool,
     /// Set while its release is not proven: the node reports when the task has been running for this long.
     pub monitor: Option<Duration>,
     /// The quota of its stack.
@@ -64,6 +66,8 @@ pub struct ExpectedPorts {
     pub previous: Vec<u16>,
     /// The [`crate::ContainerStatus::http_port`] of its predecessor.
     pub previous_http: u16,
+    /// The address on the ingress network of a task that serves the release which this one is to replace.
+    pub old_version_at: Option<Ipv4Addr>,
 }
 
 impl TaskAssignment {

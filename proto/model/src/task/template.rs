@@ -134,6 +134,7 @@ mod tests {
             data: Default::default(),
             expected_ports: Default::default(),
             waits_for_health: false,
+            has_no_fallback: false,
             monitor: None,
             generic: Vec::new(),
             registry_login: Content::default(),

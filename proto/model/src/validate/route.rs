@@ -9,6 +9,8 @@ use crate::{
     UpdateOrder, address_range, is_private_name, limits,
 };
 
+const CHECKED_PATH_BYTES_MAX: usize = 1024;
+
 /// Headers that belong to one connection (RFC 9110, 7.6.1), or frame a message.
 const CONNECTION_HEADERS: [&str; 8] = [
     "connection",
@@ -89,7 +91,24 @@ pub fn check_route(route: &Route) -> Result<(), String> {
         check_rate_limit(limit)?;
     }
     check_patterns(&route.redirect_patterns)?;
+    check_checked_path(route)?;
     check_action(route)
+}
+
+fn check_checked_path(route: &Route) -> Result<(), String> {
+    let path = &route.check;
+    let is_path = path.starts_with('/')
+        && path.len() <= CHECKED_PATH_BYTES_MAX
+        && path.bytes().all(|byte| byte.is_ascii_graphic());
+    if path.is_empty() {
+        Ok(())
+    } else if !is_path {
+        Err("check must be a path, like /up".into())
+    } else if !route.forwards() || route.protocol() != "http" {
+        Err("check needs a route that speaks plain HTTP to its tasks: use a healthcheck instead".into())
+    } else {
+        Ok(())
+    }
 }
 
 /// Refuses the keys that would have no effect.

@@ -31,6 +31,9 @@ pub struct Route {
     /// In nanoseconds, like the next one.
     pub timeout: Option<u64>,
     pub idle_timeout: Option<u64>,
+    /// A path that must answer before a task is ready.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub check: String,
     pub sticky: bool,
     pub access_log: bool,
     pub maintenance_page: String,
@@ -113,6 +116,7 @@ impl From<&model::Route> for Route {
             max_body: route.max_body,
             timeout: route.timeout.map(nanos),
             idle_timeout: route.idle_timeout.map(nanos),
+            check: route.check.clone(),
             sticky: route.sticky,
             access_log: route.access_log,
             maintenance_page: route.maintenance_page.clone(),
@@ -170,6 +174,7 @@ impl TryFrom<Route> for model::Route {
             max_body: route.max_body,
             timeout: route.timeout.map(Duration::from_nanos),
             idle_timeout: route.idle_timeout.map(Duration::from_nanos),
+            check: route.check.clone(),
             sticky: route.sticky,
             access_log: route.access_log,
             maintenance_page: route.maintenance_page,

@@ -58,6 +58,9 @@ pub struct NodeDescription {
     /// Not Docker's: whether its disk is too full for another container.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub disk_full: bool,
+    /// Not Docker's: why it cannot write to its disk.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub disk_fault: String,
 }
 
 /// Machine type and operating system.
@@ -175,6 +178,7 @@ impl From<&skep_model::Node> for Node {
                 tls_info: node.certificate.as_ref().map(TlsInfo::from).unwrap_or_default(),
                 volumes: description.volumes.clone(),
                 disk_full: description.disk_full,
+                disk_fault: description.disk_fault.clone(),
             },
             status: NodeStatus {
                 state: node.status.state.to_string(),

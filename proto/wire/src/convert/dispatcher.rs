@@ -21,6 +21,7 @@ message!(TaskAssignment {
     network_of,
     egress,
     waits_for_health,
+    has_no_fallback,
     monitor,
     generic,
     quota,
@@ -31,7 +32,7 @@ message!(TaskAssignment {
     data,
     expected_ports
 });
-message!(ExpectedPorts { must_listen, required, previous, previous_http });
+message!(ExpectedPorts { must_listen, required, previous, previous_http, old_version_at });
 message!(SwarmView {
     role,
     raft_id,
@@ -40,6 +41,7 @@ message!(SwarmView {
     issuer,
     certificate,
     has_routes,
+    gets_no_tasks,
     hands_over,
     knows_of_shutdown,
     volumes

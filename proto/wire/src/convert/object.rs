@@ -29,6 +29,7 @@ message!(NodeDescription {
     volumes,
     data,
     disk_full,
+    disk_fault,
     ranges,
     host_id,
 });

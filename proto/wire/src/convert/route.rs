@@ -18,6 +18,7 @@ message!(Route {
     max_body,
     timeout,
     idle_timeout,
+    check,
     sticky,
     access_log,
     maintenance_page,
@@ -67,5 +68,5 @@ message!(ProxyReport { applied, drained, problems, traffic });
 message!(RouteProblem { route, reason });
 message!(RouteTraffic { route, version } nested { traffic });
 message!(Traffic { requests, errors, client_errors, abandoned, latency, latency_sum_micros });
-message!(ProxyStatus { traffic, problems } nested { period });
+message!(ProxyStatus { traffic, judged, problems } nested { period });
 message!(NodeProblem { node } nested { problem });

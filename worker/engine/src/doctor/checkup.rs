@@ -66,6 +66,7 @@ impl Engine {
             check_configuration(&self.env, &self.binary),
         );
         findings.extend(network.into_iter().chain(web).chain(disk).chain(configuration));
+        findings.extend(self.check_shortages().await);
         findings.extend(self.check_volume_disks().await);
         findings.extend(self.check_volume_directories().await);
         findings.extend(self.downtime.finding(self.env.now()));
@@ -86,6 +87,7 @@ impl Engine {
         let room = check_room(&self.env, &self.data_root, Some(self));
         let (mut found, room) = tokio::join!(self.host_network().check_routinely(), room);
         found.extend(room);
+        found.extend(self.check_shortages().await);
         found.extend(self.check_volume_disks().await);
         found.extend(self.check_volume_directories().await);
         found.extend(self.downtime.finding(self.env.now()));

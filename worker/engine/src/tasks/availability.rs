@@ -7,8 +7,24 @@ use skep_model::{Redactable, TaskMessage, TaskMessageKind};
 use super::controller::ContainerController;
 use crate::containers::model::container::Container;
 use crate::containers::model::health::HealthStatus;
+use crate::host::disk_space::check_room;
 
 impl ContainerController {
+    /// Waits until a check finds the container unhealthy while a successor could start on this node. Otherwise managers look for
+    /// another one, and the container serves as well as it can meanwhile.
+    pub(super) async fn until_replaceable(&self, container: &Container) {
+        let (mut seen, mut health) = container.health.get_versioned();
+        loop {
+            if health.is_some_and(|health| health.status == HealthStatus::Unhealthy)
+                && self.engine.takes_tasks.get()
+                && check_room(&self.engine.data_root).is_ok()
+            {
+                return;
+            }
+            (seen, health) = container.health.changed(seen).await;
+        }
+    }
+
     /// Reports each change between paused, unhealthy and serving. Another failed check is no change, since each report is a write
     /// on all managers.
     pub(super) async fn report_availability(&self, container: &Container) -> Infallible {

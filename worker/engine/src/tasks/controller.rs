@@ -25,7 +25,6 @@ use super::task_spec;
 use crate::containers::Containers;
 use crate::containers::creation::{ContainerRequest, PreparedContainer, with_image_volumes};
 use crate::containers::model::container::{Container, ContainerInfo};
-use crate::containers::model::health::HealthStatus;
 use crate::containers::model::host_settings::Launch;
 use crate::containers::model::state::{ContainerState, Phase};
 use crate::containers::secrets::{ContentError, ContentFile};
@@ -51,6 +50,10 @@ pub(crate) struct ContainerController {
     pub(super) open_ports: Latest<OpenPorts>,
     /// See [`ContainerStatus::fills_new_data`].
     pub(super) fills_new_data: AtomicBool,
+    /// What it had printed last when it was reported as overdue.
+    pub(super) last_lines: Latest<Vec<String>>,
+    /// The names of the routes for which the old version has answered without a server error.
+    pub(super) working_routes: Latest<Vec<String>>,
     /// Set if the container is made only at its start, because its volumes or files depend on what its predecessor writes last.
     is_put_off: AtomicBool,
     /// Whether the load balancer leaves the task out.
@@ -68,6 +71,8 @@ impl ContainerController {
             progress: Latest::new(TaskMessage::None),
             open_ports: Latest::new(OpenPorts::default()),
             fills_new_data: AtomicBool::new(false),
+            last_lines: Latest::new(Vec::new()),
+            working_routes: Latest::new(Vec::new()),
             is_put_off: AtomicBool::new(false),
             has_ended: AtomicBool::new(false),
         }
@@ -313,7 +318,8 @@ impl ContainerController {
 #[boxed_async]
 impl Controller for ContainerController {
     async fn prepare(&self) -> Result<(), ControllerError> {
-        self.provide(true).await
+        let (provided, ()) = tokio::join!(self.provide(true), Box::pin(self.ask_old_version()));
+        provided
     }
 
     async fn progress(&self, seen: u64) -> (u64, TaskMessage) {
@@ -345,18 +351,17 @@ impl Controller for ContainerController {
         }
         self.run_hooks(&container).await?;
         if container.info.programs.health.is_some() {
-            self.until_healthy(&container).await?;
+            Box::pin(self.until_healthy(&container)).await?;
         }
         Box::pin(self.until_serving(&container)).await?;
+        self.fills_new_data.store(false, Ordering::Relaxed);
+        self.last_lines.set(Vec::new());
         self.set_ended(container.state.get().phase == Phase::Exited).await;
         Ok(())
     }
 
     async fn wait(&self) -> Result<ContainerStatus, ControllerError> {
         let container = self.made().ok_or(ControllerError::Temporary(TaskError::ContainerGone))?;
-        let unhealthy = container.health.wait_for(|health| {
-            health.as_ref().is_some_and(|health| health.status == HealthStatus::Unhealthy)
-        });
         let late_ports = async {
             if let Some(watch) = self.port_watch(&container) {
                 // An error was logged at the start, or means that the process has ended.
@@ -381,7 +386,7 @@ impl Controller for ContainerController {
                 true => Err(ControllerError::Failed { exit_code: state.exit_code, reason: TaskError::LeaseExpired }),
                 false => Ok(self.engine.task_status(&container)),
             },
-            _ = unhealthy, if self.assignment.spec.stops_unhealthy_tasks() => Err(self.stop_unhealthy(&container).await?),
+            () = self.until_replaceable(&container), if self.assignment.spec.stops_unhealthy_tasks() => Err(self.stop_unhealthy(&container).await?),
             never = late_ports => never,
             never = oom_kills => never,
             never = self.report_availability(&container) => match never {},
@@ -432,6 +437,7 @@ impl Controller for ContainerController {
             http_port: http.unwrap_or(0),
             open_ports,
             fills_new_data: self.fills_new_data.load(Ordering::Relaxed),
+            log_tail: self.last_lines.get(),
             ..self.engine.task_status(&*self.made()?)
         })
     }

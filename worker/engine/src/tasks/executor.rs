@@ -103,6 +103,10 @@ impl Executor for EngineExecutor {
         self.engine.host_id
     }
 
+    fn set_takes_tasks(&self, takes_tasks: bool) {
+        self.engine.takes_tasks.set(takes_tasks);
+    }
+
     async fn renew_lease(&self, age: Duration) {
         if let Some(asked_at) = std::time::Instant::now().checked_sub(age) {
             self.engine.renew_lease(asked_at, skep_model::deadlines::TASK_LEASE).await;

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use skep_model::limits::LISTEN_TIME_MAX;
 use skep_model::{Protocol, TaskMessage};
 use skep_network::{Listener, Listeners, NetworkError, namespace_of};
 use skep_runtime::{Backoff, Env, Latest};
@@ -16,6 +15,8 @@ const LOOK_FIRST: Duration = Duration::from_millis(1);
 const LOOK_LONGEST: Duration = Duration::from_millis(100);
 /// Time between two looks once the task runs, and between two messages before that. Managers store each message.
 const REPORT_PERIOD: Duration = Duration::from_secs(1);
+/// For how long a running task is watched for ports that it opens late.
+const FOLLOW_TIME: Duration = Duration::from_secs(600);
 /// How long the keeper may take to report a process that has ended.
 const EXIT_NOTICED: Duration = Duration::from_secs(2);
 
@@ -47,20 +48,15 @@ struct Scanner {
 }
 
 impl PortWatch<'_> {
-    /// Waits until clients can reach the task. The error is what was awaited in vain.
-    pub(super) async fn until_ready(&self) -> Result<(), String> {
-        match self.awaited_in_vain().await {
-            Ok(None) => Ok(()),
-            Ok(Some(awaited)) => Err(awaited),
-            Err(error) => {
-                // If the process is gone, the caller stops waiting meanwhile. Otherwise the kernel does not tell.
-                self.env.sleep(EXIT_NOTICED).await;
-                tracing::warn!(%error, "cannot see whether a task listens, so it counts as running");
-                let Readiness { exposed, spec, .. } = &self.readiness;
-                let http = exposed.first().copied().filter(|_| exposed.len() == 1 && spec.needs_http_port());
-                self.open.update(|open| open.http = http);
-                Ok(())
-            }
+    /// Waits until clients can reach the task.
+    pub(super) async fn until_ready(&self) {
+        if let Err(error) = self.until_listening().await {
+            // If the process is gone, the caller stops waiting meanwhile. Otherwise the kernel does not tell.
+            self.env.sleep(EXIT_NOTICED).await;
+            tracing::warn!(%error, "cannot see whether a task listens, so it counts as running");
+            let Readiness { exposed, spec, .. } = &self.readiness;
+            let http = exposed.first().copied().filter(|_| exposed.len() == 1 && spec.needs_http_port());
+            self.open.update(|open| open.http = http);
         }
     }
 
@@ -69,6 +65,7 @@ impl PortWatch<'_> {
         let is_complete = |open: &OpenPorts| {
             open.http.is_some() == self.readiness.spec.needs_http_port()
                 && self.readiness.named_ports().all(|port| open.all.contains(&port))
+                && (self.readiness.spec.uses_ingress() || !open.all.is_empty())
         };
         if self.open.read(is_complete) {
             return Ok(());
@@ -87,7 +84,7 @@ impl PortWatch<'_> {
                         .map_or(TaskMessage::Started, |awaited| TaskMessage::StartedWithoutPort { awaited }),
                 );
             }
-            if is_complete(&open) || sockets.waited >= LISTEN_TIME_MAX {
+            if is_complete(&open) || sockets.waited >= FOLLOW_TIME {
                 return Ok(());
             }
             reported = Some(open);
@@ -95,7 +92,7 @@ impl PortWatch<'_> {
         }
     }
 
-    async fn awaited_in_vain(&self) -> Result<Option<String>, NetworkError> {
+    async fn until_listening(&self) -> Result<(), NetworkError> {
         let mut scanner = self.scanner().await?;
         let mut backoff = Backoff::new(LOOK_FIRST, LOOK_LONGEST);
         let mut report_at = REPORT_PERIOD;
@@ -104,11 +101,8 @@ impl PortWatch<'_> {
             let awaited = self.readiness.awaited(&sockets);
             let Some(awaited) = awaited.filter(|_| !self.readiness.may_stay_closed(&sockets)) else {
                 self.note(&sockets);
-                return Ok(None);
+                return Ok(());
             };
-            if sockets.waited >= LISTEN_TIME_MAX {
-                return Ok(Some(awaited));
-            }
             let message = TaskMessage::WaitingForPort { awaited };
             if sockets.waited >= report_at && self.progress.read(|last| *last != message) {
                 self.progress.set(message);
@@ -157,7 +151,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn the_wait_ends_with_a_reachable_server_or_an_error() {
+    async fn the_wait_ends_only_with_a_reachable_server() {
         let env = Env::real();
         let (open, progress) = (&Latest::new(OpenPorts::default()), &Latest::new(TaskMessage::None));
         let servers = ["127.0.0.1:0", "0.0.0.0:0"].map(|address| TcpListener::bind(address).unwrap());
@@ -167,18 +161,22 @@ mod tests {
             env: &env,
             readiness: published(&[port]),
             pid,
-            waited: LISTEN_TIME_MAX,
+            waited: FOLLOW_TIME,
             open,
             progress,
         };
-        let error = watch(local).until_ready().await.unwrap_err();
-        assert!(error.starts_with("a server on port") && error.contains("on 127.0.0.1:"), "{error}");
+        let unreachable = watch(local);
+        tokio::select! {
+            biased;
+            () = unreachable.until_ready() => panic!("a server on 127.0.0.1 has counted"),
+            (_, message) = progress.changed(1) => assert!(message.to_string().contains("on 127.0.0.1:"), "{message}"),
+        }
         watch(local).follow().await.unwrap();
         assert!(
             matches!(progress.get(), TaskMessage::StartedWithoutPort { awaited } if awaited.starts_with("a server on port"))
         );
         assert_eq!(open.get(), OpenPorts::default());
-        assert_eq!(watch(public).until_ready().await, Ok(()));
+        watch(public).until_ready().await;
         assert_eq!(open.get().all, [public].into());
     }
 }

@@ -4,10 +4,11 @@
 //! executor.rs    the node as the agent sees it
 //! controller.rs  one task; task_spec.rs fills in its templates; startup.rs waits until it serves
 //! readiness.rs   whether clients can reach it; listening.rs watches its ports; availability.rs: whether it still serves
-//! imports.rs     whether an unhealthy task may be importing data
+//! answers.rs     asks it for its routes; overdue.rs: what becomes of it if it is not ready in time
 //! calls.rs       logs and commands for users on other nodes
 //! ```
 
+mod answers;
 mod availability;
 mod calls;
 mod compose_labels;
@@ -15,9 +16,9 @@ mod connections;
 mod controller;
 mod errors;
 mod executor;
-mod imports;
 mod listening;
 mod one_off;
+mod overdue;
 mod project_files;
 mod readiness;
 #[cfg(test)]

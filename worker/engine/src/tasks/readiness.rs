@@ -16,6 +16,8 @@ use crate::engine::Engine;
 const OPTIONAL_WAIT: Duration = Duration::from_secs(30);
 /// How long a program that has opened one port gets to open the next.
 const SETTLE_TIME: Duration = Duration::from_secs(2);
+/// Managers store the ports of each task.
+const UNNAMED_PORTS_MAX: usize = 8;
 /// The ports of SSH, SMTP, DNS and HTTPS, which web applications often have beside HTTP.
 const NOT_HTTP: [u16; 4] = [22, 25, 53, 443];
 
@@ -47,7 +49,9 @@ pub(super) struct Sockets {
 impl Readiness {
     /// For a task that has passed its health check, if it has one. None if it has no TCP ports for clients.
     pub(super) fn of(task: &TaskAssignment, container: &ContainerInfo, engine: &Engine) -> Option<Self> {
-        if !task.spec.is_proxied() && task.spec.target_ports(Protocol::Tcp).next().is_none() {
+        let has_named_ports =
+            task.spec.is_proxied() || task.spec.target_ports(Protocol::Tcp).next().is_some();
+        if !has_named_ports && !task.spec.hands_over_unnamed_ports() {
             return None;
         }
         let exposed = container.settings.exposed_ports.iter();
@@ -64,6 +68,9 @@ impl Readiness {
 
     /// What the task still waits for; none if clients can reach it.
     pub(super) fn awaited(&self, sockets: &Sockets) -> Option<String> {
+        if !self.spec.uses_ingress() {
+            return self.awaited_by_other_services(sockets);
+        }
         let http_port = match self.http_port(sockets) {
             Ok(port) => port,
             Err(awaited) => return Some(awaited),
@@ -86,13 +93,28 @@ impl Readiness {
         }
     }
 
+    /// Nothing names the ports of such a task, so it has to listen if its predecessor does, and has no health check to go by.
+    fn awaited_by_other_services(&self, sockets: &Sockets) -> Option<String> {
+        let (previous, open) = (&self.expected.previous, self.open_ports(sockets, None));
+        let is_as_before = previous.iter().all(|port| open.contains(port));
+        if is_as_before || self.is_healthy || (!open.is_empty() && self.has_settled(sockets)) {
+            return None;
+        }
+        let server = self.server_on(&BTreeSet::new(), sockets);
+        Some(format!("{server}; the old task listens on port {}", list(previous)))
+    }
+
     /// Whether the task runs even though nothing listens.
     pub(super) fn may_stay_closed(&self, sockets: &Sockets) -> bool {
         !self.expected.must_listen && self.has_had_time(sockets)
     }
 
-    /// The routed and published TCP ports at which clients reach a server.
+    /// The routed and published TCP ports at which clients reach a server. Without any, those at which other services do.
     pub(super) fn open_ports(&self, sockets: &Sockets, http_port: Option<u16>) -> BTreeSet<u16> {
+        if !self.spec.uses_ingress() {
+            let outward = sockets.tcp.iter().filter(|listener| !listener.address.ip().is_loopback());
+            return outward.map(|listener| listener.address.port()).take(UNNAMED_PORTS_MAX).collect();
+        }
         let reached = sockets.tcp.iter().filter(|listener| self.is_reachable(listener));
         let reached: BTreeSet<u16> = reached.map(|listener| listener.address.port()).collect();
         self.named_ports().filter(|port| reached.contains(port)).chain(http_port).collect()

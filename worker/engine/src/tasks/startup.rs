@@ -1,15 +1,15 @@
 //! Takes a task's container from the start of its process until it serves: hooks, the first health check, open ports.
 
 use std::convert::Infallible;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use skep_executor::ControllerError;
+use skep_model::limits::READY_TIME;
 use skep_model::{Redactable, TaskError, TaskMessage};
+use skep_runtime::Latest;
 
 use super::controller::ContainerController;
 use super::errors::temporary;
-use super::imports::{Import, ImportWatch};
 use super::listening::PortWatch;
 use super::readiness::Readiness;
 use crate::containers::model::container::Container;
@@ -22,21 +22,18 @@ use crate::volumes::age::FileAge;
 pub(super) const HOOKS_DONE: &str = "hooked";
 /// Marks a container that clients could not reach yet. Only such a one is stopped because nothing listens.
 pub(super) const NOT_READY: &str = "not-ready";
-/// How often a task that is left unhealthy is checked for an import.
-const IMPORT_CHECK: Duration = Duration::from_secs(1);
-/// The same while it imports. Each check then visits all its files.
-const IMPORT_END_CHECK: Duration = Duration::from_secs(15);
 
 /// Marks a container that has served, so that a failure no longer leaves a first import half done.
 const HAS_SERVED: &str = "served";
 /// How long a program that opens no port may be importing: if its image exposes one, and otherwise.
 const SERVER_IMPORT_MAX: Duration = Duration::from_secs(6 * 3600);
 const OTHER_IMPORT_MAX: Duration = Duration::from_secs(60);
-/// The shortest wait between two looks for that port.
+/// The shortest and the longest wait between two looks for that port.
 const FIRST_PORT_CHECK: Duration = Duration::from_millis(20);
+const LAST_PORT_CHECK: Duration = Duration::from_secs(1);
 
 /// Marks a container whose mount at this position had data before its start.
-fn had_data(mount: usize) -> String {
+pub(super) fn had_data(mount: usize) -> String {
     format!("had-data-{mount}")
 }
 
@@ -50,22 +47,57 @@ impl ContainerController {
         Some(PortWatch { env, readiness, pid, waited, open: &self.open_ports, progress: &self.progress })
     }
 
-    /// Waits until clients can reach the container, while it runs.
+    /// Waits until clients can reach the container and it answers them, while it runs.
     pub(super) async fn until_serving(&self, container: &Container) -> Result<(), ControllerError> {
-        let Some(mut watch) = self.port_watch(container) else { return Ok(()) };
+        let awaited = Latest::new(TaskMessage::None);
+        let Some(watch) = self.port_watch(container) else { return Ok(()) };
+        let mut watch = PortWatch { progress: &awaited, ..watch };
         let directory = self.containers.directories.of(&self.id);
-        match directory.is_marked(NOT_READY) {
-            true => watch.waited = Duration::ZERO,
-            false => watch.readiness.expected.must_listen = false,
+        let is_new = directory.is_marked(NOT_READY);
+        if is_new {
+            watch.waited = Duration::ZERO;
+        } else {
+            watch.readiness.expected.must_listen = false;
         }
+        let ready = async {
+            watch.until_ready().await;
+            if is_new {
+                Box::pin(self.until_answering(watch.readiness.address, &awaited)).await;
+            }
+        };
         tokio::select! {
             biased;
             _ = container.state.wait_for(|state| state.phase == Phase::Exited) => Ok(()),
-            ready = watch.until_ready() => match ready {
-                Ok(()) => directory.unmark(NOT_READY).map_err(temporary),
-                Err(awaited) => Err(self.stop_failed(container, |code| TaskError::NeverReady { code, awaited }).await?),
-            },
+            () = ready => directory.unmark(NOT_READY).map_err(temporary),
+            awaited = self.until_given_up(container, &awaited) => {
+                Err(self.stop_failed(container, |code| TaskError::NeverReady { code, awaited }).await?)
+            }
         }
+    }
+
+    /// Reports what the container waits for. Returns that at its deadline, unless ending it cannot help.
+    async fn until_given_up(&self, container: &Container, awaited: &Latest<TaskMessage>) -> String {
+        let reporting = async {
+            let mut seen = 1;
+            loop {
+                let (version, message) = awaited.changed(seen).await;
+                self.progress.set(message);
+                seen = version;
+            }
+        };
+        // The image may have a start period too.
+        let start_period =
+            container.info.programs.health.as_ref().map(|plan| plan.start_period).unwrap_or_default();
+        let allowed = self.assignment.spec.time_to_be_ready().max(READY_TIME.saturating_add(start_period));
+        let _: Result<Infallible, _> = self.engine.env.timeout(allowed, reporting).await;
+        let awaited = match awaited.get() {
+            TaskMessage::WaitingForPort { awaited } => awaited,
+            _ => "a server".into(),
+        };
+        if self.assignment.has_no_fallback || self.is_spared_for_writing(container).await {
+            match self.report_overdue(container, TaskMessage::NotReady { awaited }).await {}
+        }
+        awaited
     }
 
     /// Runs the post-start hooks, once per container, even if a previous daemon started it. If the container
@@ -101,7 +133,7 @@ impl ContainerController {
             if self.waits_for_health(container).await {
                 let message =
                     TaskMessage::NeverHealthy { output: Redactable::output(reason.replace('\n', " ")) };
-                self.report_imports(container, message).await;
+                match self.report_overdue(container, message).await {}
             }
         };
         tokio::select! {
@@ -112,33 +144,12 @@ impl ContainerController {
         }
     }
 
-    /// Reports this message, and again whenever an import begins or ends: it may download for long before it writes. Never returns.
-    async fn report_imports(&self, container: &Container, message: TaskMessage) {
-        let directory = self.containers.directories.of(&self.id);
-        let mut watches: Vec<_> = (0..container.info.mounts.len())
-            .map(|mount| ImportWatch::new(directory.is_marked(&had_data(mount))))
-            .collect();
-        let mut reported = None;
-        loop {
-            let import = self.check_for_import(container, &mut watches).await;
-            let is_importing = import != Import::No;
-            if reported != Some(is_importing) {
-                reported = Some(is_importing);
-                self.fills_new_data.store(is_importing, Ordering::Relaxed);
-                self.progress.set(message.clone());
-            }
-            match import {
-                Import::No => self.engine.env.sleep(IMPORT_CHECK).await,
-                Import::Possible => self.engine.env.sleep(IMPORT_END_CHECK).await,
-                Import::First => std::future::pending().await,
-            }
-        }
-    }
-
     /// Notes which mounts have data before the container starts.
     pub(super) async fn note_existing_data(&self, container: &Container) {
         let may_wait = self.assignment.waits_for_health || self.assignment.data.waits_for_health_once_written;
-        let may_import = may_wait && container.info.programs.health.is_some();
+        let has_deadline =
+            container.info.programs.health.is_some() || self.assignment.expected_ports.must_listen;
+        let may_import = may_wait && has_deadline;
         if !(may_import || self.assignment.spec.has_default_restart()) || container.info.mounts.is_empty() {
             return;
         }
@@ -164,7 +175,7 @@ impl ContainerController {
                 || container.health.get().is_some_and(|health| health.status == HealthStatus::Healthy);
             while !is_healthy() && !has_open_port(sockets.as_mut()) && ran() < limit {
                 // A server may crash soon after it has opened its port.
-                env.sleep((ran() / 10).clamp(FIRST_PORT_CHECK, IMPORT_CHECK)).await;
+                env.sleep((ran() / 10).clamp(FIRST_PORT_CHECK, LAST_PORT_CHECK)).await;
             }
             // Without the mark, the task is only protected more than it needs.
             drop(directory.mark(HAS_SERVED));
@@ -209,20 +220,11 @@ impl ContainerController {
         false
     }
 
-    /// There is one watch for each mount. The mount that needs the most protection decides.
-    async fn check_for_import(&self, container: &Container, watches: &mut [ImportWatch]) -> Import {
-        let now_ns = self.engine.env.now().as_nanos();
-        let ages = self.engine.volume_data().mount_ages(&container.info).await;
-        let imports = watches.iter_mut().zip(ages).map(|(watch, age)| watch.observe(age, now_ns));
-        imports.max().unwrap_or(Import::No)
-    }
-
-    /// Whether it is left running although it has never been healthy. Managers did not know yet what it would write: it may be
-    /// in the middle of a first import, which its successor would skip.
+    /// Whether it is left running although it has never been healthy. By Docker Swarm's rules, an update fails with it.
     async fn waits_for_health(&self, container: &Container) -> bool {
-        self.assignment.waits_for_health
-            || (self.assignment.data.waits_for_health_once_written
-                && self.engine.volume_data().has_written(&container.info).await.unwrap_or(true))
+        let task = &self.assignment;
+        let may_be_spared = task.has_no_fallback || task.spec.conventions().waits_for_health;
+        task.waits_for_health || (may_be_spared && self.is_spared_for_writing(container).await)
     }
 
     /// Stops a container whose health checks fail, and returns the task's error.

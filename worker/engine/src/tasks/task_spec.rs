@@ -116,6 +116,7 @@ mod tests {
             data: Default::default(),
             expected_ports: Default::default(),
             waits_for_health: false,
+            has_no_fallback: false,
             monitor: None,
             generic: vec![
                 given("gpu", GenericValue::Named("a".into())),

@@ -102,10 +102,13 @@ impl VolumeData {
         .await
     }
 
-    /// Whether the container has written to a volume or to a path that counts as data.
-    pub(crate) async fn has_written(&self, container: &ContainerInfo) -> Result<bool> {
+    /// For each mount of a container, whether it has data that was written after this time. In doubt, it has.
+    pub(crate) async fn written_since(&self, container: &ContainerInfo, since_ns: u64) -> Vec<bool> {
         let mounts = container.mounts.clone();
-        self.blocking(move |data, _| Ok(mounts.iter().any(|mount| data.volumes.is_written_now(mount)))).await
+        let written = self.blocking(move |data, _| {
+            Ok(mounts.iter().map(|mount| data.volumes.is_written_since(mount, since_ns)).collect())
+        });
+        written.await.unwrap_or_else(|_| vec![true; container.mounts.len()])
     }
 
     /// Looks for first writes once a container has ended, since a program may save only as it stops.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -15,7 +15,7 @@ use rustix::io::Errno;
 use skep_files::{Cursor, Walk, WalkEvent};
 use skep_model::{SlotPath, directory_volume};
 
-use super::age::{FileAge, file_age};
+use super::age::{FileAge, file_age, is_modified};
 use super::data_ids::write_id;
 use super::disks::is_on_disk;
 use super::store::VolumeStore;
@@ -186,12 +186,21 @@ impl Volumes {
 
     /// The age of the data to which a mount may write. A tree that cannot be read may be new. Blocks.
     pub(crate) fn data_age(&self, mount: &StoredMount, since_ns: u64) -> FileAge {
+        let Some(directory) = self.data_directory(mount) else { return FileAge::NoFiles };
+        file_age(&directory, since_ns.saturating_sub(TICK_NS)).unwrap_or(FileAge::Unknown)
+    }
+
+    /// Blocks. A directory that cannot be searched counts as written.
+    pub(crate) fn is_written_since(&self, mount: &StoredMount, since_ns: u64) -> bool {
+        let is_modified =
+            |directory: PathBuf| is_modified(&directory, since_ns.saturating_sub(TICK_NS)).unwrap_or(true);
+        self.is_written_now(mount) && self.data_directory(mount).is_some_and(is_modified)
+    }
+
+    fn data_directory(&self, mount: &StoredMount) -> Option<PathBuf> {
         let directory = Path::new(&mount.source).join(&mount.subpath);
         let is_data = !mount.read_only && mount.volume().is_some_and(|name| self.is_local_data(&name));
-        if !is_data || !directory.is_dir() {
-            return FileAge::NoFiles;
-        }
-        file_age(&directory, since_ns.saturating_sub(TICK_NS)).unwrap_or(FileAge::Unknown)
+        (is_data && directory.is_dir()).then_some(directory)
     }
 
     /// The watch ends with the first write, or with a look after the last container has ended.

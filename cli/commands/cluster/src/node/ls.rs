@@ -64,6 +64,10 @@ fn warn_of_disk(node: &Node) {
         let host = &node.description.hostname;
         warning(&format!("the disk of {host} is full: it gets no new tasks until there is room again"));
     }
+    if !node.description.disk_fault.is_empty() {
+        let (host, fault) = (&node.description.hostname, &node.description.disk_fault);
+        warning(&format!("{host} cannot write to its disk, so it gets no tasks: {fault}"));
+    }
 }
 
 fn warn_of_reach(node: &Node) {

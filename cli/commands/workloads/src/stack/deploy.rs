@@ -22,6 +22,8 @@ use super::{
     project_files,
 };
 
+const TIMEOUT_DEFAULT: Duration = Duration::from_secs(300);
+
 /// Deploy a new stack or update an existing one.
 #[derive(Debug, Args)]
 pub struct Deploy {
@@ -46,9 +48,10 @@ pub struct Deploy {
     /// Suppress progress output.
     #[arg(short, long)]
     quiet: bool,
-    /// Maximum time to wait for the services, in addition to the trial time of a canary.
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "5m")]
-    timeout: Duration,
+    /// Maximum time to wait for the services, in addition to the trial time of a canary [default: 5m, beyond start
+    /// periods and pre_start steps].
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    timeout: Option<Duration>,
     #[command(flatten)]
     release: ReleaseFlags,
     /// Name of the stack.
@@ -196,10 +199,9 @@ async fn attempt(
         return plan::show(client, &spec.name, &request, &release.plan, &reruns).await;
     }
     let created = host_paths::create(client, &spec.name, &request, &deployment.host_paths, quiet).await?;
-    let trial =
-        spec.services.iter().filter_map(|service| Some(service.canary?.period)).max().unwrap_or_default();
     client.read_ahead(look(deployment)).await?;
-    let mut goal = Goal::stack(client, &spec.name, timeout.saturating_add(trial), quiet).await?;
+    let mut goal = Goal::stack(client, &spec.name, time_to_wait(&spec, timeout), quiet).await?;
+    goal.outlasts_steps = timeout.is_none();
     let before = exposed::read(client, &spec.name).await?;
     request.reads = last_look(client, deployment).await?;
     recreations.drop_done(client, &spec.name, &mut request.recreate).await?;
@@ -240,7 +242,7 @@ async fn attempt(
     let outcome = until_running(client, deployment, &spec, moves, &goal).await;
     print_notes();
     outcome?;
-    images::prefetch(client, &spec, &request.registry_logins, timeout).await;
+    images::prefetch(client, &spec, &request.registry_logins, timeout.unwrap_or(TIMEOUT_DEFAULT)).await;
     if !done.recorded && !changed.is_empty() {
         check_not_replaced(client, &spec.name, done.revision, &changed).await?;
     }
@@ -285,4 +287,13 @@ fn report(done: &StackDeployed, left_out: &[String]) -> Result<(), Failure> {
     done.unchanged.iter().try_for_each(|name| output::line(format!("Service {name} is unchanged")))?;
     let keeping = |name| format!("Keeping service {name}: it is not in the file (--prune removes it)");
     done.kept.iter().filter(|name| !left_out.contains(name)).try_for_each(|name| output::line(keeping(name)))
+}
+
+fn time_to_wait(stack: &StackSpec, timeout: Option<Duration>) -> Duration {
+    let services = || stack.services.iter();
+    let trial = services().filter_map(|service| Some(service.canary?.period)).max();
+    let start_period =
+        services().filter_map(|service| Some(service.task.container.health.as_ref()?.start_period)).max();
+    let default = TIMEOUT_DEFAULT.saturating_add(start_period.unwrap_or_default());
+    timeout.unwrap_or(default).saturating_add(trial.unwrap_or_default())
 }

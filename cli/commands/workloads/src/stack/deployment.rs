@@ -36,7 +36,8 @@ pub struct Deployment {
     /// Whether the wait ends when only first health checks fail.
     pub(crate) allows_unhealthy: bool,
     pub(crate) quiet: bool,
-    pub(crate) timeout: Duration,
+    /// None if the user has set none.
+    pub(crate) timeout: Option<Duration>,
     /// Whether to print newly published ports.
     pub(crate) announce: bool,
     /// Whether to print the URLs of the stack as soon as they answer.

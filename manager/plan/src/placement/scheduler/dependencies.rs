@@ -54,6 +54,9 @@ pub(crate) fn unmet_dependency(
             });
         }
     }
+    if !stands_in && let Some(error) = super::migrations::awaited_migration(view, service, version) {
+        return Some(error);
+    }
     if spec.depends_on.is_empty() {
         return None;
     }
@@ -125,7 +128,12 @@ pub(crate) fn awaits_other_release(view: &View, service: &Service) -> bool {
 }
 
 /// Whether the dependency has left the release that the service was deployed with.
-fn was_rolled_back(view: &View, dependant: ServiceId, dependency: &Service, updated_at: Option<u64>) -> bool {
+pub(super) fn was_rolled_back(
+    view: &View,
+    dependant: ServiceId,
+    dependency: &Service,
+    updated_at: Option<u64>,
+) -> bool {
     let Some(updated_at) = updated_at else { return false };
     // A service that goes back too is not held against it.
     if view.owner(dependant).is_some_and(|dependant| is_rollback(dependant)) {
@@ -174,7 +182,7 @@ fn was_let_in(view: &View, service: ServiceId, spec: &ServiceSpec) -> bool {
 
 /// The store's version at which the service, or the one whose step it is, was last deployed. None if the spec has served
 /// before: then any release of its dependencies will do, as it must after a stop.
-fn updated_at(view: &View, service: ServiceId, spec: &ServiceSpec) -> Option<u64> {
+pub(super) fn updated_at(view: &View, service: ServiceId, spec: &ServiceSpec) -> Option<u64> {
     let dependant = view.owner(service).filter(|owner| match view.release(owner.id, owner.proven) {
         Some(proven) => !is_interchangeable(&proven.spec, spec) && !is_same_release(view, &proven.spec, spec),
         None => true,
@@ -204,7 +212,7 @@ fn awaited_step(view: &View, service: &Service, steps: &PreStart) -> Option<Task
 }
 
 /// Why a dependency is not ready; none if it is. An update waits for its current release.
-fn unready_dependency(
+pub(super) fn unready_dependency(
     view: &View,
     dependant: ServiceId,
     dependency: &Dependency,

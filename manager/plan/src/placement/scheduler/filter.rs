@@ -41,7 +41,7 @@ impl Candidate<'_, '_> {
         let node = self.info.node;
         let [_ready, others @ ..] = ALL;
         node.status.state == NodeState::Ready
-            && !node.description.disk_full
+            && node.description.can_write()
             && others.iter().all(|filter| filter(self).is_none())
     }
 
@@ -61,7 +61,8 @@ fn ready(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
     let state = node.status.state;
     (!takes_tasks(node)).then(|| match node.spec.availability {
         Availability::Active if node.status.shutting_down => Refusal::NotReady(NodeState::Down),
-        Availability::Active if state == NodeState::Ready => Refusal::DiskFull,
+        Availability::Active if state == NodeState::Ready && node.description.disk_full => Refusal::DiskFull,
+        Availability::Active if state == NodeState::Ready => Refusal::DiskFault,
         Availability::Active => Refusal::NotReady(state),
         Availability::Pause => Refusal::Paused,
         Availability::Drain => Refusal::Drained,

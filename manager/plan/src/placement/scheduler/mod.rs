@@ -13,6 +13,7 @@ mod filter;
 pub(crate) mod fixture;
 mod generic;
 mod group;
+mod migrations;
 mod node_set;
 mod partners;
 mod planner;

@@ -15,6 +15,7 @@ pub enum Refusal {
     NotReady(NodeState),
     /// The disk of the node has no room for another container.
     DiskFull,
+    DiskFault,
     /// Other nodes cannot reach the node, and the task has networks or ports.
     Unreachable,
     /// The node is paused and accepts no new tasks.
@@ -107,9 +108,12 @@ impl Refusal {
     /// The filter that refused.
     pub fn filter(&self) -> Filter {
         match self {
-            Self::NotReady(_) | Self::DiskFull | Self::Unreachable | Self::Paused | Self::Drained => {
-                Filter::Ready
-            }
+            Self::NotReady(_)
+            | Self::DiskFull
+            | Self::DiskFault
+            | Self::Unreachable
+            | Self::Paused
+            | Self::Drained => Filter::Ready,
             Self::Resources(_) => Filter::Resource,
             Self::Driver(_) => Filter::Plugin,
             Self::Constraint(_) => Filter::Constraint,
@@ -143,6 +147,7 @@ impl fmt::Display for Refusal {
         match self {
             Self::NotReady(state) => write!(out, "is {state}"),
             Self::DiskFull => out.write_str("has a full disk"),
+            Self::DiskFault => out.write_str("cannot write to its disk"),
             Self::Unreachable => out.write_str("cannot be reached by other nodes (see \"skep doctor\")"),
             Self::Paused => out.write_str("is paused"),
             Self::Drained => out.write_str("is drained"),

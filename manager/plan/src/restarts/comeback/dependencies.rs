@@ -4,8 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Dependency, DependencyCondition, NodeState, Service, Task, TaskError, TaskErrorKind, TaskMessageKind,
-    TaskState, Timestamp,
+    Dependency, DependencyCondition, NodeState, Service, Task, TaskError, TaskErrorKind, TaskState, Timestamp,
 };
 use skep_store::View;
 
@@ -99,7 +98,7 @@ fn time_to_wait(
     }
     let passes_by_itself =
         |kind: TaskErrorKind| kind.is_handover() || kind == TaskErrorKind::WaitingForDependency;
-    if status.state.is_ended() || status.message.kind() == TaskMessageKind::NeverHealthy {
+    if status.state.is_ended() || needed_task.is_overdue() {
         Some(Duration::ZERO)
     } else if status.error.as_ref().is_some_and(|error| !passes_by_itself(error.kind())) {
         // The node that it lacks may just have returned.

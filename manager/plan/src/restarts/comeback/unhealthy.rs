@@ -1,6 +1,6 @@
-//! The planner that tries a proven release again when its task stays unhealthy.
+//! The planner that tries a proven release again when its task does not become ready.
 //!
-//! Under Compose's rules, a task that has never been healthy is left running: it may be importing or recovering data. But a program
+//! Such a task is left running if nothing better is at hand: it may be importing or recovering data. But a program
 //! that has missed its database at its start may never try again. So each task gets twice as long as the one before.
 
 use std::sync::Arc;
@@ -12,7 +12,6 @@ use skep_store::View;
 use super::dependencies::{dependencies_up_since, is_proven};
 use crate::placement::scheduler::has_run;
 use crate::restarts::supervisor::should_restart;
-use crate::rollout::update::is_left_unhealthy;
 use crate::rounds::reconciler::{Plan, Reconciler};
 use crate::tasks::handover::has_data;
 use crate::tasks::replacement::Replacement;
@@ -38,15 +37,13 @@ impl Reconciler for UnhealthyTasks {
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
         let mut plan = Plan::default();
-        for service in view.services().filter(|service| service.spec.conventions().waits_for_health) {
-            let counts = view.task_counts(service.id);
+        for service in view.services() {
             // An update judges its tasks by itself.
             let is_updating = service.update.as_ref().is_some_and(|update| update.state.is_running());
-            if counts.running + counts.unplaced >= counts.wanted || is_updating {
+            if view.task_counts(service.id).overdue == 0 || is_updating {
                 continue;
             }
-            for task in view.wanted_tasks(service.id).filter(|task| is_left_unhealthy(task)).take(plan.room())
-            {
+            for task in view.wanted_tasks(service.id).filter(|task| task.is_overdue()).take(plan.room()) {
                 try_again(view, now, service, task, &mut plan);
             }
         }
@@ -72,8 +69,8 @@ fn try_again(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, p
     }
 }
 
-/// How long the task may stay unhealthy. None if it must not be replaced, because it may be filling an empty volume: its
-/// successor would take half an import for a whole one.
+/// How long the task may stay unhealthy. None while it writes to its data: its successor would begin a recovery again, or take
+/// half an import for a whole one.
 fn time_allowed(view: &View, task: &Task) -> Option<Duration> {
     if task.status.container.as_ref().is_some_and(|container| container.fills_new_data) {
         return None;

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use skep_model::{
-    ReleaseState, ScaleReset, Service, ServiceRelease, ServiceSpec, Task, TaskState, UpdateState,
+    FailureAction, ReleasePolicy, ReleaseState, ScaleReset, Service, ServiceRelease, ServiceSpec, Task,
+    TaskState, UpdateState,
 };
 use skep_store::View;
 
@@ -143,41 +144,42 @@ pub(crate) fn version_in_slot(view: &View, service: &Service, slot: u32, version
     data_owner(view, service, slot).map_or(version, |release| release.spec_version)
 }
 
-/// Whether a task that has never been healthy is left running, as Compose does: it may be importing data, or waiting for its peers.
-/// One without data fails if something better is at hand.
+/// Whether a task that has never been healthy is left running whatever it does, as under Compose: it may be importing data, or
+/// waiting for its peers. It fails if something better is at hand.
 pub fn waits_for_health(view: &View, task: &Task) -> bool {
-    if has_data(view, task) {
-        return waits_for_health_with_data(view, task);
-    }
     let Some(service) =
         view.service(task.service).filter(|service| service.spec.conventions().waits_for_health)
     else {
         return false;
     };
+    if replaces_proven(view, task) {
+        return false;
+    }
     let running_in_slot = view
         .wanted_in_slot(service.id, task.slot)
         .filter(|other| other.status.state == TaskState::Running)
         .count();
     let has_other_replica = view.task_counts(service.id).running as usize > running_in_slot;
-    !(replaces_proven(view, service, task) || has_release_policy(view, service) || has_other_replica)
+    has_data(view, task) || !(release_policy(view, service).is_some() || has_other_replica)
 }
 
-/// The same for a task that has data. That fails only in a release that says how to fail.
-pub(crate) fn waits_for_health_with_data(view: &View, task: &Task) -> bool {
-    let Some(service) =
-        view.service(task.service).filter(|service| service.spec.conventions().waits_for_health)
-    else {
-        return false;
-    };
-    let says_how_to_fail = has_release_policy(view, service) || service.spec.update.is_some();
-    !(replaces_proven(view, service, task) && says_how_to_fail)
+/// Whether a task that misses its deadline is left running if it has written to its data. Only a user who has asked for automatic
+/// rollbacks gets the proven release back on data that may be half converted.
+pub(crate) fn is_spared_once_written(view: &View, task: &Task) -> bool {
+    let Some(service) = view.service(task.service) else { return false };
+    let rolls_back = release_policy(view, service).is_some_and(|policy| policy.rolls_back)
+        || service.spec.update.is_some_and(|update| update.failure_action == FailureAction::Rollback);
+    !(rolls_back && replaces_proven(view, task))
 }
 
-fn replaces_proven(view: &View, service: &Service, task: &Task) -> bool {
-    let specs = view.task_spec(task).zip(proven_release(view, service));
-    specs.is_some_and(|(spec, proven)| !spec.equals_apart_from_settings(&proven.spec))
+/// Whether another release has served, and could take the task's place.
+pub fn replaces_proven(view: &View, task: &Task) -> bool {
+    let proven = view.service(task.service).and_then(|service| proven_release(view, service));
+    view.task_spec(task)
+        .zip(proven)
+        .is_some_and(|(spec, proven)| !spec.equals_apart_from_settings(&proven.spec))
 }
 
-fn has_release_policy(view: &View, service: &Service) -> bool {
-    service.spec.stack().and_then(|name| view.stack_named(name)?.spec.release).is_some()
+fn release_policy(view: &View, service: &Service) -> Option<ReleasePolicy> {
+    view.stack_named(service.spec.stack()?)?.spec.release
 }

@@ -32,12 +32,12 @@ mod transition;
 pub use commands::{DeployKind, PreStartSteps};
 pub(crate) use exposure::{PortsInForce, awaited_successor, is_taking_route, kept_after_failure};
 pub use exposure::{defer_taken_routes, depends_on};
-pub(crate) use fallback::waits_for_health_with_data;
+pub(crate) use fallback::is_spared_once_written;
 pub(crate) use fallback::{
     has_new_task, is_halted, is_untried, is_updating, only_serving_release, stand_in, version_for_new_slot,
     version_for_replacement, version_in_slot,
 };
-pub use fallback::{is_unproven, reached_spec, serving_release, waits_for_health};
+pub use fallback::{is_unproven, reached_spec, replaces_proven, serving_release, waits_for_health};
 pub use judge::monitor_time;
 pub(crate) use judge::{
     Judge, SlotResult, all_slots_have_lasted, count_failures, failure_of, has_taken_over, watch_time,

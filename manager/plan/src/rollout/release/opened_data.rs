@@ -6,10 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use skep_model::{OpenedData, ReleaseCause, Service, ServiceRelease, ServiceSpec, Task, TaskState};
+use skep_model::{
+    OpenedData, ReleaseCause, ReleaseState, Service, ServiceRelease, ServiceSpec, Task, TaskState,
+};
 use skep_store::View;
 
-use super::fallback::{is_halted, waits_for_health};
+use super::fallback::{is_halted, is_spared_once_written};
 use super::rotations::is_same_release;
 use super::transition::Transition;
 use crate::rollout::obstacles::missing_reference;
@@ -45,7 +47,7 @@ impl Transition<'_> {
     /// Notes the slots in which the wanted release has started on the proven one's data, and is spared for that.
     pub(super) fn note_opened_data(&mut self) {
         let Self { view, before: service, .. } = *self;
-        if !service.spec.conventions().waits_for_health || !self.releases.wanted.state.is_open() {
+        if !service.spec.conventions().waits_for_health || !self.may_be_converting() {
             return;
         }
         let Some(proven) = view.release(service.id, service.proven) else { return };
@@ -56,20 +58,27 @@ impl Transition<'_> {
             task.spec_version == service.spec_version
                 && matches!(task.status.state, TaskState::Starting | TaskState::Running)
                 && has_data(view, task)
-                && waits_for_health(view, task)
+                && is_spared_once_written(view, task)
         };
         let mut slots = BTreeSet::from_iter(self.releases.wanted.opened_slots.iter().copied());
         slots.extend(view.wanted_tasks(service.id).filter(may_be_converting).map(|task| task.slot));
         self.releases.wanted.opened_slots = slots.into_iter().collect();
     }
 
+    /// A release that has only missed its deadline counts as failed, but its tasks go on.
+    fn may_be_converting(&self) -> bool {
+        let state = self.releases.wanted.state;
+        state.is_open() || (state == ReleaseState::Failed && self.before.has_open_update())
+    }
+
     /// Settles who has the data, now that a release with this cause follows the wanted one.
     pub(super) fn pass_on_opened_data(&mut self, cause: ReleaseCause) {
         let slots = std::mem::take(&mut self.releases.wanted.opened_slots);
+        let goes_on = self.may_be_converting() && !is_halted(self.before);
         let interrupted = &mut self.releases.interrupted;
         if cause == ReleaseCause::Rollback {
             interrupted.clear();
-        } else if self.releases.wanted.state.is_open() && !is_halted(self.before) {
+        } else if goes_on {
             let spec_version = self.before.spec_version;
             interrupted.retain(|opened| !slots.contains(&opened.slot));
             interrupted.extend(slots.into_iter().map(|slot| OpenedData { slot, spec_version }));

@@ -14,7 +14,7 @@ use super::staleness::Staleness;
 use crate::rollout::release::with_rotated_secrets;
 
 /// By how many standard deviations the canary must be worse at the end of its time.
-const CERTAIN: f64 = 3.0;
+pub(super) const CERTAIN: f64 = 3.0;
 /// The same before that. It is higher, because chance gets another try with each look.
 const CERTAIN_EARLY: f64 = 4.5;
 /// Fewer bad requests than this prove nothing, whatever their share.
@@ -54,7 +54,7 @@ pub fn begins_with_canary(view: &View, service: &Service) -> bool {
 }
 
 /// A rotated secret is an operator's setting, and no release to be tried.
-fn has_other_container(view: &View, spec: &ServiceSpec, service: &Service) -> bool {
+pub(super) fn has_other_container(view: &View, spec: &ServiceSpec, service: &Service) -> bool {
     let container = |spec: &ServiceSpec| with_rotated_secrets(view, spec.clone()).task.container;
     spec.task.container != service.spec.task.container && container(spec) != container(&service.spec)
 }
@@ -136,7 +136,7 @@ fn excess_failures(old: &Traffic, new: &Traffic, is_final: bool) -> Option<&'sta
 }
 
 /// A one-sided z-test of two proportions, each given as the bad ones and all.
-fn is_worse(sides: [(u64, u64); 2], least: f64, deviations: f64) -> bool {
+pub(super) fn is_worse(sides: [(u64, u64); 2], least: f64, deviations: f64) -> bool {
     let [(old_bad, old), (new_bad, new)] = sides.map(|(bad, all)| (bad.min(all) as f64, all as f64));
     let excess = new_bad / new - old_bad / old;
     let pooled = (old_bad + new_bad) / (old + new);

@@ -7,11 +7,13 @@
 //! the update pauses or the previous spec comes back (`failure_action.rs`).
 //!
 //! An old task stays for as long as the new one may still prove useless (`overlap.rs`, `handover`). With a canary, only a few slots get a new
-//! task, beside their old one, until it is promoted (`canary.rs`).
+//! task, beside their old one, until it is promoted (`canary.rs`). Without one, a routed release still fails
+//! if its visitors get server errors (`answers.rs`).
 //!
 //! A service without an update costs only a look at the spec versions that its tasks have. While an
 //! update runs, each of its tasks is looked at.
 
+mod answers;
 mod canary;
 mod failure_action;
 mod overlap;
@@ -21,10 +23,10 @@ mod slot;
 mod staleness;
 mod step;
 
+pub use answers::{fail_by_answers, is_judged_by_answers};
 pub(crate) use canary::version_during_canary;
 pub use canary::{begins_with_canary, judge_canary};
 pub(crate) use failure_action::halt;
-pub(crate) use overlap::is_left_unhealthy;
 pub use planner::Updater;
 pub use staleness::Staleness;
 pub(crate) use staleness::{is_interchangeable, may_have_stale_tasks};

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use skep_model::{Service, Task, TaskMessageKind, TaskState, Timestamp, UpdateConfig};
+use skep_model::{Service, Task, TaskMessageKind, TaskState, Timestamp, UpdateConfig, UpdateOrder};
 use skep_store::View;
 
+use super::answers::is_judged_by_answers;
 use super::staleness::Staleness;
 use crate::placement::scheduler::{has_run, unmet_dependency};
 use crate::rollout::release::{is_unproven, is_untried};
@@ -32,7 +33,11 @@ impl Overlap {
         config: &UpdateConfig,
         leading_since: Timestamp,
     ) -> Self {
-        let proof = proof_time(&service.spec, config);
+        // No other replica would serve while its answers are judged, and a health check does not see those.
+        let is_only_rival = config.order == UpdateOrder::StartFirst
+            && service.spec.is_single()
+            && is_judged_by_answers(view, service);
+        let proof = if is_only_rival { config.handover_time() } else { proof_time(&service.spec, config) };
         let gets_traffic = |task: &Task| {
             task.status.state == TaskState::Starting && service.spec.conventions().reaches_starting_tasks
         };
@@ -88,6 +93,6 @@ fn awaits_health(task: &Task) -> bool {
 }
 
 /// Whether its health check has used up its retries without ever passing.
-pub(crate) fn is_left_unhealthy(task: &Task) -> bool {
+pub(super) fn is_left_unhealthy(task: &Task) -> bool {
     task.status.state == TaskState::Starting && task.status.message.kind() == TaskMessageKind::NeverHealthy
 }

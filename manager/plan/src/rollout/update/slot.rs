@@ -32,7 +32,7 @@ pub(super) enum Readiness {
     /// Nothing is known that prevents it.
     #[default]
     Open,
-    /// The node of a global service's slot is paused, or its disk is full. It keeps its old task and is updated when it
+    /// The node of a global service's slot is paused, or cannot write. It keeps its old task and is updated when it
     /// accepts tasks again.
     Paused,
     /// The node's daemon restarts, or has not connected to the new leader yet. It could not stop the old task, so that
@@ -90,7 +90,7 @@ impl Readiness {
                 Self::Paused
             }
             Some(node) if takes_tasks(node) => Self::Open,
-            Some(node) if node.spec.availability == Availability::Pause || node.description.disk_full => {
+            Some(node) if node.spec.availability == Availability::Pause || !node.description.can_write() => {
                 Self::Paused
             }
             Some(_) => Self::Away,
@@ -104,6 +104,11 @@ impl<'a> Slot<'a> {
     /// Whether it can get a task of the new spec and has none yet.
     pub(super) fn is_due(&self) -> bool {
         self.fresh.is_empty() && self.readiness == Readiness::Open
+    }
+
+    /// Whether a task of the new spec runs, and has no old one beside it.
+    pub(super) fn is_updated(&self) -> bool {
+        self.stale.is_empty() && self.fresh.iter().any(|task| is_running(task))
     }
 
     /// Whether the update must still replace its old tasks before it is complete.

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    CanaryState, Change, Service, ServiceMode, StopReason, Task, TaskState, Timestamp, UpdateConfig,
-    UpdateState, UpdateStatus,
+    CanaryState, Change, ReleaseCause, Service, ServiceMode, StopReason, Task, TaskState, Timestamp,
+    UpdateConfig, UpdateState, UpdateStatus,
 };
 use skep_store::View;
 
@@ -51,7 +51,11 @@ pub(super) fn plan_service(
     }
     let config = update_config_of(view, service);
     let results = results(view, service, (&staleness, &slots), watch_time(&config));
-    let overlap = Overlap::of(view, service, &config, leading_since);
+    let mut overlap = Overlap::of(view, service, &config, leading_since);
+    // A rollback leads to what has served before, so one task that has taken over is proof enough.
+    if service.releases.wanted.cause == ReleaseCause::Rollback && slots.iter().any(Slot::is_updated) {
+        overlap.proof = Duration::ZERO;
+    }
     if let Some(failed) = count_failures(service, &mut status, &config, &results) {
         plan.group(failure_action::pause_or_roll_back(view, service, status, &config, failed, now));
         let why = &StopReason::UpdateStopped;

@@ -37,7 +37,12 @@ impl Night {
         let receiver = &self.settings.receivers[0];
         let alerts: Vec<_> = self.history.unsent(receiver).cloned().collect();
         let notice = Notice { id: String::new(), swarm: self.settings.id, alerts };
-        self.history.note_attempt(receiver, &notice, self.is_receiver_down.then(|| "down".into()), self.now);
+        self.history.note_attempt(
+            receiver,
+            &notice,
+            self.is_receiver_down.then(|| "down".to_owned().into()),
+            self.now,
+        );
         let sign = |alert: &skep_model::Alert| if alert.ended_at.is_some() { '-' } else { '+' };
         let mut words: Vec<_> = notice.alerts.iter().map(|it| format!("{}{}", sign(it), it.place)).collect();
         words.sort();

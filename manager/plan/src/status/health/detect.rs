@@ -25,6 +25,12 @@ const KILL_COUNTS: Duration = Duration::from_secs(30 * 60);
 /// How long it is a problem that a slot has left its data behind.
 const DATA_COUNTS: Duration = Duration::from_secs(24 * 3600);
 
+/// A task that has been ready for this long ends a series of failures.
+const RECOVERED: Duration = Duration::from_secs(60);
+
+/// The last status of a failed task, and when it has entered each state.
+type Failure<'v> = (&'v TaskStatus, &'v [(TaskState, Timestamp)]);
+
 /// The problems of a service, the gravest first.
 pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> {
     // What has failed was rolled back.
@@ -100,8 +106,7 @@ fn failing_tasks(view: &View, service: &Service, now: Timestamp) -> Option<Probl
     if is_judged || service.is_between_runs() {
         return None;
     }
-    let is_own =
-        |task: &&Arc<Task>| task.spec_version == service.spec_version && !task.was_killed_with_host();
+    let is_own = |task: &&Arc<Task>| task.spec_version == service.spec_version && !task.is_blameless();
     let mut failed = Vec::from_iter(view.failed_tasks(service.id).filter(is_own));
     failed.sort_by_key(|task| task.status.at);
     let last = failed.last()?;
@@ -132,11 +137,17 @@ fn first_failure(view: &View, service: &Service, failed: &[&Arc<Task>]) -> Optio
             && record.status.state == TaskState::Failed
             && !record.status.container.as_ref().is_some_and(|container| container.killed_with_host)
     });
-    let mut all =
-        Vec::from_iter(deleted.map(|record| &record.status).chain(failed.iter().map(|task| &task.status)));
-    all.sort_by_key(|status| status.at);
-    match all.chunk_by(|earlier, later| later.at.since(earlier.at) < SLOW_LOOP).next_back()? {
-        [first, _, ..] => Some(TaskStatus::clone(first)),
+    let deleted = deleted.map(|record| (&record.status, &*record.timeline));
+    let mut all = Vec::from_iter(deleted.chain(failed.iter().map(|task| (&task.status, &*task.timeline))));
+    all.sort_by_key(|(status, _)| status.at);
+    let is_same_series = |(earlier, _): &Failure<'_>, (later, timeline): &Failure<'_>| {
+        let has_recovered = timeline
+            .iter()
+            .any(|(state, at)| *state == TaskState::Running && later.at.since(*at) >= RECOVERED);
+        later.at.since(earlier.at) < SLOW_LOOP && !has_recovered
+    };
+    match all.chunk_by(is_same_series).next_back()? {
+        [(first, _), _, ..] => Some(TaskStatus::clone(first)),
         _ => None,
     }
 }
@@ -189,7 +200,7 @@ fn stuck_task(view: &View, service: &Service) -> Option<Problem> {
         {
             return Some(Problem::Blocked { error: error.clone() });
         }
-        if task.status.message.kind() == TaskMessageKind::NeverHealthy {
+        if task.is_overdue() {
             let is_outage = is_unproven(view, service) && view.task_counts(service.id).running == 0;
             return Some(Problem::NeverHealthy { task: task.status.clone(), is_outage });
         }
@@ -207,7 +218,7 @@ fn skipped_node(view: &View, service: &Service) -> Option<Problem> {
     let stale = view
         .wanted_tasks(service.id)
         .filter(|task| task.status.state == TaskState::Running && staleness.is_stale(task));
-    let node = stale.filter_map(|task| view.node(task.node?)).find(|node| node.description.disk_full)?;
+    let node = stale.filter_map(|task| view.node(task.node?)).find(|node| !node.description.can_write())?;
     Some(Problem::Outdated { host: node.description.hostname.clone() })
 }
 

@@ -6,6 +6,8 @@ use skep_model::{Check, Finding, Service, TaskState, Timestamp};
 use skep_store::View;
 
 use super::{Problem, Shortfall, lost_node, problems};
+use crate::rollout::release::runs_once;
+use crate::tasks::slots::is_ready;
 
 /// The topics of the findings about missing tasks. They are one problem, whose cause may change while it lasts.
 pub(crate) const SHORTFALL_TOPICS: [&str; 8] =
@@ -47,11 +49,26 @@ fn of_shortfall(view: &View, service: &Service, shortfall: &Shortfall, cause: Op
             .at(name)
             .about(shortfall.code()),
     };
+    if let Some(needed) = dependency_that_is_down(view, service) {
+        finding.cause += &format!("; {needed}, which it depends on, has no ready task");
+        finding.fix = format!("bring {needed} back first: read \"skep why {needed}\"");
+    }
     if view.service_tasks(service.id).any(|task| crate::is_on_standby(view, task)) {
         finding.cause += "; if only that node's daemon is silent, its task there still serves";
     }
     let nodes = BTreeSet::from_iter(finding.nodes.iter().chain(&shortfall.lost_nodes).copied());
     Finding { is_outage: shortfall.is_outage(), nodes: nodes.into_iter().collect(), ..finding }
+}
+
+fn dependency_that_is_down<'v>(view: &'v View, service: &Service) -> Option<&'v str> {
+    let required = service.spec.depends_on.iter().filter(|dependency| dependency.required);
+    let mut needed = required.filter_map(|dependency| view.service_named(&dependency.service));
+    let down = needed.find(|other| {
+        !other.spec.mode.is_job()
+            && !runs_once(view, other)
+            && !view.wanted_tasks(other.id).any(|task| is_ready(view, task))
+    });
+    down.map(|other| other.spec.name.as_str())
 }
 
 fn waiting_task(view: &View, service: &Service) -> Option<String> {

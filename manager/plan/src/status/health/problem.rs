@@ -4,7 +4,9 @@ use std::fmt;
 use std::time::Duration;
 
 use skep_model::units::human_duration;
-use skep_model::{Check, Finding, ReleaseCause, RunRecord, Service, TaskError, TaskState, TaskStatus};
+use skep_model::{
+    Check, Finding, ReleaseCause, RunRecord, Service, TaskError, TaskMessageKind, TaskState, TaskStatus,
+};
 use skep_store::View;
 
 use crate::rollout::release::way_back;
@@ -177,12 +179,7 @@ impl Problem {
             Self::RunFailed { .. } => {
                 format!("read \"skep job logs {name}\", then run it again with \"skep job run {name}\"")
             }
-            Self::RunsMissed { .. } if service.spec.is_suspended() => {
-                format!("when it is to run again: skep job resume {name}")
-            }
-            Self::RunsMissed { .. } => {
-                format!("see \"skep job history {name}\"; raise its catch_up, or give it a timeout")
-            }
+            Self::RunsMissed { .. } => fix_for_missed_runs(service),
             Self::UpdatePaused { .. } => {
                 format!("deploy a corrected version, or run \"{}\"", way_back(view, service))
             }
@@ -203,14 +200,14 @@ impl Problem {
                 "read \"skep service logs {name}\"; unless it is converting data, run \"{}\"",
                 way_back(view, service)
             ),
-            Self::NeverHealthy { .. } => {
-                format!(
-                    "read the check's output with \"skep why {name}\", and correct the program or its healthcheck"
-                )
-            }
+            Self::NeverHealthy { task, .. } => fix_for_overdue_task(name, task),
             Self::Unhealthy { .. } => format!(
                 "read \"skep service logs {name}\", and run \"skep restart {name}\"; with restart: always, Skep replaces such a task"
             ),
+            Self::OutOfMemory { .. } if service.spec.task.resources.limits.memory_bytes == 0 => {
+                "it has no memory limit, so its host has run short: \"skep doctor\" names the largest user"
+                    .into()
+            }
             Self::OutOfMemory { .. } => "raise its memory limit, or let it start fewer processes".into(),
             Self::Paused { container, host } => format!("run \"skep unpause {container}\" on {host}"),
             Self::DataLeftBehind { .. } if can_return_to_volume(view, service) => format!(
@@ -253,8 +250,12 @@ impl fmt::Display for Problem {
             Self::Paused { container, host } => write!(out, "container {container} on {host} is paused"),
             Self::OutOfMemory { task } | Self::Unhealthy { task } => task.message.fmt(out),
             Self::Rejected { last } | Self::NotRestarted { last } => out.write_str(&failure_summary(last)),
-            Self::NeverHealthy { task, .. } => write!(out, "it is {}", task.message),
-            Self::Outdated { host } => write!(out, "{host} still runs the old version, with the old secrets, because its disk is full"),
+            Self::NeverHealthy { task, .. } => {
+                let writes = if is_writing(task) { "; it writes to its data, so it is left running" } else { "" };
+                write!(out, "it is {}{writes}", task.message)?;
+                last_line(task).map_or(Ok(()), |line| write!(out, "; its last line: {line}"))
+            }
+            Self::Outdated { host } => write!(out, "{host} still runs the old version, with the old secrets, because its disk is full or broken"),
             Self::RestartLoop => out.write_str(
                 "its program exits with code 0 and is started again: to run it once, set restart: \"no\" (--restart-condition none)",
             ),
@@ -274,6 +275,33 @@ pub fn failure_summary(status: &TaskStatus) -> String {
         Some(line) => format!("{error}; its last line: {line}"),
         None => error,
     }
+}
+
+fn fix_for_missed_runs(service: &Service) -> String {
+    let name = &service.spec.name;
+    if service.spec.is_suspended() {
+        format!("when it is to run again: skep job resume {name}")
+    } else if service.runs.as_ref().is_some_and(|runs| runs.running().is_some()) {
+        format!("a run has not ended: if it hangs, run \"skep job stop {name}\", and give the job a timeout")
+    } else {
+        format!("see \"skep job history {name}\"; raise its catch_up, or give it a timeout")
+    }
+}
+
+fn fix_for_overdue_task(name: &str, task: &TaskStatus) -> String {
+    if is_writing(task) {
+        format!("\"skep service logs {name}\" shows whether it imports or recovers its data; if so, wait")
+    } else if task.message.kind() == TaskMessageKind::NotReady {
+        format!("read \"skep service logs {name}\", and correct the program or the port")
+    } else {
+        format!(
+            "read the check's output with \"skep why {name}\", and correct the program or its healthcheck"
+        )
+    }
+}
+
+fn is_writing(status: &TaskStatus) -> bool {
+    status.container.as_ref().is_some_and(|container| container.fills_new_data)
 }
 
 fn last_line(status: &TaskStatus) -> Option<&String> {

@@ -20,5 +20,5 @@ mod service;
 
 pub(crate) use node::{awaits_dependants, has_data, stays_for_now};
 pub use planner::Handovers;
-pub use rules::data_prevents_overlap;
-pub(crate) use rules::{order_of_moves, proof_time, update_config_of};
+pub use rules::{data_prevents_overlap, update_config_of};
+pub(crate) use rules::{order_of_moves, proof_time};

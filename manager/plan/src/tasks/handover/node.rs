@@ -1,7 +1,8 @@
 //! Empties a node that is drained or shuts down: replicated tasks hand over, jobs finish, and global tasks stop last.
 
 use skep_model::{
-    Change, Node, NodeMessage, NodeState, NodeStatus, StopReason, Task, TaskState, Timestamp, deadlines,
+    Change, Node, NodeMessage, NodeState, NodeStatus, StopReason, Task, TaskMessageKind, TaskState,
+    Timestamp, deadlines,
 };
 use skep_store::View;
 
@@ -9,7 +10,7 @@ use crate::orchestration::runs::is_job_under_way;
 use crate::rollout::release::depends_on;
 use crate::rounds::reconciler::Plan;
 use crate::tasks::new_task::dismiss;
-use crate::tasks::slots::{may_be_running, reason_to_leave};
+use crate::tasks::slots::{may_be_running, reason_to_leave, takes_tasks};
 use crate::volumes::Slot;
 use crate::volumes::groups::stays_for_move;
 
@@ -67,6 +68,25 @@ pub(super) fn reason_to_move(view: &View, task: &Task) -> Option<StopReason> {
         return None;
     }
     Some(reason_to_leave(view, node.id))
+}
+
+/// Why a running task should make way as soon as a successor has a place elsewhere: its node cannot write, or has left it running
+/// unhealthy because no successor could start there.
+pub(super) fn reason_to_relieve(view: &View, task: &Task) -> Option<StopReason> {
+    let node =
+        view.node(task.node?).filter(|node| node.status.state == NodeState::Ready && !takes_tasks(node))?;
+    let is_unhealthy = task.status.message.kind() == TaskMessageKind::Unhealthy
+        && view.task_spec(task).is_some_and(|spec| spec.stops_unhealthy_tasks());
+    let why = if !node.description.disk_fault.is_empty() {
+        StopReason::NodeCannotWrite { host: node.description.hostname.clone() }
+    } else if is_unhealthy {
+        StopReason::Unhealthy
+    } else {
+        return None;
+    };
+    let stays =
+        task.slot == 0 || task.network_of.is_some() || has_data(view, task) || is_job_under_way(view, task);
+    (!stays).then_some(why)
 }
 
 /// Stops the global tasks when the others have ended. A host that shuts down then counts as down.

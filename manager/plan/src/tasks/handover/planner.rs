@@ -40,6 +40,10 @@ impl Reconciler for Handovers {
             leaving.extend(view.node_wanted(node.id).filter(|task| task.slot != 0).map(|task| task.service));
             node::finish_drain(view, now, node, &mut plan);
         }
+        for node in view.passed_over_nodes() {
+            let unfit = view.node_wanted(node).filter(|task| node::reason_to_relieve(view, task).is_some());
+            leaving.extend(unfit.map(|task| task.service));
+        }
         let mut stopped_tasks = Vec::new();
         for service in view.services().filter(|service| !service.spec.mode.is_job()) {
             let counts = view.task_counts(service.id);

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use skep_model::{
-    Availability, Change, FailureAction, HealthTest, NodeState, Service, ServiceId, ServiceSpec, Task,
-    TaskState, Timestamp, UpdateConfig, UpdateOrder, UpdateState,
+    Availability, Change, FailureAction, HealthTest, NodeState, ReleaseCause, Service, ServiceId,
+    ServiceSpec, Task, TaskState, Timestamp, UpdateConfig, UpdateOrder, UpdateState,
 };
 use skep_store::{Scratch, View};
 
@@ -14,7 +14,7 @@ use crate::tasks::slots::may_be_running;
 use crate::volumes::user_of;
 
 /// The settings by which the service's tasks are replaced now.
-pub(crate) fn update_config_of(view: &View, service: &Service) -> UpdateConfig {
+pub fn update_config_of(view: &View, service: &Service) -> UpdateConfig {
     let mut update = service.spec.update.unwrap_or_default();
     if service.is_on_trial() {
         update.failure_action = FailureAction::Rollback;
@@ -25,10 +25,27 @@ pub(crate) fn update_config_of(view: &View, service: &Service) -> UpdateConfig {
     let goes_back =
         service.update.as_ref().is_some_and(|update| update.state == UpdateState::RollbackStarted);
     let mut config = if goes_back { rollback() } else { update };
-    if config.order == UpdateOrder::StartFirst && data_prevents_overlap(view, service) {
+    if config.order == UpdateOrder::StartFirst
+        && (data_prevents_overlap(view, service) || default_order_would_lose_files(view, service))
+    {
         config.order = UpdateOrder::StopFirst;
     }
     config
+}
+
+/// A program may first save as it stops, as Redis does: into a volume of its image, or into its container, whose files a restart
+/// keeps. A successor that is running by then never sees that.
+fn default_order_would_lose_files(view: &View, service: &Service) -> bool {
+    let spec = &service.spec;
+    if !spec.has_default_order() {
+        return false;
+    }
+    let is_restarted = service.releases.wanted.cause == ReleaseCause::Restart
+        && service.update.as_ref().is_none_or(|update| update.state.is_running());
+    let nodes = view.service_on_nodes(service.id).filter_map(|(node, _)| view.node(node));
+    let volumes = nodes.flat_map(|node| node.description.data.iter().flat_map(|data| &data.volumes));
+    let mut owners = volumes.filter_map(|volume| volume.owner.as_ref());
+    is_restarted || owners.any(|owner| owner.service == spec.name && !spec.is_disposable(&owner.target))
 }
 
 /// Whether the service's tasks are replaced `stop-first` whatever its spec says, because they have written to an anonymous
@@ -66,7 +83,7 @@ pub(crate) fn proof_time(spec: &ServiceSpec, config: &UpdateConfig) -> Duration 
 }
 
 /// Whether a `start-first` successor finds no node because of its predecessor: that has its host port, or is the last replica
-/// that its node may have. The predecessor then has to stop first after all.
+/// that its node may have. Under a default order, so does anything else that it holds. The predecessor then has to stop first after all.
 pub(super) fn blocks_successor(view: &View, now: Timestamp, old: &Task, next: &Task) -> bool {
     let has_no_node = next.status.state == TaskState::Pending
         && next.status.error.as_ref().is_some_and(|error| !error.kind().is_waiting());
@@ -79,7 +96,9 @@ pub(super) fn blocks_successor(view: &View, now: Timestamp, old: &Task, next: &T
     let fills_node = view
         .service_on_nodes(old.service)
         .any(|(node, count)| Some(node) == old.node && u64::from(count) == replicas_max);
-    if !(has_its_port || fills_node) || (next.node.is_none() && will_free_node(view, old.service)) {
+    if !(has_its_port || fills_node || spec.has_default_order())
+        || (next.node.is_none() && will_free_node(view, old.service))
+    {
         return false;
     }
     let mut stopped = Task { desired: TaskState::Shutdown, ..old.clone() };

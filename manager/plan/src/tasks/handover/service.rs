@@ -10,7 +10,7 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::node::{awaits_dependants, reason_to_move};
+use super::node::{awaits_dependants, reason_to_move, reason_to_relieve};
 use super::rules::{blocks_successor, is_node_connecting, order_of_moves, proof_time, update_config_of};
 use crate::orchestration::runs::is_job_under_way;
 use crate::placement::scheduler::{SuitableNodes, has_run};
@@ -31,6 +31,8 @@ const RETRY: Duration = Duration::from_secs(20);
 enum Cause {
     /// With the reason for users.
     Drain(StopReason),
+    /// It stays until a successor has a place.
+    Unfit(StopReason),
     /// The proven release was restarted, or got another secret.
     Restart,
     Rebalance,
@@ -166,7 +168,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
             let host =
                 next.node.and_then(|id| self.view.node(id)).map_or("", |node| &node.description.hostname);
             let why = match cause {
-                Cause::Drain(why) => why,
+                Cause::Drain(why) | Cause::Unfit(why) => why,
                 Cause::Restart => StopReason::ServiceRestarted,
                 Cause::Rebalance => StopReason::Rebalanced { host: host.into() },
             };
@@ -202,6 +204,8 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         };
         if let Some(why) = reason_to_move(self.view, task) {
             Some(Cause::Drain(why))
+        } else if let Some(why) = reason_to_relieve(self.view, task) {
+            Some(Cause::Unfit(why))
         } else if self.stand_in.is_some_and(is_outdated) {
             Some(Cause::Restart)
         } else if self.service.rebalance.first() == Some(&task.id) {
@@ -227,7 +231,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
             (TaskState::Pending, Cause::Drain(_)) => {
                 !is_node_connecting(view) && !awaits_dependants(view, now, old, self.plan)
             }
-            (TaskState::Pending, Cause::Rebalance) => false,
+            (TaskState::Pending, Cause::Rebalance | Cause::Unfit(_)) => false,
             (TaskState::Running, _) => {
                 let proof =
                     view.task_spec(next).map(|spec| proof_time(spec, &update_config_of(view, service)));

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use skep_model::{
-    Availability, BackupPlace, GroupVolume, Node, NodeId, NodeState, OperationKind, Timestamp,
+    Availability, BackupPlace, GroupVolume, Node, NodeId, NodeState, OperationKind, Timestamp, VolumeGroup,
     VolumeOperation,
 };
+use skep_store::View;
 
 use super::group_plan::GroupPlan;
 use super::health::rounded;
@@ -19,6 +20,14 @@ const RETRY: Duration = Duration::from_secs(20);
 /// Whether the node's volumes are to be moved away.
 pub(super) fn is_being_drained(node: &Node) -> bool {
     node.spec.availability == Availability::Drain && node.may_be_up()
+}
+
+/// Whether another node would take over some of this one's volumes if its lease ended now.
+pub fn would_fail_over(view: &View, node: NodeId, now: Timestamp) -> bool {
+    view.volume_groups().filter(|group| group.node == node).any(|group| {
+        let plan = GroupPlan::new(view, now, VolumeGroup::clone(group));
+        plan.members.policy().auto_failover && plan.possible_failover().is_ok()
+    })
 }
 
 impl GroupPlan<'_> {
@@ -37,7 +46,7 @@ impl GroupPlan<'_> {
             is_drained && self.view.nodes().any(|node| node.status.state == NodeState::Unknown);
         self.group.draining = destination.is_some() || (self.group.draining && is_unsettled);
         let is_busy_neighbour =
-            |group: &skep_model::VolumeGroup| group.node == self.group.node && group.active().is_some();
+            |group: &VolumeGroup| group.node == self.group.node && group.active().is_some();
         let operation = match destination {
             // One at a time: each is down for less, and the next one sees what the last one has reserved.
             Some(_) if self.view.volume_groups().any(|group| is_busy_neighbour(group)) => return None,
@@ -118,6 +127,11 @@ impl GroupPlan<'_> {
         if !policy.auto_failover || self.home().is_some_and(|home| !home.status.lease_expired) {
             return Ok(None);
         }
+        self.possible_failover().map(Some)
+    }
+
+    /// The failover that would follow the end of the node's lease.
+    fn possible_failover(&self) -> Result<VolumeOperation, String> {
         let users = tasks_using(self.view, self.group.node, &self.group.names());
         let mut specs = users.iter().filter_map(|task| self.view.task_spec(task));
         if let Some(spec) = specs.find(|spec| !spec.is_leased()) {
@@ -132,7 +146,7 @@ impl GroupPlan<'_> {
         let next = copies.into_iter().find(|copy| self.check_for_failover(*copy).is_ok());
         let (data_at, to) = next.unwrap_or(newest);
         self.check_for_failover((data_at, to))?;
-        Ok(Some(VolumeOperation { data_at, ..self.operation(OperationKind::Failover, to) }))
+        Ok(VolumeOperation { data_at, ..self.operation(OperationKind::Failover, to) })
     }
 
     /// Checks that a copy is whole and new enough to be used without an operator. The error is worded for the newest one.

@@ -131,6 +131,8 @@ impl GroupPlan<'_> {
             "is too old to take a directory: upgrade it".into()
         } else if node.description.disk_full {
             "has a full disk".into()
+        } else if !node.description.can_write() {
+            "cannot write to its disk".into()
         } else if let Some(reason) = self.taken_name(node) {
             reason
         } else if all()

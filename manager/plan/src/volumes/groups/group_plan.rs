@@ -40,6 +40,11 @@ impl<'v> GroupPlan<'v> {
         self.view.node(node).is_some_and(|node| node.may_be_up())
     }
 
+    /// Whether the node's disk is broken, so that a transfer to it would fail or hang.
+    pub(super) fn has_disk_fault(&self, node: NodeId) -> bool {
+        self.view.node(node).is_some_and(|node| !node.description.disk_fault.is_empty())
+    }
+
     /// Why this volume's directory cannot move; none if it can, or if it is a plain volume.
     pub(super) fn why_it_stays(&self, volume: &GroupVolume) -> Option<String> {
         if volume.directory.is_empty() {

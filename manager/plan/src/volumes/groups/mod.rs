@@ -48,6 +48,7 @@ mod regroup;
 mod routine;
 mod unsaved;
 
+pub use automatic::would_fail_over;
 pub use begin::{Request, requested, restored_along};
 pub(crate) use destination::why_no_node_takes;
 pub use duties::duties;

@@ -66,6 +66,7 @@ fn filled_in(path: &str, service: &Service, slot: u32, node: &Node) -> Option<St
         data: TaskData::default(),
         expected_ports: ExpectedPorts::default(),
         waits_for_health: false,
+        has_no_fallback: false,
         monitor: None,
         quota: None,
     };

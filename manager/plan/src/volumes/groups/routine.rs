@@ -30,7 +30,9 @@ impl GroupPlan<'_> {
         for order in ended.into_iter().flatten() {
             self.note_end(&order, "");
         }
-        if newer_copy(self.view, &self.group).is_some() {
+        // An order ends with its last transfer, so one that hangs would keep the other copies from being renewed.
+        let mut receivers = self.group.order.iter().chain(&self.group.extra_copy).flat_map(|order| &order.to);
+        if receivers.any(|node| self.has_disk_fault(*node)) || newer_copy(self.view, &self.group).is_some() {
             self.drop_open_copies();
         }
         if let Some(reason) = unfit_for_backup(self.view, &self.group) {
@@ -158,7 +160,7 @@ impl GroupPlan<'_> {
         let good: Vec<&VolumeCopy> = self.group.copies.iter().filter(is_good).collect();
         let is_new = |node: &NodeId| !self.group.copies.iter().any(|copy| copy.node == *node);
         let is_behind =
-            |copy: &&VolumeCopy| self.is_there(copy.node) && (copy.taken_at < self.group.copied_at);
+            |copy: &&VolumeCopy| self.takes_copy(copy.node) && (copy.taken_at < self.group.copied_at);
         let period = if good.len() < policy.copies as usize && self.destinations().iter().any(is_new) {
             COPY_SOON
         } else if good.iter().any(is_behind) {
@@ -321,6 +323,10 @@ impl GroupPlan<'_> {
         self.group.order = Some(VolumeOrder { backups, before, ..order });
     }
 
+    fn takes_copy(&self, node: NodeId) -> bool {
+        self.is_there(node) && !self.has_disk_fault(node)
+    }
+
     /// Chooses the holders. Returns no order if none of them is there.
     fn order_copy(&mut self, wanted: usize) -> Option<VolumeOrder> {
         let mut copies = std::mem::take(&mut self.group.copies);
@@ -335,7 +341,7 @@ impl GroupPlan<'_> {
                 self.destinations().into_iter().filter(is_new).take(wanted - good.len()).collect();
             good.extend(new.into_iter().map(VolumeCopy::new));
         }
-        let to: Vec<_> = good.iter().map(|copy| copy.node).filter(|node| self.is_there(*node)).collect();
+        let to: Vec<_> = good.iter().map(|copy| copy.node).filter(|node| self.takes_copy(*node)).collect();
         // A copy in a bad place is better than none, until there are enough others.
         let missing = wanted - good.iter().filter(|copy| copy.taken_at != Timestamp::NEVER).count();
         good.extend(others.into_iter().filter(|copy| copy.taken_at != Timestamp::NEVER).take(missing));

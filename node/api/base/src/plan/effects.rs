@@ -121,12 +121,7 @@ fn restarts(view: &View, service: &Service, step: &mut PlanStep) {
         causes if causes.is_empty() => "they do not have the current settings".to_owned(),
         causes => format!("of {causes}"),
     };
-    let is_rollback = service.update.as_ref().is_some_and(|update| update.state.is_rollback());
-    let mut config =
-        service.spec.rollback.filter(|_| is_rollback).or(service.spec.update).unwrap_or_default();
-    if skep_manager::data_prevents_overlap(view, service) {
-        config.order = UpdateOrder::StopFirst;
-    }
+    let config = skep_manager::update_config_of(view, service);
     let is_all = service
         .spec
         .mode

@@ -2,18 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use skep_manager::routes::{RouteState, error_problem, forward_auth_problem, request_problems, route_state};
+use skep_manager::routes::{RouteState, forward_auth_problem, request_problems, route_state};
 use skep_model::{Finding, ProxyStatus, Route, Service, ServiceId, Severity, Timestamp, Traffic};
 use skep_rest::{RouteStatus, rfc3339};
 use skep_store::View;
 
 use crate::context::api::Api;
 use crate::host::swarm::SwarmHost;
-
-/// A route is impaired if this share of its requests does not succeed. It is high, because a sound site answers 404 too.
-const IMPAIRED_PERCENT: f64 = 90.0;
-
-const IMPAIRED_REQUESTS_MIN: u64 = 20;
 
 /// The services whose requests fail although they may have ready tasks, each with that finding.
 pub type FailingRequests = BTreeMap<ServiceId, Finding>;
@@ -22,11 +17,11 @@ pub type FailingRequests = BTreeMap<ServiceId, Finding>;
 pub const REQUESTS_UNKNOWN: &str = "no leader says whether its requests succeed";
 
 /// None if no leader answers.
-pub async fn failing_requests(swarm: &dyn SwarmHost, view: &View) -> Option<FailingRequests> {
+pub async fn failing_requests(swarm: &dyn SwarmHost, view: &View, now: Timestamp) -> Option<FailingRequests> {
     if !view.has_routes() {
         return Some(FailingRequests::new());
     }
-    let problems = request_problems(view, &swarm.proxy_status().await?);
+    let problems = request_problems(view, &swarm.proxy_status().await?, now);
     Some(problems.into_iter().map(|(service, finding)| (service.id, finding)).collect())
 }
 
@@ -48,7 +43,7 @@ pub async fn all(api: &Api, view: &View) -> Vec<RouteStatus> {
         proxies.iter().flat_map(|it| &it.traffic).map(|it| (&it.route, &it.traffic)).collect();
     let each = view.routes().map(|(service, route)| {
         let traffic = traffic.get(&route.name()).copied();
-        let state = state(api, view, (service, route), proxies.as_ref(), traffic);
+        let state = state(api, view, (service, route), proxies.as_ref());
         shown(service, route, &state, traffic, proxies.as_ref())
     });
     each.collect()
@@ -59,14 +54,11 @@ pub fn state(
     view: &View,
     (service, route): (&Service, &Route),
     proxies: Option<&ProxyStatus>,
-    traffic: Option<&Traffic>,
 ) -> RouteState {
-    let problems = proxies.map(|it| it.problems.as_slice()).unwrap_or_default();
-    let mut state = route_state(view, service, route, problems, api.env.now());
+    let mut state = route_state(view, service, route, proxies, api.env.now());
     // The route that it asks may be of a stack that the caller does not see.
     let whole = api.confined().and_then(|_| api.managing().ok()).map(|it| it.control.view());
     state.findings.extend(forward_auth_problem(whole.as_ref().unwrap_or(view), route));
-    state.findings.extend(traffic.and_then(|traffic| error_problem(view, service, route, traffic)));
     state
 }
 
@@ -81,15 +73,6 @@ pub fn shown(
     let Traffic { requests, errors, .. } = traffic;
     let (word, reason) = match verdict(service, route, state) {
         ("ok", _) if proxies.is_none() => ("unknown", REQUESTS_UNKNOWN.into()),
-        // Refusing is the job of internal and denying routes.
-        ("ok", _)
-            if requests >= IMPAIRED_REQUESTS_MIN
-                && !route.internal
-                && !route.deny
-                && traffic.percent(traffic.unsuccessful()) >= IMPAIRED_PERCENT =>
-        {
-            ("impaired", format!("hardly any request of the last minute succeeded: {traffic}"))
-        }
         verdict => verdict,
     };
     RouteStatus {

@@ -24,6 +24,7 @@ use skep_store::View;
 
 use super::build_keys::SentKeys;
 use super::build_lines::ProgressFormat;
+use super::builders::check_builder;
 use crate::access::confine_build;
 use crate::buildkit::{self, Builder, ContextSource, Vertices};
 
@@ -71,6 +72,7 @@ async fn start(
             "permission denied: the node's SSH agents need role admin for all stacks",
         ));
     }
+    check_builder(api)?;
     confine_build(api, image_host, &mut build).await?;
     let stack = build.confined.as_ref().map(|access| access.stack.as_str()).or(params.get("stack"));
     if let Some(stack) = stack.map(str::to_owned)

@@ -45,7 +45,8 @@ uses! {
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<StackSummary>>, Refusal> {
     let filters = params.filters(&["name"])?;
     let view = api.reading().await?.view();
-    let failing = if api.has_no_quorum() { None } else { failing_requests(&*api.swarm, &view).await };
+    let failing =
+        if api.has_no_quorum() { None } else { failing_requests(&*api.swarm, &view, api.env.now()).await };
     let is_gone = |name: &str| view.is_removed_stack(name) && view.stack_networks(name).is_empty();
     let names = view.stack_names().into_iter().filter(|name| filters.prefix("name", name) && !is_gone(name));
     Ok(Json(names.map(|name| summary(&view, name, failing.as_ref(), api.env.now())).collect()))
@@ -58,7 +59,8 @@ pub(crate) async fn inspect(api: Api, Path(name): Path<String>) -> Result<Json<S
     if stack.is_none() && !view.stack_names().contains(&name) {
         return Err(Refusal::not_found(format!("nothing found in stack: {name}")));
     }
-    let failing = if api.has_no_quorum() { None } else { failing_requests(&*api.swarm, &view).await };
+    let failing =
+        if api.has_no_quorum() { None } else { failing_requests(&*api.swarm, &view, api.env.now()).await };
     let summary = summary(&view, name, failing.as_ref(), api.env.now());
     Ok(Json(StackInspect::new(summary, stack.map(|stack| &**stack))))
 }

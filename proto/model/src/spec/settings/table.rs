@@ -266,6 +266,7 @@ settings! {
         rate_limit: "rate_limit", Object("RateLimit"), original, free, public, parts RateLimit;
         compress: "compress", Switch("Compress"), original, free, public;
         buffer: "buffer", Switch("Buffer"), original, free, public;
+        check: "check", Text("Check"), since(11, "the check of a route"), free, public;
         redirect_status: "redirect_status", Number("RedirectStatus"), original, free, public;
         redirect_patterns: "redirect_patterns", Custom("RedirectPatterns", Compound::RedirectPatterns), original, free, public, parts RedirectPattern;
     }

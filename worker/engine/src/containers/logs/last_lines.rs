@@ -8,7 +8,7 @@ use crate::error::EngineError;
 
 impl ContainerLogs {
     /// The last lines of a container's output, oldest first, cut to the length that managers keep.
-    pub(super) async fn log_tail(&self, container: &Container) -> Result<Vec<String>, EngineError> {
+    pub(crate) async fn log_tail(&self, container: &Container) -> Result<Vec<String>, EngineError> {
         let tail = u64::try_from(limits::LOG_TAIL_LINES).ok();
         let request = LogRequest { tail, ..LogRequest::default() };
         let mut log = self.read(&container.info.id, request).await?;

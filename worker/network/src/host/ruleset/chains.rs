@@ -2,6 +2,8 @@
 
 use std::net::IpAddr;
 
+use skep_model::limits::PROXY_ADDRESS;
+
 use super::sets::{EGRESS, HOPS, INGRESS, OWN, SAME, SOURCES, SUBNETS};
 use super::terms::{
     ORIGINAL, R0, R1, REFUSE, accept, container, destination, destination_twice, direction, drop, local,
@@ -147,23 +149,35 @@ fn guard(batch: &mut Batch) {
     let nowhere = [hop, member(&SUBNETS, true), member(&HOPS, true), refuse()];
     // Not replies: a host whose address lies in one of our networks must be able to join and be told of it.
     batch.rule("gone", &rule([&of_network, &direction(ORIGINAL), &nowhere]));
-    let untranslated = [
-        Expression::Ct { key: CtKey::Status, to: R0 },
-        // IPS_DST_NAT.
-        Expression::Mask { register: R0, mask: 0x20_u32.to_ne_bytes().to_vec() },
-        Expression::Compare { from: R0, equal: true, value: vec![0; 4] },
-    ];
     let links =
         [container(MetaKey::GroupOut, true).to_vec(), terms::tunnel(MetaKey::GroupOut, true).to_vec()];
     for to_task in links {
         let parts =
-            [&outside(MetaKey::GroupIn)[..], &to_task, &direction(ORIGINAL), &untranslated, &[drop()]];
+            [&outside(MetaKey::GroupIn)[..], &to_task, &direction(ORIGINAL), &untranslated(), &[drop()]];
         batch.rule("guard", &rule(parts));
     }
 }
 
+/// Matches connections that no virtual address or published port has led here.
+fn untranslated() -> [Expression; 3] {
+    [
+        Expression::Ct { key: CtKey::Status, to: R0 },
+        // IPS_DST_NAT.
+        Expression::Mask { register: R0, mask: 0x20_u32.to_ne_bytes().to_vec() },
+        Expression::Compare { from: R0, equal: true, value: vec![0; 4] },
+    ]
+}
+
 fn leave(batch: &mut Batch, own: Option<IpAddr>) {
     let family = batch.family();
+    if family == Family::V4 {
+        // All nodes can use one address, since replies find their way back by the connection's mark.
+        let from_host = rule([&local(Expression::SourceKind { to: R0 }), &untranslated()]);
+        let to_task = rule([&destination_twice(family), &[member(&INGRESS, false)]]);
+        for link in [&container(MetaKey::GroupOut, true)[..], &terms::tunnel(MetaKey::GroupOut, true)] {
+            batch.rule("leave", &rule([link, &from_host, &to_task, &source_nat(PROXY_ADDRESS.into())]));
+        }
+    }
     let to_us = container(MetaKey::GroupOut, true);
     // If a task is balanced to itself, it sees the address that it connected to as the client. It answers
     // from the address at which it was asked, even with a UDP socket that is not bound to an address.

@@ -14,7 +14,7 @@
 //! | `local`     | output -100      | translates virtual addresses and published ports for the host itself |
 //! | `gone`      | output 0         | refuses packets to ended tasks, which would take the default route |
 //! | `unmark`    | postrouting -150 | clears marks of packets into the tunnel; drops those on the wrong link |
-//! | `leave`     | postrouting 100  | sets source addresses: hairpin, the host itself, the outside |
+//! | `leave`     | postrouting 100  | sets source addresses: the proxy, hairpin, the host itself, the outside |
 //!
 //! Marks must be cleared because the outer packets would inherit them and follow the wrong routing rule.
 //!

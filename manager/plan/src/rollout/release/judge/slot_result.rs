@@ -58,7 +58,8 @@ impl<'a> SlotResult<'a> {
         let wanted = &service.releases.wanted;
         let first_version = if wanted.state.is_open() { wanted.number } else { service.spec_version };
         loop {
-            let ended_at = task.status.state.is_ended().then_some(task.status.at);
+            let ended_at =
+                (task.status.state.is_ended() && !task.was_turned_away()).then_some(task.status.at);
             let started_at = if must_end { None } else { running_at(&task.timeline) };
             // The loop goes back in time, so the first task with the new spec has the last word.
             result.settled_at = started_at.or(ended_at).or(result.settled_at);
@@ -116,5 +117,5 @@ fn ends_too_early(view: &View, service: &Service, task: &Task, monitor: Duration
         TaskState::Complete => service.spec.task.restart.condition == RestartCondition::Any,
         _ => false,
     };
-    failed && !task.was_killed_with_host() && ended_early(view, task, monitor)
+    failed && !task.is_blameless() && ended_early(view, task, monitor)
 }

@@ -16,7 +16,7 @@ use super::rollout::failure_of;
 use crate::orchestration::runs::result_of_run;
 use crate::placement::scheduler::{awaits_other_release, unmet_dependency};
 use crate::restarts::supervisor::gave_up;
-use crate::rollout::release::fallback::{is_unproven, is_updating};
+use crate::rollout::release::fallback::{is_unproven, is_updating, replaces_proven};
 use crate::rollout::release::is_migration;
 use crate::rollout::update::Staleness;
 use crate::rounds::reconciler::Plan;
@@ -72,6 +72,9 @@ impl<'v> Judge<'v> {
         }
         if let Some(update) = service.update.as_deref().filter(|update| update.state.is_paused()) {
             return Some(Verdict::failed(update.message.clone()));
+        }
+        if let Some(error) = self.missed_deadline(now, plan) {
+            return Some(Verdict::failed(error));
         }
         if self.runs_steps() || is_updating(view, service) {
             return None;
@@ -155,6 +158,33 @@ impl<'v> Judge<'v> {
             && !view.wanted_tasks(service.id).any(|task| has_lasted(view, task, monitor, now, plan))
     }
 
+    /// Says so if a task is left running beyond its deadline. That halts nothing: the task may be converting data, which the proven
+    /// release must not get meanwhile. If it becomes ready after all, the release is proven.
+    fn missed_deadline(self, now: Timestamp, plan: &mut Plan) -> Option<Redactable> {
+        let Self { view, service, .. } = self;
+        if view.task_counts(service.id).overdue == 0 {
+            return None;
+        }
+        let mut overdue = view
+            .wanted_tasks(service.id)
+            .filter(|task| task.is_overdue() && task.spec_version == service.spec_version);
+        let task = overdue.find(|task| {
+            // A health check may have given up early. Without a proven release, it may also be waiting for its peers.
+            task.status.message.kind() == TaskMessageKind::NotReady
+                || (replaces_proven(view, task)
+                    && plan.has_passed(task.status.at, service.spec.time_to_be_ready(), now))
+        })?;
+        let why = if replaces_proven(view, task) {
+            "it has written to its data"
+        } else {
+            "no earlier release could serve"
+        };
+        let text = Redactable::of(&task.status.message).after(&format!("task {} is ", task.id));
+        Some(text.before(&format!(
+            "; it is left running, because {why}. If it needs more time, give it a start_period"
+        )))
+    }
+
     fn runs_steps(self) -> bool {
         self.service.pre_start.as_ref().is_some_and(|steps| steps.is_running())
     }
@@ -211,7 +241,7 @@ impl<'v> Judge<'v> {
         let staleness = Staleness::new(view, service);
         let is_last = |task: &&Arc<Task>| {
             let attempts_max = match task.status.state {
-                TaskState::Rejected => limits::RELEASE_REJECTIONS_MAX,
+                TaskState::Rejected if !task.was_turned_away() => limits::RELEASE_REJECTIONS_MAX,
                 TaskState::Failed if !task.was_killed_with_host() => limits::RELEASE_FAILURES_MAX,
                 TaskState::Complete if !self.may_exit() => limits::RELEASE_FAILURES_MAX,
                 _ => {

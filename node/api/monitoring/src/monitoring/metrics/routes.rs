@@ -39,7 +39,7 @@ pub(super) fn requests(sheet: &mut Sheet, counted: &BTreeMap<String, Traffic>) {
 pub(super) fn states(sheet: &mut Sheet, view: &View, now: Timestamp) {
     let all: Vec<_> = view
         .routes()
-        .map(|(service, route)| (service, route, route_state(view, service, route, &[], now)))
+        .map(|(service, route)| (service, route, route_state(view, service, route, None, now)))
         .collect();
     let mut add = |name: &str, help, read: fn(&RouteState) -> Option<u64>| {
         let values = all.iter().filter_map(|(service, route, state)| {

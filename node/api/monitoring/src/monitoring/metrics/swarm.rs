@@ -28,7 +28,7 @@ impl LeaderAnswers {
     pub(super) async fn ask(host: &Host, env: &Env) -> Self {
         let failing = async {
             let SwarmState::Member(member) = host.swarm.swarm() else { return None };
-            failing_requests(&*host.swarm, &member.control.as_ref()?.view()).await
+            failing_requests(&*host.swarm, &member.control.as_ref()?.view(), env.now()).await
         };
         let (led, failing) = tokio::join!(is_led(&*host.swarm, env), env.timeout(REQUESTS_PATIENCE, failing));
         Self { led, failing: failing.ok().flatten().filter(|_| led) }

@@ -53,5 +53,5 @@ impl LiveFindings {
 
 async fn failing_now(api: &Api) -> Option<FailingRequests> {
     let view = api.managing().ok()?.view();
-    failing_requests(&*api.swarm, &view).await
+    failing_requests(&*api.swarm, &view, api.env.now()).await
 }

@@ -33,6 +33,9 @@ pub(super) fn node(node: &Node, leader: Option<NodeId>) -> NodeOverview {
         state: status.state.to_string(),
         problem: match status.state {
             NodeState::Ready if description.disk_full => "its disk is full, so it gets no new tasks".into(),
+            NodeState::Ready if !description.can_write() => {
+                "it cannot write to its disk, so it gets no tasks".into()
+            }
             NodeState::Ready if status.unreachable => {
                 "other nodes cannot reach it, so it gets no new tasks with networks or ports".into()
             }

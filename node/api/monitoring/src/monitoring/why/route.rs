@@ -36,7 +36,7 @@ pub async fn explain_url(api: &Api, view: &View, reference: &str) -> Option<Resu
     let (proxies, now) = (proxy_status(api).await, api.env.now());
     let traffic =
         proxies.iter().flat_map(|it| &it.traffic).find(|it| it.route == route.name()).map(|it| &it.traffic);
-    let state = state(api, view, (service, route), proxies.as_ref(), traffic);
+    let state = state(api, view, (service, route), proxies.as_ref());
     let status = shown(service, route, &state, traffic, proxies.as_ref());
     let ports: Vec<String> = BTreeSet::from_iter(&state.ports).iter().map(ToString::to_string).collect();
     let target = match route.forwards() {
@@ -92,7 +92,7 @@ pub async fn add_failing_routes(api: &Api, view: &View, why: &mut Why) {
         return;
     }
     let Some(proxies) = proxy_status(api).await else { return doubt_routed_services(view, why) };
-    for (service, problem) in request_problems(view, &proxies) {
+    for (service, problem) in request_problems(view, &proxies, api.env.now()) {
         let correct = |why: &mut Why| {
             let is_wrong = why.kind == "service" && why.name == service.spec.name && why.state == "ok";
             if is_wrong {
