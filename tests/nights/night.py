@@ -81,7 +81,7 @@ def night(options, result):
     plan = failures.draw(options.seed, int(options.inside))
     result.update(plan=vars(plan), outage=0, looks=0)
     note(plan)
-    with started(plan.hosts, "shop", ["postgres", "python"], options) as swarm:
+    with started(plan.hosts, "shop", ["postgres", "python"], options, has_ext4=plan.kind in ("read_only_disk", "frozen_disk")) as swarm:
         swarm.up(**vars(plan))
         trial = Night(swarm, result)
         trial.begin()

@@ -43,7 +43,7 @@ class Visitor:
 
     def visit(self, hosts):
         for turn in itertools.count():
-            reachable = [host for host in hosts if host.state in ("up", "stalled")]
+            reachable = [host for host in hosts if host.state in ("up", "stalled", "broken")]
             background(self.request, reachable[turn % len(reachable)] if reachable else None)
             time.sleep(1)
 

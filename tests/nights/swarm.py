@@ -10,14 +10,36 @@ from outside import Receiver, note, serve_names
 
 
 class Server(Host):
-    def __init__(self, number, directory, binary, logs):
+    def __init__(self, number, directory, binary, logs, has_ext4):
         super().__init__(number, directory, binary, private=["/etc/skep", *[directory / "projects"] * (number > 1)])
         # The host outlives its daemon.
         self.daemon = ["sh", "-c", '"$@"; sleep infinity', "-", *self.daemon, "--metrics-addr", f"{self.address}:9323"]
         self.log = logs / self.log.name
         self.state = "off"
         self.data.mkdir()
-        run("mount", "-t", "tmpfs", "-o", "size=20g", "none", self.data)
+        self.image = directory / f"{self.name}.ext4" if has_ext4 else None
+        if has_ext4:
+            run("mkfs.ext4", "-q", self.image, "20g")
+            self.mount_ext4()
+        else:
+            run("mount", "-t", "tmpfs", "-o", "size=20g", "none", self.data)
+
+    def mount_ext4(self):
+        run("mount", "-o", "loop,noinit_itable", self.image, self.data)
+
+    def thaw(self):
+        with contextlib.suppress(Failure):
+            run("fsfreeze", "--unfreeze", self.data)
+
+    def cgroup_of(self, controller):
+        """The parent of the host's containers."""
+        return Path("/sys/fs/cgroup") / controller / "skep" / self.cgroup
+
+    def __exit__(self, *_):
+        # Processes that wait for a frozen disk cannot be killed.
+        if self.image:
+            self.thaw()
+        self.cut_power()
 
     def boot(self):
         super().boot()
@@ -50,11 +72,11 @@ class Server(Host):
 
 
 class Swarm:
-    def __init__(self, size, stack, directory, options):
+    def __init__(self, size, stack, directory, options, has_ext4):
         self.stack = stack
         self.logs = options.logs
         self.project = shutil.copytree(Path(__file__).with_name(stack), directory / "projects" / stack)
-        self.hosts = [Server(number + 1, directory, options.binary, self.logs) for number in range(size)]
+        self.hosts = [Server(number + 1, directory, options.binary, self.logs, has_ext4) for number in range(size)]
         self.managers = self.hosts if size == 3 else self.hosts[:1]
         self.receiver = Receiver()
 
@@ -87,13 +109,13 @@ def share_cpu(running, name):
 
 
 @contextlib.contextmanager
-def started(size, stack, images, options):
+def started(size, stack, images, options, has_ext4=False):
     create_switch()
     serve_names()
     Path("/etc/skep").mkdir(exist_ok=True)
     with directory_in_memory() as directory, contextlib.ExitStack() as running:
         share_cpu(running, directory.name)
-        swarm = Swarm(size, stack, directory, options)
+        swarm = Swarm(size, stack, directory, options, has_ext4)
         for host in swarm.hosts:
             running.enter_context(host).boot()
             for image in images:

@@ -7,7 +7,13 @@ services:
   db:
     image: local/postgres:1
     restart: always
-    command: [sh, -c, "sleep 25; echo host all all all trust >/tmp/hba; exec /entrypoint postgres -c hba_file=/tmp/hba"]
+    command:
+      - sh
+      - -c
+      - |
+        cd /var/lib/postgresql/data
+        if [ -e recover ]; then for step in $$(seq 26); do echo "recovering: $$step of 26" | tee recover; sleep 10; done; rm recover; fi
+        sleep 25; echo host all all all trust >/tmp/hba; exec /entrypoint postgres -c hba_file=/tmp/hba
     environment: {POSTGRES_PASSWORD: unused}
     volumes: [db:/var/lib/postgresql/data]
     healthcheck: {test: pg_isready -h 127.0.0.1 -U postgres, interval: 5s, timeout: 4s, start_period: 60s}
@@ -16,7 +22,7 @@ services:
     <<: *app
     restart: ${RESTART}
     command: python3 /shop.py web ${UNCONNECTED}
-    healthcheck: {test: fetch 127.0.0.1 8000 /, interval: 5s, timeout: 4s, start_period: 10s}
+    healthcheck: {test: fetch 127.0.0.1 8000 /, interval: 5s, timeout: 4s, start_period: 10s, disable: "${UNCHECKED}"}
     deploy: {replicas: "${REPLICAS}"}
     x-skep: {http: {url: "http://site.internal", port: 8000}}
   worker:
