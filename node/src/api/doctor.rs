@@ -46,8 +46,8 @@ pub(crate) async fn check_here(node: &Node, check: HostCheck) -> Vec<Finding> {
             skep_engine::check_node_ports(ports).await
         }
         HostCheck::PublishedPorts(ports) => skep_engine::check_published_ports(ports, mode).await,
-        HostCheck::Answer { service, address, target } => {
-            skep_engine::check_port(service, address, target).await.into_iter().collect()
+        HostCheck::Answer { service, address, port, target } => {
+            skep_engine::check_port(service, address, port, target).await.into_iter().collect()
         }
     };
     found.sort();

@@ -23,8 +23,8 @@ const MTU_BYTES: u32 = 1450;
 pub(crate) struct Published {
     /// The service's name.
     pub(crate) service: String,
-    /// The host's address to connect to.
-    pub(crate) address: IpAddr,
+    /// The address at which it is published; none for all.
+    pub(crate) address: Option<IpAddr>,
     pub(crate) port: u16,
     /// The port in the task.
     pub(crate) target: u16,
@@ -36,9 +36,9 @@ impl Host {
         let mut found = Vec::new();
         for service in &self.table.services {
             for port in service.published.iter().filter(|port| port.protocol == Protocol::Tcp) {
-                let address = port.address.unwrap_or(Ipv4Addr::LOCALHOST.into());
+                let address = port.address;
                 // A port that is open only on another node's address cannot be tried from here.
-                if self.leads_on(Key::of_port(port)) && is_own(address) {
+                if self.leads_on(Key::of_port(port)) && address.is_none_or(is_own) {
                     let service = service.name.clone();
                     found.push(Published { service, address, port: port.published, target: port.target });
                 }

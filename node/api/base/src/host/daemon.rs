@@ -1,7 +1,7 @@
 //! The interface to the daemon itself and its machine.
 
 use std::fmt::Debug;
-use std::net::SocketAddr;
+use std::net::IpAddr;
 use std::path::PathBuf;
 
 use futures::stream::BoxStream;
@@ -43,8 +43,10 @@ pub enum HostCheck {
     Answer {
         /// The name of the service.
         service: String,
-        /// An address of this host, and the published port.
-        address: SocketAddr,
+        /// The address at which it is published; none for all.
+        address: Option<IpAddr>,
+        /// The published port.
+        port: u16,
         /// The port in the task.
         target: u16,
     },

@@ -1,7 +1,5 @@
 //! Checks the swarm for problems. Docker has no such calls.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
@@ -80,15 +78,9 @@ pub(crate) async fn port(
     let unknown =
         || Refusal::new(StatusCode::NOT_FOUND, format!("no service publishes port {published}/tcp"));
     let (service, port) = found.ok_or_else(unknown)?;
-    let address: IpAddr = match port.address {
-        Some(address) if !address.is_unspecified() => address,
-        Some(IpAddr::V6(_)) => Ipv6Addr::LOCALHOST.into(),
-        _ => Ipv4Addr::LOCALHOST.into(),
-    };
-    let name = &service.spec.name;
-    let address = SocketAddr::new(address, published);
-    let mut found =
-        run(&*daemon_host, HostCheck::Answer { service: name.clone(), address, target: port.target }).await;
+    let (name, address) = (&service.spec.name, port.address);
+    let check = HostCheck::Answer { service: name.clone(), address, port: published, target: port.target };
+    let mut found = run(&*daemon_host, check).await;
     let has_program = view
         .wanted_tasks(service.id)
         .any(|task| matches!(task.status.state, TaskState::Starting | TaskState::Running));

@@ -45,7 +45,7 @@ impl DaemonHost for FakeHost {
             HostCheck::Basics => Vec::new(),
             HostCheck::NodePorts(ports) | HostCheck::PublishedPorts(ports) => ports,
             HostCheck::ClientPort(port) => vec![(Protocol::Tcp, port)],
-            HostCheck::Answer { address, .. } => vec![(Protocol::Tcp, address.port())],
+            HostCheck::Answer { port, .. } => vec![(Protocol::Tcp, port)],
         };
         let closed = ports.into_iter().filter(|(_, port)| self.node().closed_ports.contains(port));
         closed
