@@ -41,8 +41,7 @@ impl RaftNode {
     /// The leader that this member follows. None if it leads, knows no leader, or has stopped.
     #[must_use]
     pub fn followed(&self) -> Option<Leader> {
-        let runs = self.inner.raft().metrics().borrow_watched().running_state.is_ok();
-        self.leadership().leader.filter(|leader| runs && leader.id != self.id())
+        self.leadership().leader.filter(|leader| leader.id != self.id())
     }
 
     /// Tells this leader that a user waits at a follower, which then gets new entries without delay.

@@ -28,8 +28,15 @@ pub struct Leadership {
     pub is_self: bool,
 }
 
+/// A member that has stopped knows no leader: it would name its last one for ever.
 pub(crate) fn current(raft: &Raft) -> Leadership {
-    read(&raft.server_metrics().borrow_watched())
+    let last = read(&raft.server_metrics().borrow_watched());
+    if failure(raft).is_none() { last } else { Leadership { term: last.term, ..Leadership::default() } }
+}
+
+/// Why the member has stopped, if it has.
+pub(crate) fn failure(raft: &Raft) -> Option<String> {
+    raft.metrics().borrow_watched().running_state.as_ref().err().map(ToString::to_string)
 }
 
 /// Waits until the leadership differs from `previous`.
@@ -37,6 +44,9 @@ pub(crate) async fn changed(raft: &Raft, previous: &Leadership) -> Result<Leader
     let mut metrics = raft.server_metrics();
     loop {
         let now = read(&metrics.borrow_watched());
+        if let Some(reason) = failure(raft) {
+            return Err(Stopped { reason });
+        }
         if now != *previous {
             return Ok(now);
         }

@@ -38,6 +38,10 @@ impl MessageReceiver {
             tracing::warn!(from = message.from, %refusal, "refused a message");
             return message::answer::<()>(&Err(refusal));
         }
+        // openraft would log an error for each heartbeat.
+        if let Some(failure) = crate::leadership::failure(raft) {
+            return message::answer::<()>(&Err(stopped(failure)));
+        }
         match message.kind {
             MessageKind::Append => message::answer(&self.append(raft, body).await),
             MessageKind::Vote => message::answer(&match vote_request(raft, body) {

@@ -31,6 +31,15 @@ pub(crate) struct QuorumLookout {
 impl QuorumLookout {
     /// A leader that is gone again after a second counts as none.
     async fn trouble(&self) -> Option<Finding> {
+        if let Some((failure, is_dispensable)) = self.quorum.own_failure().await {
+            let finding = Finding::fault(
+                Check::Managers,
+                "this manager cannot use its log, so the swarm can change nothing",
+            );
+            let fix = "read the kernel's log (dmesg), repair or replace the disk, and restart the daemon";
+            // Their leader reports this node.
+            return (!is_dispensable).then(|| finding.cause(failure).fix(fix));
+        }
         let outcome = self.quorum.read_barrier(deadlines::LEADER_WAIT).await;
         let term = self.quorum.leadership().term;
         let elections = self.last_term.lock().replace(term).map_or(0, |last| term.saturating_sub(last));
@@ -43,7 +52,7 @@ impl QuorumLookout {
                     Check::Managers,
                     "the managers have no lasting leader, so they can change nothing",
                 )
-                .cause("enough of them answer, but too slowly, or this one cannot use its log");
+                .cause("enough of them answer, but too slowly");
                 return Some(
                     finding.fix("check their CPU load, disks and network; \"skep top\" shows what uses them"),
                 );

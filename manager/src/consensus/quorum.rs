@@ -217,6 +217,17 @@ impl Quorum {
         Ok(())
     }
 
+    /// If Raft has stopped on this manager, as after a failed write: why, and whether the others have a majority without it.
+    pub(crate) async fn own_failure(&self) -> Option<(String, bool)> {
+        let failure = self
+            .raft
+            .metrics()
+            .failure
+            .filter(|_| self.raft.later_epoch().is_none() && !self.raft.has_lost_disk())?;
+        let (voters, missing) = self.missing().await;
+        Some((failure, (missing.len() + 1) * 2 < voters))
+    }
+
     /// The number of voters, and the names of those that do not answer now, by Raft id.
     async fn missing(&self) -> (usize, BTreeMap<u64, String>) {
         let metrics = self.raft.metrics();

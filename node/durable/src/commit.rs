@@ -142,6 +142,9 @@ impl OpenDatabase {
 impl CommitProgress {
     fn fail(&mut self, error: &Error) {
         self.ran_out |= error.is_disk_full();
-        self.failed.get_or_insert_with(|| error.to_string());
+        self.failed.get_or_insert_with(|| match error {
+            Error::Io { source, .. } => source.to_string(),
+            other => other.to_string(),
+        });
     }
 }

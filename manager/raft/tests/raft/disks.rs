@@ -120,6 +120,7 @@ async fn a_full_disk_stops_the_manager_and_says_so() {
     let stopped = until("the end", async || manager.node.propose(b"three", LIMIT).await.err()).await;
     assert!(matches!(stopped, ProposeError::Storage(_)), "{stopped:?}");
     assert!(manager.node.metrics().failure.is_some());
+    assert_eq!(manager.node.leadership().leader, None, "agents would keep coming to it");
 }
 
 #[tokio::test(flavor = "multi_thread")]
