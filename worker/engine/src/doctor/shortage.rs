@@ -3,10 +3,11 @@
 //! The files are those of proc(5).
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_keeper::runtime::Statistics;
+use skep_keeper::runtime::{Statistics, stats};
 use skep_model::{Check, Finding};
 
 use crate::containers::model::container::Container;
@@ -21,7 +22,7 @@ const LOAD_MIN: f64 = 3.0;
 /// For how long the use of CPUs is measured.
 const CPU_SAMPLE: Duration = Duration::from_millis(200);
 /// A kill frees memory, so it shows a shortage that may be over at the next look.
-const KILL_COUNTS: Duration = Duration::from_secs(300);
+const KILL_COUNTS: Duration = Duration::from_secs(90);
 
 /// What the kernel says about the whole host.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -38,6 +39,10 @@ impl Engine {
     pub(super) async fn check_shortages(&self) -> Vec<Finding> {
         let host =
             HostLoad::read(|file| std::fs::read_to_string(format!("/proc/{file}")).unwrap_or_default());
+        let groups = Path::new(self.containers.meter.common_group()).ancestors();
+        let host = groups
+            .filter_map(|group| stats(group.to_str()?).ok())
+            .fold(host, |host, group| host.within(&group));
         let cpus = std::thread::available_parallelism().map_or(1, usize::from) as u64;
         let victim =
             self.containers.table.all().into_iter().find(|container| self.was_killed_for_host(container));
@@ -102,23 +107,37 @@ impl HostLoad {
         let processes = number(load.split([' ', '/']).nth(4));
         let limits =
             ["pid_max", "threads-max"].map(|name| number(Some(&text(&format!("sys/kernel/{name}")))));
-        let percent = |share: Option<(u64, u64)>| share.map_or(0, |(used, all)| used * 100 / all.max(1));
         Self {
             memory_percent: percent(used),
             process_percent: percent(processes.zip(limits.into_iter().flatten().min())),
             load: load.split(' ').next().and_then(|word| word.parse().ok()).unwrap_or_default(),
         }
     }
+
+    /// Adds the limits of a control group that holds all containers. A host that is itself a container has such limits.
+    fn within(self, group: &Statistics) -> Self {
+        let memory = percent(group.memory_limit_bytes.map(|limit| (group.memory_bytes, limit)));
+        let processes = percent(group.pids_limit.map(|limit| (group.pids, limit)));
+        Self {
+            memory_percent: self.memory_percent.max(memory),
+            process_percent: self.process_percent.max(processes),
+            ..self
+        }
+    }
+}
+
+/// The share of a limit that is in use.
+fn percent(share: Option<(u64, u64)>) -> u64 {
+    share.map_or(0, |(used, all)| (used.saturating_mul(100) / all.max(1)).min(100))
 }
 
 fn cpu_shortage([before, after]: [&Uses; 2], time: Duration, cpus: u64) -> Option<Finding> {
-    let all_ns = u64::try_from(time.as_nanos()).ok()?.saturating_mul(cpus).max(1);
+    let all_ns = u64::try_from(time.as_nanos()).ok()?.saturating_mul(cpus);
     let used_ns = |name: &str, own: &Statistics| {
         before.get(name).map_or(0, |old| own.cpu_ns.saturating_sub(old.cpu_ns))
     };
-    let percent = |ns: u64| (ns.saturating_mul(100) / all_ns).min(100);
-    let together = percent(after.iter().map(|(name, own)| used_ns(name, own)).sum());
-    let user = largest(after, used_ns).map(|(name, ns)| (name, format!("{} %", percent(ns))));
+    let together = percent(Some((after.iter().map(|(name, own)| used_ns(name, own)).sum(), all_ns)));
+    let user = largest(after, used_ns).map(|(name, ns)| (name, format!("{} %", percent(Some((ns, all_ns))))));
     (together >= BUSY_PERCENT)
         .then(|| shortage("CPU", "its containers keep all CPUs busy, and others wait", user, "cpus"))
 }
@@ -157,6 +176,11 @@ mod tests {
         };
         assert_eq!(HostLoad::read(text), HostLoad { memory_percent: 96, process_percent: 99, load: 7.5 });
         assert_eq!(HostLoad::read(|_| String::new()), HostLoad::default());
+        let group = Statistics { pids: 199, pids_limit: Some(200), memory_bytes: 9, ..Statistics::default() };
+        assert_eq!(
+            HostLoad::default().within(&group),
+            HostLoad { process_percent: 99, ..HostLoad::default() }
+        );
     }
 
     #[test]

@@ -18,7 +18,7 @@ use crate::error::EngineError;
 #[derive(Debug)]
 pub(crate) struct QuotaGroups {
     table: Arc<ContainerTable>,
-    cgroup_parent: String,
+    pub(super) cgroup_parent: String,
     /// Held while the control group of a quota is made or removed.
     changing_quotas: Mutex<()>,
 }

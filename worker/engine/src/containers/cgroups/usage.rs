@@ -85,6 +85,11 @@ impl UsageMeter {
         })
     }
 
+    /// The control group that holds all containers.
+    pub(crate) fn common_group(&self) -> &str {
+        &self.quota_groups.cgroup_parent
+    }
+
     fn measure(
         &self,
         container: &Container,
