@@ -13,7 +13,7 @@ use skep_runtime::{Env, Latest, Random, Shutdown};
 use crate::chance::Chance;
 use crate::clock::SkewedClock;
 use crate::site::Site;
-use crate::storage::FaultyStorage;
+use crate::storage::{DiskFault, FaultyStorage};
 use crate::tier::Tier;
 use crate::upstream::Upstreams;
 use crate::wire::GrpcUpstreams;
@@ -36,6 +36,7 @@ struct Node {
     earlier: Vec<NodeId>,
     machine: FakeExecutor,
     storage: Arc<MemoryStorage>,
+    disk_fault: Latest<Option<DiskFault>>,
     clock: SkewedClock,
     life: Life,
     /// What stops the current agent in order.
@@ -58,6 +59,7 @@ impl Agents {
                 earlier: Vec::new(),
                 machine,
                 storage: Arc::default(),
+                disk_fault: Latest::new(None),
                 clock: SkewedClock::new(),
                 life,
                 stopper: None,
@@ -149,6 +151,11 @@ impl Agents {
         node.life = Life::new(self.chance.number());
         Some((node.life.clone(), node.machine.clone(), Arc::clone(&node.storage), node.clock.clone()))
     }
+
+    /// The lasting fault of an agent's disk, to read or to set.
+    pub(crate) fn disk_fault(&self, index: usize) -> Latest<Option<DiskFault>> {
+        self.all.lock().get(index).map_or_else(|| Latest::new(None), |node| node.disk_fault.clone())
+    }
 }
 
 /// Starts an agent that is down. It is restarted whenever it dies, unless it is held down.
@@ -166,7 +173,12 @@ pub(crate) fn start(world: &Arc<World>, index: usize) {
         volumes: Some(volumes(world, &env, &machine)),
         env,
         executor: Arc::new(machine),
-        storage: Arc::new(FaultyStorage::new(kept, life.clone(), Arc::clone(&world.faults))),
+        storage: Arc::new(FaultyStorage::new(
+            kept,
+            life.clone(),
+            Arc::clone(&world.faults),
+            world.agents.disk_fault(index),
+        )),
         managers,
         swarm: Latest::new(None),
     });

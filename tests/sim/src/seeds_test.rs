@@ -229,7 +229,7 @@ fn a_slow_restart_costs_no_task() {
 
 #[test]
 fn each_kind_of_outage_is_reported_and_ends_by_itself() {
-    all_hold(Nights, Messages, 100..=106);
+    all_hold(Nights, Messages, 100..=108);
 }
 
 #[test]

@@ -229,6 +229,8 @@ fn session_error(error: DispatchError) -> SessionError {
         DispatchError::UnknownNode(_) | DispatchError::Cloned(_) => SessionError::Refused(text),
         DispatchError::NoSession(_) => SessionError::NoSession(text),
         DispatchError::Busy => SessionError::Busy,
-        DispatchError::CannotWrite | DispatchError::Write(_) | DispatchError::Stopped => SessionError::Unreachable(text),
+        DispatchError::CannotWrite | DispatchError::Write(_) | DispatchError::Stopped => {
+            SessionError::Unreachable(text)
+        }
     }
 }

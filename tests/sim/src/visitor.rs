@@ -17,6 +17,7 @@ use skep_runtime::Clock;
 use crate::mover::{cut_off, give, view};
 use crate::plant::Plant;
 use crate::site::Site;
+use crate::storage::DiskFault;
 use crate::world::{Stream, World};
 use crate::{agents, compose, freeze};
 
@@ -24,6 +25,8 @@ use crate::{agents, compose, freeze};
 const REPORTED_AFTER: Duration = Duration::from_secs(90);
 /// So long after the failure's end, the shop must serve and its alerts must have ended.
 const HEALED_AFTER: Duration = Duration::from_secs(180);
+/// So long after a disk has broken, an alert must tell of it, and tasks without data must have left.
+const RELIEVED_AFTER: Duration = Duration::from_secs(150);
 const SECOND: Duration = Duration::from_secs(1);
 
 const DATABASE: &str = "shop_db";
@@ -47,9 +50,11 @@ enum Failure {
     Crashes,
     CleanExits,
     Hangs,
+    /// Its containers go on too.
+    Disk(DiskFault),
 }
 
-const FAILURES: [Failure; 7] = [
+const FAILURES: [Failure; 9] = [
     Failure::PowerCut,
     Failure::Crashes,
     Failure::Blackout,
@@ -57,6 +62,8 @@ const FAILURES: [Failure; 7] = [
     Failure::StalledDaemon,
     Failure::CleanExits,
     Failure::Hangs,
+    Failure::Disk(DiskFault::ReadOnly),
+    Failure::Disk(DiskFault::Frozen),
 ];
 
 /// The receiver of alerts, with the last state of each.
@@ -111,8 +118,11 @@ impl Visitor {
         self.check_well().map_err(|wrong| format!("before any failure, {wrong}"))?;
         let failure = FAILURES[(world.seed % FAILURES.len() as u64) as usize];
         let host = self.running(DATABASE).first().ok_or("the database does not run")?.0;
-        let length =
-            if chance.below(4) == 0 { chance.millis(3_000, 60_000) } else { chance.millis(95_000, 130_000) };
+        let length = match failure {
+            Failure::Disk(_) => RELIEVED_AFTER,
+            _ if chance.below(4) == 0 => chance.millis(3_000, 60_000),
+            _ => chance.millis(95_000, 130_000),
+        };
         world.events.note(format_args!("visitor: {failure:?} of a{host} for {length:?}"));
         if chance.below(3) == 0
             && let Some(leader) = world.managers.leader()
@@ -121,7 +131,11 @@ impl Visitor {
         }
         self.begin(failure, host, length);
         self.watch(length).await?;
+        if matches!(failure, Failure::Disk(_)) {
+            self.check_relieved(host).await?;
+        }
         self.failure = None;
+        world.agents.disk_fault(host).set(None);
         world.network.heal();
         world.agents.hold(host, false);
         agents::start(&world, host);
@@ -161,6 +175,7 @@ impl Visitor {
             }
             Failure::Partition => cut_off(world, host, true),
             Failure::StalledDaemon => freeze::freeze(world, Site::Agent(host), length),
+            Failure::Disk(fault) => world.agents.disk_fault(host).set(Some(fault)),
             Failure::Crashes | Failure::CleanExits | Failure::Hangs => {}
         }
     }
@@ -177,8 +192,8 @@ impl Visitor {
                 self.served_at = now;
             } else if now >= self.served_at + REPORTED_AFTER {
                 self.check_reported()?;
-            } else if matches!(self.failure, Some((Failure::StalledDaemon, _))) {
-                return Err("the shop is down although only a daemon is silent".into());
+            } else if matches!(self.failure, Some((Failure::StalledDaemon | Failure::Disk(_), _))) {
+                return Err("the shop is down although the host's containers could go on".into());
             }
         }
         Ok(())
@@ -261,6 +276,29 @@ impl Visitor {
         if shown.contains(&false) || open.is_empty() {
             return Err(format!(
                 "an outage is not reported: doctor and why show {shown:?}, and the alerts are {open:?}"
+            ));
+        }
+        Ok(())
+    }
+
+    /// A host that cannot write is one alert, keeps the database, and gets none of the site's tasks.
+    async fn check_relieved(&mut self, host: usize) -> Result<(), String> {
+        let open = self.pager.open();
+        if open.len() != 1 {
+            return Err(format!("a broken disk is not reported once: the alerts are {open:?}"));
+        }
+        let stack = compose::convert("shop", Dialect::Compose, &FILE.replace("replicas: 2", "replicas: 4"));
+        if !give(&self.world, move |control| async move { control.deploy_stack(stack, true).await.map(drop) })
+            .await
+        {
+            return Err("the site cannot be scaled".into());
+        }
+        self.watch(20 * SECOND).await?;
+        let hosts = |service| Vec::from_iter(self.running(service).into_iter().map(|(host, ..)| host));
+        let (site, database) = (hosts(SITE), hosts(DATABASE));
+        if site.len() != 4 || site.contains(&host) || database != [host] {
+            return Err(format!(
+                "a{host} cannot write, and the site runs on {site:?}, the database on {database:?}"
             ));
         }
         Ok(())
