@@ -76,6 +76,9 @@ def read_only_disk(host, _program):
     yield
     host.cut_power()
     run("umount", host.data)
+    # The other hosts still have the aborted file system in their copies of the mount table.
+    broken = host.image.rename(host.image.with_suffix(".broken"))
+    run("cp", "--sparse=always", broken, host.image)
     host.mount_ext4()
     host.boot()
 
@@ -142,7 +145,6 @@ def draw(seed, number):
     plan = SimpleNamespace(kind=kind, hosts=len(hosts), database=pick(hosts), replicas=pick([1, 2]))
     plan.restart, plan.unconnected = pick(["always", "on-failure:3"]), pick(["exits", "stays"])
     plan.seconds = 0 if kind == "clean_exit" else pick([5, 20, 60, 130, 160, 200])
-    plan.unchecked = str(kind == "unchecked_hang").lower()
     if KINDS[kind] in CREEPING:
         # A short one would be over before anybody could tell.
         plan.seconds = RECOVERY_SECONDS if kind == "slow_recovery" else pick([130, 160, 200])

@@ -82,6 +82,8 @@ def night(options, result):
     result.update(plan=vars(plan), outage=0, looks=0)
     note(plan)
     with started(plan.hosts, "shop", ["postgres", "python"], options, has_ext4=plan.kind in ("read_only_disk", "frozen_disk")) as swarm:
+        if plan.kind == "unchecked_hang":
+            (swarm.project / "compose.override.yml").write_text("services: {web: {healthcheck: {test: [NONE]}}}")
         swarm.up(**vars(plan))
         trial = Night(swarm, result)
         trial.begin()

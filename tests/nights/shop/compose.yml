@@ -22,7 +22,7 @@ services:
     <<: *app
     restart: ${RESTART}
     command: python3 /shop.py web ${UNCONNECTED}
-    healthcheck: {test: fetch 127.0.0.1 8000 /, interval: 5s, timeout: 4s, start_period: 10s, disable: "${UNCHECKED}"}
+    healthcheck: {test: fetch 127.0.0.1 8000 /, interval: 5s, timeout: 4s, start_period: 10s}
     deploy: {replicas: "${REPLICAS}"}
     x-skep: {http: {url: "http://site.internal", port: 8000}}
   worker:

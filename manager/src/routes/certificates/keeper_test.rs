@@ -41,6 +41,8 @@ struct Outside {
     /// Each bundle, who has made it, and when.
     issued: Vec<(Content, String, Timestamp)>,
     records: Vec<ChallengeRecord>,
+    /// An address that names have beside their right one.
+    stale: Option<IpAddr>,
 }
 
 #[derive(Clone)]
@@ -84,7 +86,7 @@ impl Acme for Fake {
     }
 
     async fn look_up(&self, _: &str) -> Vec<IpAddr> {
-        vec![[192, 0, 2, 1].into()]
+        self.outside.lock().stale.into_iter().chain([[192, 0, 2, 1].into()]).collect()
     }
 
     async fn follow_aliases(&self, _: &DnsProvider, name: &str) -> Result<String, AcmeError> {
@@ -433,4 +435,23 @@ async fn a_routes_own_certificate_is_kept_although_slow_orders_are_under_way() {
         assert!(names.iter().all(|name| swarm.served(name) == "own"));
         swarm.pass(600).await;
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn any_change_of_a_names_addresses_brings_an_order_but_at_most_four_an_hour() {
+    let swarm = Swarm::new().await;
+    swarm.outside().failing = Some(("complete", AcmeError::Refused("wrong host".into())));
+    swarm.route(&[HOST], 0).await;
+    swarm.pass(2 * DAY).await;
+    let before = swarm.count("complete");
+    for minute in 0..59 {
+        swarm.outside().stale = Some([198, 51, 100, minute].into());
+        swarm.pass(60).await;
+    }
+    assert_eq!(swarm.count("complete") - before, 4);
+    swarm.pass(HOUR).await;
+    swarm.outside().failing = None;
+    swarm.outside().stale = None;
+    swarm.pass(120).await;
+    assert_eq!(swarm.served(HOST), FIRST);
 }

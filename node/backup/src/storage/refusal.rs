@@ -56,3 +56,15 @@ fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
     let is_letter = |letter: u8| letter.is_ascii_alphanumeric() || b".-".contains(&letter);
     (text.len() < 60 && text.bytes().all(is_letter)).then_some(text)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_quotes_the_providers_reason() {
+        let body = "<Error><Code>AccessDenied</Code><Message>Cannot upload files, storage cap exceeded.</Message></Error>";
+        let error = explain("write", "config", StatusCode::FORBIDDEN, body.as_bytes()).to_string();
+        assert!(error.contains("it says \"Cannot upload files, storage cap exceeded.\""), "{error}");
+    }
+}
