@@ -19,6 +19,8 @@ pub struct MemoryDisk {
     state: Arc<Mutex<DiskState>>,
     /// The number of crashes before this handle was created.
     life: u64,
+    /// Syncs wait while it is locked.
+    thawed: Arc<Mutex<()>>,
 }
 
 #[derive(Debug, Default)]
@@ -76,12 +78,18 @@ impl MemoryDisk {
         }
         let alive: Vec<u64> = state.names.values().copied().collect();
         state.files.retain(|id, _| alive.contains(id));
-        Self { state: self.state.clone(), life: state.life }
+        Self { life: state.life, ..self.clone() }
     }
 
     /// From now on, `left` more appends succeed and then every write fails as if the disk were full.
     pub fn fill_up_after(&self, left: Option<u64>) {
         self.state.lock().budget = left;
+    }
+
+    /// Lets syncs of files wait until the result is dropped.
+    #[must_use]
+    pub fn freeze(&self) -> impl Sized {
+        self.thawed.lock()
     }
 
     /// The names of all files.
@@ -125,7 +133,7 @@ impl MemoryDisk {
             next: state.next,
             ..DiskState::default()
         };
-        Self { state: Arc::new(Mutex::new(state)), life: 0 }
+        Self { state: Arc::new(Mutex::new(state)), ..Self::default() }
     }
 
     fn alive(&self) -> io::Result<MutexGuard<'_, DiskState>> {
@@ -258,6 +266,7 @@ impl DiskFile for MemoryFile {
     }
 
     fn sync(&mut self) -> io::Result<()> {
+        drop(self.disk.thawed.lock());
         self.with(|state, content| {
             state.syncs += 1;
             for change in content.pending.drain(..) {

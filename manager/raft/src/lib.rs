@@ -40,6 +40,7 @@ mod snapshots;
 mod snapshots_test;
 mod spare;
 mod spawner;
+mod stalled_log;
 mod state_machine;
 mod transport;
 mod types;

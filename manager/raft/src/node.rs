@@ -35,7 +35,7 @@ use crate::state_machine::StateMachine;
 use crate::transport::Transport;
 use crate::types::{Command, Member, Raft, TypeConfig};
 use crate::witness::{self, Witness};
-use crate::{election_backoff, idle};
+use crate::{election_backoff, idle, stalled_log};
 
 /// A command that was applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -174,6 +174,7 @@ impl RaftNode {
         let inner = Arc::new(inner);
         idle::watch(Arc::downgrade(&inner));
         election_backoff::watch(&inner);
+        stalled_log::watch(&inner);
         witness::keep(Arc::downgrade(&inner));
         spawn_on(runtime.clone(), proposals::run(Arc::downgrade(&inner), proposed));
         spawn_on(runtime, commit_notices::follow(Arc::downgrade(&inner), notices));

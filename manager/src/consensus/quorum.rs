@@ -225,6 +225,8 @@ impl Quorum {
             .failure
             .filter(|_| self.raft.later_epoch().is_none() && !self.raft.has_lost_disk())?;
         let (voters, missing) = self.missing().await;
+        // openraft's text ends with the kernel's.
+        let failure = failure.rsplit("source: ").next().unwrap_or_default().to_owned();
         Some((failure, (missing.len() + 1) * 2 < voters))
     }
 

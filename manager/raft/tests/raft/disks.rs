@@ -8,7 +8,7 @@ use skep_log::{Disk, Key, MemoryDisk};
 use skep_raft::testing::MemoryNetwork;
 use skep_raft::{OpenError, Options, ProposeError, RaftNode};
 
-use super::lab::{Cluster, LIMIT, Ledger, options, until};
+use super::lab::{Cluster, LIMIT, Ledger, options, put, until};
 
 /// A member whose disk was restored to an earlier state is detected by a message of the leader, by a
 /// message of a candidate, and by its own files.
@@ -138,4 +138,17 @@ async fn a_member_that_starts_alone_has_the_state_from_before() {
         (lines == 20).then_some(())
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_whose_disk_has_stalled_hands_over() {
+    let cluster = Cluster::of(3).await;
+    let first = cluster.leader().await;
+    let frozen = cluster.managers[&first].disk.freeze();
+    drop(cluster.managers[&first].node.propose(b"one", Duration::from_millis(100)).await);
+    let others = || cluster.managers.iter().filter(|(id, _)| **id != first).map(|(_, other)| &other.node);
+    let heir = until("another leader", async || others().find(|node| node.is_leader())).await;
+    until("a write", async || put(heir, "two").await).await;
+    drop(frozen);
+    cluster.all_equal(2).await;
 }
