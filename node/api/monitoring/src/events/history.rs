@@ -39,7 +39,8 @@ const OBJECTS: &[&str] = &["container", "image", "service", "node", "network", "
 /// The events that this node has seen. Those of this daemon are numbered from 1.
 #[derive(Clone, Debug)]
 pub struct EventHistory {
-    kept: Arc<Mutex<KeptEvents>>,
+    recorder: Arc<tokio::sync::Mutex<Recorder>>,
+    latest: Arc<Mutex<VecDeque<LatestEvent>>>,
     newest: Latest<u64>,
     /// Whether events of the swarm's objects are being recorded.
     pub(crate) following: Latest<bool>,
@@ -47,9 +48,11 @@ pub struct EventHistory {
     pub(crate) entered: Latest<u64>,
 }
 
+/// Adds to the history. Its methods block.
 #[derive(Debug)]
-struct KeptEvents {
-    latest: VecDeque<LatestEvent>,
+pub struct Recorder {
+    latest: Arc<Mutex<VecDeque<LatestEvent>>>,
+    newest: Latest<u64>,
     routine: Journal,
     others: Journal,
     overview: Journal,
@@ -67,9 +70,13 @@ impl EventHistory {
     pub fn new(directory: Option<PathBuf>) -> Self {
         let [routine, others, overview] = ["containers", "node", "tasks"]
             .map(|name| Journal::new(directory.as_ref().map(|it| it.join(name))));
+        let (latest, newest) = (Arc::default(), Latest::new(0));
+        let recorder =
+            Recorder { latest: Arc::clone(&latest), newest: newest.clone(), routine, others, overview };
         Self {
-            kept: Arc::new(Mutex::new(KeptEvents { latest: VecDeque::new(), routine, others, overview })),
-            newest: Latest::new(0),
+            recorder: Arc::new(recorder.into()),
+            latest,
+            newest,
             following: Latest::new(false),
             entered: Latest::new(0),
         }
@@ -77,9 +84,9 @@ impl EventHistory {
 
     /// Records the node's events until there are no more.
     pub async fn record(self, host: Arc<dyn DaemonHost>) {
-        let mut events = host.events();
-        while let Some(event) = events.next().await {
-            self.push(event);
+        let mut events = host.events().ready_chunks(EVENTS_KEPT);
+        while let Some(events) = events.next().await {
+            self.write(|recorder| events.into_iter().for_each(|event| recorder.push(event))).await;
         }
     }
 
@@ -92,37 +99,27 @@ impl EventHistory {
         }
     }
 
-    pub(crate) fn push(&self, event: Event) {
-        let event = event.with_old_fields();
-        let mut kept = self.kept.lock();
-        let journal = if is_routine(&event) { &mut kept.routine } else { &mut kept.others };
-        let is_on_disk = journal.append(event.time_nano, &event);
-        let number = self.newest.get() + 1;
-        kept.latest.push_back(LatestEvent { number, event, is_on_disk });
-        if kept.latest.len() > EVENTS_KEPT {
-            kept.latest.pop_front();
-        }
-        self.newest.set(number);
-    }
-
-    /// Keeps something for the dashboard, which `GET /events` does not show.
-    pub(crate) fn keep_overview(&self, at_ns: u64, value: &impl Serialize) {
-        self.kept.lock().overview.append(at_ns, value);
+    /// On another thread, because a stalled disk must not stop the daemon's other work.
+    pub(super) async fn write(&self, work: impl FnOnce(&mut Recorder) + Send + 'static) {
+        let mut recorder = Arc::clone(&self.recorder).lock_owned().await;
+        // It fails only as the daemon ends.
+        let _ = skep_runtime::spawn_blocking(move || work(&mut recorder)).await;
     }
 
     pub(crate) fn overview<T: DeserializeOwned + Send + 'static>(
         &self,
         since_ns: u64,
     ) -> BoxStream<'static, T> {
-        self.kept.lock().overview.read(since_ns)
+        let recorder = Arc::clone(&self.recorder);
+        stream::once(async move { recorder.lock().await.overview.read(since_ns) }).flatten().boxed()
     }
 
     /// The number of the newest event, and the events up to it from this time on, if any.
-    fn past(&self, since_ns: Option<u64>, with_routine: bool) -> (u64, Vec<Events>) {
-        let kept = self.kept.lock();
+    async fn past(&self, since_ns: Option<u64>, with_routine: bool) -> (u64, Vec<Events>) {
         let Some(since_ns) = since_ns else { return (self.newest.get(), Vec::new()) };
+        let kept = self.recorder.lock().await;
         let unsaved: Vec<_> =
-            kept.latest.iter().filter(|it| !it.is_on_disk).map(|it| it.event.clone()).collect();
+            self.latest.lock().iter().filter(|it| !it.is_on_disk).map(|it| it.event.clone()).collect();
         let mut past = vec![kept.others.read(since_ns), stream::iter(unsaved).boxed()];
         past.extend(with_routine.then(|| kept.routine.read(since_ns)));
         (self.newest.get(), past)
@@ -132,9 +129,28 @@ impl EventHistory {
         stream::unfold((self, seen), |(history, seen)| async move {
             history.newest.wait_for(|newest| *newest > seen).await;
             // A reader that is too slow misses events and continues with the oldest one kept.
-            let next = history.kept.lock().latest.iter().find(|latest| latest.number > seen).cloned();
+            let next = history.latest.lock().iter().find(|latest| latest.number > seen).cloned();
             next.map(|latest| (latest.event, (history, latest.number)))
         })
+    }
+}
+
+impl Recorder {
+    pub(super) fn push(&mut self, event: Event) {
+        let event = event.with_old_fields();
+        let journal = if is_routine(&event) { &mut self.routine } else { &mut self.others };
+        let is_on_disk = journal.append(event.time_nano, &event);
+        let (number, mut latest) = (self.newest.get() + 1, self.latest.lock());
+        latest.push_back(LatestEvent { number, event, is_on_disk });
+        if latest.len() > EVENTS_KEPT {
+            latest.pop_front();
+        }
+        self.newest.set(number);
+    }
+
+    /// Keeps something for the dashboard, which `GET /events` does not show.
+    pub(crate) fn keep_overview(&mut self, at_ns: u64, value: &impl Serialize) {
+        self.overview.append(at_ns, value);
     }
 }
 
@@ -153,7 +169,8 @@ pub async fn events(api: Api, events: Uses<EventHistory>, params: Params) -> Res
     let moment = |key: &str| params.get(key).map(|text| parse_time(key, text, now)).transpose();
     let (since, until) = (moment("since")?, moment("until")?);
     let since_ns = since.map(Timestamp::as_nanos).or(until.map(|_| 0));
-    let (newest, mut past) = events.past(since_ns, params.get("routine").is_none() || params.flag("routine"));
+    let (newest, mut past) =
+        events.past(since_ns, params.get("routine").is_none() || params.flag("routine")).await;
     let mut live = EventHistory::clone(&events).after(newest).boxed();
     if params.get("nodes") == Some("all") {
         let (nodes, end_ns) = (OtherNodes::new(api.clone()), until.unwrap_or(now).min(now).as_nanos());

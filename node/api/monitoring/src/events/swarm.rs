@@ -11,13 +11,13 @@ use skep_rest::{Event, EventActor};
 use skep_runtime::Env;
 use skep_store::{Event as Change, Store, View};
 
-use super::history::EventHistory;
+use super::history::{EventHistory, Recorder};
 
 /// How often to check whether this node is still a manager of the same swarm.
 const LOOK: Duration = Duration::from_secs(1);
 
 /// Is told of every change, with the state after it.
-pub(crate) type OnChange = fn(&EventHistory, &View, &Change);
+pub(crate) type OnChange = fn(&mut Recorder, &View, &Change);
 
 /// Records changes to the swarm's objects while this node is a manager.
 pub async fn record(history: EventHistory, host: Arc<dyn SwarmHost>, env: Env, on_change: OnChange) {
@@ -59,11 +59,14 @@ async fn follow(
     loop {
         match env.timeout(LOOK, watch.next()).await {
             Ok(Ok(commit)) => {
-                let view = own.view();
-                for change in &commit.events {
-                    event(change, env.now()).into_iter().for_each(|event| history.push(event));
-                    on_change(history, &view, change);
-                }
+                let (view, now) = (own.view(), env.now());
+                let record = move |recorder: &mut Recorder| {
+                    for change in &commit.events {
+                        event(change, now).into_iter().for_each(|event| recorder.push(event));
+                        on_change(recorder, &view, change);
+                    }
+                };
+                history.write(record).await;
             }
             Ok(Err(behind)) => {
                 tracing::warn!(%behind, "events of the swarm were missed");

@@ -10,7 +10,7 @@ use skep_rest::EventOverview;
 use skep_store::{Event as Change, View};
 
 use super::store_events::{TaskFacts, rollout};
-use crate::events::history::EventHistory;
+use crate::events::history::{EventHistory, Recorder};
 use crate::events::visibility::Visibility;
 
 /// Of an event that repeats, as in a crash loop, a client gets the first and so many last ones.
@@ -27,7 +27,7 @@ struct PastEvent {
 }
 
 /// Records what a change to the store means for tasks and rollouts.
-pub fn record_change(history: &EventHistory, view: &View, change: &Change) {
+pub fn record_change(recorder: &mut Recorder, view: &View, change: &Change) {
     let Some(after) = change.after.as_ref().filter(|it| matches!(it, Object::Task(_) | Object::Service(_)))
     else {
         return;
@@ -46,7 +46,8 @@ pub fn record_change(history: &EventHistory, view: &View, change: &Change) {
     for (event, quiet) in new.into_iter().zip(quiet).rev() {
         let quiet_message = (quiet.message != event.message).then_some(quiet.message);
         let stack = spec.and_then(|spec| spec.stack()).map(str::to_owned);
-        history.keep_overview(event.at.saturating_mul(1_000_000), &PastEvent { event, stack, quiet_message });
+        recorder
+            .keep_overview(event.at.saturating_mul(1_000_000), &PastEvent { event, stack, quiet_message });
     }
 }
 
