@@ -2,10 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use skep_model::{
-    DEFAULT_ORDER_LABEL, DependencyCondition, LinkOptions, MountKind, NetworkMode, ServiceMode, ServiceSpec,
-    UpdateOrder,
-};
+use skep_model::{DEFAULT_ORDER_LABEL, DependencyCondition, ServiceMode, ServiceSpec, UpdateOrder};
 
 use crate::Dialect;
 use crate::reader::Field;
@@ -32,30 +29,10 @@ pub(super) fn choose_orders(services: &mut [(&Field<'_>, ServiceSpec)], dialect:
             && (spec.uses_ingress() || called.contains(&spec.name))
             && !never_doubled.contains(&spec.name);
         if spec.is_proxied() {
-            if spec.canary.is_some() || competes_for_nothing(spec) {
-                spec.update.get_or_insert_default().order = UpdateOrder::StartFirst;
-            }
-        } else if has_other_clients && competes_for_nothing(spec) {
+            spec.choose_order_for_routes();
+        } else if has_other_clients && spec.competes_for_nothing() {
             spec.update.get_or_insert_default().order = UpdateOrder::StartFirst;
             spec.labels.insert(DEFAULT_ORDER_LABEL.into(), "true".into());
         }
     }
-}
-
-/// Whether an old and a new task can run side by side without sharing files or a place. The image's volumes are not known
-/// here, so managers look after those.
-fn competes_for_nothing(spec: &ServiceSpec) -> bool {
-    let task = &spec.task;
-    let writes = task.container.mounts.iter().any(|mount| {
-        !mount.read_only
-            && !matches!(mount.kind, MountKind::Tmpfs { .. })
-            && !spec.is_disposable(&mount.target)
-    });
-    let has_fixed_address = spec.static_addresses().next().is_some()
-        || task.networks.iter().any(|network| network.options.contains_key(LinkOptions::MAC));
-    let uses_host = task.network_mode != NetworkMode::Swarm
-        || spec.endpoint.host_ports().next().is_some()
-        || !task.container.devices.is_empty()
-        || !task.container.host_settings.vendor_devices.is_empty();
-    !writes && !has_fixed_address && !uses_host && task.placement.max_replicas_per_node == 0
 }

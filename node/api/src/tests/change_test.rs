@@ -113,3 +113,26 @@ async fn stacks_are_deployed_shown_and_removed() {
     assert_eq!(bench.get("/stacks/app2").await.message(), missing);
     assert_eq!(bench.ask("DELETE", "/stacks/app2", "").await.message(), missing);
 }
+
+#[tokio::test]
+async fn a_service_whose_routes_are_kept_starts_first_unless_the_request_names_an_order_or_a_volume() {
+    let bench = Bench::manager().await;
+    let body = |more: &str, container: &str| {
+        format!(r#"{{"Name":"web",{more}"TaskTemplate":{{"ContainerSpec":{{{container}"Image":"web:1"}}}}}}"#)
+    };
+    let routed = body(r#""Routes":[{"URL":"http://shop.internal"}],"#, "");
+    assert_eq!(bench.post("/services/create", &routed).await.status, 201);
+    for (more, container, starts_first) in [
+        ("", "", true),
+        (r#""UpdateConfig":{"Order":"stop-first"},"#, "", false),
+        (r#""UpdateConfig":{"Parallelism":2},"#, "", true),
+        ("", r#""Mounts":[{"Type":"volume","Source":"rows","Target":"/d"}],"#, false),
+    ] {
+        let version = bench.get("/services/web").await.json()["Version"]["Index"].clone();
+        let answer =
+            bench.post(&format!("/services/web/update?version={version}"), &body(more, container)).await;
+        assert_eq!(answer.status, 200, "{}", answer.json());
+        let order = bench.get("/services/web").await.json()["Spec"]["UpdateConfig"]["Order"].clone();
+        assert_eq!(order == "start-first", starts_first, "{more}{container}");
+    }
+}

@@ -28,6 +28,7 @@ mod new_subpath;
 mod node;
 mod one_off;
 mod operator_settings;
+mod overlap;
 mod placement;
 mod process;
 mod project_file;

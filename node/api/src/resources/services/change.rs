@@ -103,7 +103,11 @@ async fn checked(
     spec: ServiceSpec,
     login: Option<AuthConfig>,
 ) -> Result<(ServiceRequest, Vec<String>), Refusal> {
-    let spec = skep_model::ServiceSpec::try_from(spec)?;
+    let has_order = spec.update_config.as_ref().is_some_and(|config| !config.order.is_empty());
+    let mut spec = skep_model::ServiceSpec::try_from(spec)?;
+    if !has_order {
+        spec.choose_order_for_routes();
+    }
     let logins = logins::sent_with(&spec, &login);
     prove_images(api, &**registries, slice::from_ref(&spec), |_| Some(&logins)).await?;
     let mut warnings =
