@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use skep_model::{
-    DEFAULT_ORDER_LABEL, Dependency, NodeData, NodeVolume, PreStartStep, ReleaseState, STACK_LABEL,
+    DEFAULT_ORDER_LABEL, Dependency, NodeData, NodeVolume, PreStartStep, ReleaseState, Route, STACK_LABEL,
     ServiceId, ServiceSpec, SlotPath, Task, TaskMessage, TaskState, TaskStatus, UpdateConfig, UpdateOrder,
     limits,
 };
@@ -126,5 +126,16 @@ fn a_service_with_the_image_of_a_migration_waits_for_it_unless_that_depends_on_i
             (proven(&world), world.count(|task| task.is_assigned() && is_to_run(task))),
             (expected, 0)
         );
+    }
+}
+
+#[test]
+fn new_tasks_have_to_pass_a_new_check_and_its_removal_replaces_none() {
+    let mut world = World::new(1);
+    for (check, expected) in [("", 1), ("/up", 2), ("", 2)] {
+        let routes = vec![Route { check: check.into(), ..Route::at("shop.example.com").unwrap() }];
+        world.deploy(ServiceSpec { routes, ..starting_first(1, "web:1") });
+        world.finish();
+        assert_eq!(world.count(|task| task.is_wanted() && task.spec_version == expected), 1, "{check}");
     }
 }

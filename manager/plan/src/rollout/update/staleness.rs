@@ -12,7 +12,7 @@ use crate::placement::node_matcher::NodeMatcher;
 enum Difference {
     /// No difference for a task, for example only in the number of replicas or in the service's labels.
     Nothing,
-    /// Clients are sent to other ports. A task that has not become ready may be waiting for the wrong ones.
+    /// Clients are sent to other ports, or a route has lost its check. A task that has not become ready may be waiting for the wrong ones.
     Ports,
     /// Only the placement differs. Tasks can stay on nodes that still fit.
     Placement,
@@ -103,11 +103,11 @@ fn difference(view: &View, service: &Service, version: u64) -> Difference {
     }
     let Some(old) = view.release(service.id, version) else { return Difference::Task };
     // Earlier versions of Skep changed a route's port under running tasks, which have proven it since.
-    let is_port_untried = moves_route_to_untried_port(&old.spec, &service.spec)
+    let is_route_untried = has_untried_route(&old.spec, &service.spec)
         && view
             .release(service.id, service.proven)
-            .is_some_and(|proven| moves_route_to_untried_port(&proven.spec, &service.spec));
-    if is_port_untried || crate::volumes::shows_undone_edit(view, service, version) {
+            .is_some_and(|proven| has_untried_route(&proven.spec, &service.spec));
+    if is_route_untried || crate::volumes::shows_undone_edit(view, service, version) {
         Difference::Task
     } else {
         compare(&old.spec, &service.spec)
@@ -116,7 +116,7 @@ fn difference(view: &View, service: &Service, version: u64) -> Difference {
 
 /// Whether a task of one spec would do for the other, apart from its node.
 pub(crate) fn is_interchangeable(one: &ServiceSpec, other: &ServiceSpec) -> bool {
-    compare(one, other) != Difference::Task && !moves_route_to_untried_port(one, other)
+    compare(one, other) != Difference::Task && !has_untried_route(one, other)
 }
 
 fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
@@ -147,7 +147,8 @@ fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
         && old.static_addresses().eq(new.static_addresses())
         && old.endpoint.host_ports().eq(new.endpoint.host_ports());
     let has_same_ports = old.routed_ports().eq(new.routed_ports())
-        && old.target_ports(Protocol::Tcp).eq(new.target_ports(Protocol::Tcp));
+        && old.target_ports(Protocol::Tcp).eq(new.target_ports(Protocol::Tcp))
+        && checks(old).eq(checks(new));
     if !same {
         Difference::Task
     } else if *placement != new.task.placement {
@@ -160,10 +161,16 @@ fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
 }
 
 /// Only a task that starts is checked for a server on its ports. So new tasks have to prove such a port, while the old ones keep theirs.
-fn moves_route_to_untried_port(old: &ServiceSpec, new: &ServiceSpec) -> bool {
+/// The same goes for a route's `check`.
+fn has_untried_route(old: &ServiceSpec, new: &ServiceSpec) -> bool {
     let is_untried = |route: &&Route| {
         route.forwards() && route.port != 0 && old.routed_ports().all(|port| port != route.port)
     };
     let mut moved = new.routes.iter().filter(is_untried);
     moved.any(|route| old.routes.iter().any(|before| before.forwards() && before.has_same_name(route)))
+        || checks(new).any(|path| checks(old).all(|tried| tried != path))
+}
+
+fn checks(spec: &ServiceSpec) -> impl Iterator<Item = &String> {
+    spec.routes.iter().map(|route| &route.check).filter(|path| !path.is_empty())
 }
