@@ -4,7 +4,6 @@
 //! clients would lose it otherwise.
 
 use std::collections::BTreeSet;
-use std::net::Ipv4Addr;
 
 use skep_model::{ExpectedPorts, Protocol, ReleaseCause, ServiceSpec, Task, TaskState, TaskStatus};
 use skep_store::View;
@@ -36,6 +35,9 @@ pub(super) fn expected(view: &View, task: &Task) -> ExpectedPorts {
     let replaces_server = !previous.is_empty() && !predecessor.is_some_and(is_same_program);
     // The server may be in a task that shares this one's network, and waits until this one runs.
     let is_shared = view.network_sharers(&spec.name).next().is_some();
+    let is_compared = spec.is_proxied() && is_compared(view, task);
+    let old =
+        others.iter().find(|other| is_compared && serves(other) && !skep_plan::replaces_proven(view, other));
     ExpectedPorts {
         must_listen: !is_shared && (spec.is_proxied() || replaces_server || !required.is_empty()),
         required: required.into_iter().collect(),
@@ -45,18 +47,17 @@ pub(super) fn expected(view: &View, task: &Task) -> ExpectedPorts {
             Some(other) => http_port(&other.status),
             None => recorded_http_port(view, task),
         },
-        old_version_at: if spec.is_proxied() { old_version_at(view, task, &others) } else { None },
+        old_version_at: old.and_then(|old| old.address_on(view.ingress()?.id)),
+        is_another_attempt: is_compared
+            && siblings(view, task)
+                .any(|other| other.slot == task.slot && !has_run(other) && is_same_program(other)),
     }
 }
 
 /// A rollback is not compared with the version that it leaves.
-fn old_version_at(view: &View, task: &Task, others: &[&Task]) -> Option<Ipv4Addr> {
-    let service = view.service(task.service)?;
-    if service.releases.wanted.cause == ReleaseCause::Rollback || !skep_plan::replaces_proven(view, task) {
-        return None;
-    }
-    let old = others.iter().find(|other| serves(other) && !skep_plan::replaces_proven(view, other))?;
-    old.address_on(view.ingress()?.id)
+fn is_compared(view: &View, task: &Task) -> bool {
+    view.service(task.service).is_some_and(|service| service.releases.wanted.cause != ReleaseCause::Rollback)
+        && skep_plan::replaces_proven(view, task)
 }
 
 /// Adds the known ports to a reported status. An agent forgets them when it restarts.

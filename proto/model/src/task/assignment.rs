@@ -68,6 +68,8 @@ pub struct ExpectedPorts {
     pub previous_http: u16,
     /// The address on the ingress network of a task that serves the release which this one is to replace.
     pub old_version_at: Option<Ipv4Addr>,
+    /// Whether it follows a task that was to replace that release too, and has never been ready.
+    pub is_another_attempt: bool,
 }
 
 impl TaskAssignment {

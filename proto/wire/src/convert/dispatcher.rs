@@ -32,7 +32,14 @@ message!(TaskAssignment {
     data,
     expected_ports
 });
-message!(ExpectedPorts { must_listen, required, previous, previous_http, old_version_at });
+message!(ExpectedPorts {
+    must_listen,
+    required,
+    previous,
+    previous_http,
+    old_version_at,
+    is_another_attempt
+});
 message!(SwarmView {
     role,
     raft_id,

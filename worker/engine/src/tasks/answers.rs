@@ -35,14 +35,17 @@ impl ContainerController {
             (!status.is_server_error()).then(|| route.name())
         });
         let working = futures::future::join_all(asked).await;
-        self.working_routes.set(working.into_iter().flatten().collect());
+        self.working_routes.set(Some(working.into_iter().flatten().collect()));
     }
 
     /// Waits until the task at this address answers as it has to.
     pub(super) async fn until_answering(&self, address: Option<Ipv4Addr>, progress: &Latest<TaskMessage>) {
-        let working = self.working_routes.get();
-        let routes =
-            self.asked_routes().filter(|route| !route.check.is_empty() || working.contains(&route.name()));
+        let (working, expected) = (self.working_routes.get(), &self.assignment.expected_ports);
+        // What the old version has answered is lost with the task or daemon that has asked it. That must let no bad release through.
+        let was_asked = expected.is_another_attempt || expected.old_version_at.is_some();
+        let has_worked =
+            |route: &Route| working.as_ref().map_or(was_asked, |names| names.contains(&route.name()));
+        let routes = self.asked_routes().filter(|route| !route.check.is_empty() || has_worked(route));
         for route in Vec::from_iter(routes) {
             let Some((address, client)) = address.zip(client()) else { return };
             let mut backoff = Backoff::new(RETRY_FIRST, RETRY_LONGEST);

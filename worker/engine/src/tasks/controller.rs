@@ -52,8 +52,8 @@ pub(crate) struct ContainerController {
     pub(super) fills_new_data: AtomicBool,
     /// What it had printed last when it was reported as overdue.
     pub(super) last_lines: Latest<Vec<String>>,
-    /// The names of the routes for which the old version has answered without a server error.
-    pub(super) working_routes: Latest<Vec<String>>,
+    /// The names of the routes for which the old version has answered without a server error, once it has been asked.
+    pub(super) working_routes: Latest<Option<Vec<String>>>,
     /// Set if the container is made only at its start, because its volumes or files depend on what its predecessor writes last.
     is_put_off: AtomicBool,
     /// Whether the load balancer leaves the task out.
@@ -72,7 +72,7 @@ impl ContainerController {
             open_ports: Latest::new(OpenPorts::default()),
             fills_new_data: AtomicBool::new(false),
             last_lines: Latest::new(Vec::new()),
-            working_routes: Latest::new(Vec::new()),
+            working_routes: Latest::new(None),
             is_put_off: AtomicBool::new(false),
             has_ended: AtomicBool::new(false),
         }
