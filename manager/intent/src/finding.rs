@@ -29,6 +29,8 @@ pub enum FindingCode {
     EmptyPath,
     /// A service would start on what its failed first import has left, and take that for a whole one.
     HalfFilled,
+    /// A deployment would replace a task that may be converting its data.
+    HalfConverted,
     /// A job would run at once, because it has lost its schedule.
     UnscheduledRun,
     /// A service writes where another one does, but they are not the same program on the same data.
@@ -72,6 +74,7 @@ impl FindingCode {
                 | Self::UnsavedData
                 | Self::EmptyPath
                 | Self::HalfFilled
+                | Self::HalfConverted
                 | Self::UnscheduledRun
         )
     }
@@ -92,6 +95,7 @@ impl FindingCode {
             Self::UnsavedData => "unsaved-data",
             Self::EmptyPath => "empty-path",
             Self::HalfFilled => "half-filled",
+            Self::HalfConverted => "half-converted",
             Self::UnscheduledRun => "unscheduled-run",
             Self::SharedData => "shared-data",
             Self::LeftData => "left-data",

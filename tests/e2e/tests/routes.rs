@@ -255,11 +255,11 @@ secrets: {users: {external: true}}";
     fn a_release_that_runs_but_fails_its_requests_is_a_fault() {
         let cluster = Cluster::new(1, 0);
         let (host, outside) = (cluster.host(0), outsider(&cluster));
-        let file = "services: {web: {image: skep/whoami, environment: {WHOAMI_FAIL_PERCENT: 100}, \
+        // It becomes ready, because one good answer is enough for that.
+        let file = "services: {web: {image: skep/whoami, environment: {WHOAMI_FAIL_PERCENT: 85}, \
                     volumes: ['data:/data'], x-skep: {http: shop.internal}}}\n\
                     volumes: {data: {x-skep: {backup: daily}}}";
-        // A release may be as broken as the one before.
-        deploy(host, "shop", &file.replace("100", "100, VERSION: 0")).ok();
+        deploy(host, "shop", &file.replace("85", "0")).ok();
         let deployed = deploy(host, "shop", file);
         assert!(deployed.code == 0 && deployed.err.contains("shop_data gets no backups"), "{deployed:?}");
         assert!(host.skep(&["why", "shop"]).ok().starts_with("stack shop is ok"));

@@ -7,7 +7,7 @@ use skep_store::View;
 
 use super::left_data::{self, Records};
 use super::writers::{self, Writers};
-use super::{dependencies, imports, jobs, replica_limit, routes, settings};
+use super::{conversions, dependencies, imports, jobs, replica_limit, routes, settings};
 use crate::Finding;
 
 /// What a decision does to one service. A service that is pruned counts as removed.
@@ -39,6 +39,7 @@ pub(crate) fn findings(
         findings.extend(routes::findings(change));
         findings.extend(dependencies::findings(change));
         findings.extend(imports::finding(change, || &records));
+        findings.extend(conversions::finding(change));
         findings.extend(replica_limit::finding(change, || &records));
         findings.extend(jobs::finding(change));
         findings.extend(settings::findings(change));

@@ -2,6 +2,7 @@
 //! client or command has made it. A rule reads other objects only if it has to, because the write depends on all that was read.
 
 mod change;
+mod conversions;
 mod dependencies;
 mod imports;
 mod jobs;

@@ -84,7 +84,7 @@ fn at_its_deadline_a_release_fails_and_its_task_is_ended_unless_it_has_written_o
     };
     let with_volume = |port| format!("ports: ['{port}:80'], volumes: ['data:/data']}}");
     let late = format!("until [ -e /go ]; do sleep 0.2; done; {}", serving("two", 200));
-    let writing = format!("echo converting > /data/state; {late}");
+    let writing = format!("until [ -e /go ]; do echo converting > /data/state; sleep 1; done; {late}");
     std::thread::scope(|scope| {
         scope.spawn(|| {
             up(
@@ -101,7 +101,9 @@ fn at_its_deadline_a_release_fails_and_its_task_is_ended_unless_it_has_written_o
         scope.spawn(|| {
             up(host, "busy", &with_volume(8082), &serving("one", 200)).ok();
             let ran = up(host, "busy", &with_volume(8082), &writing);
-            assert!(ran.code == 6 && ran.err.contains("because it has written to its data"), "{ran:?}");
+            assert!(ran.code == 3 && ran.err.contains("because it has written to its data"), "{ran:?}");
+            let ran = up(host, "busy", &with_volume(8082), &serving("three", 200));
+            assert!(ran.code != 0 && ran.err.contains("half-converted"), "{ran:?}");
             host.skep_at(&host.path("busy"), "exec -T web busybox touch /go").ok();
             sees(8082, "two");
             eventually(|| {
@@ -112,7 +114,7 @@ fn at_its_deadline_a_release_fails_and_its_task_is_ended_unless_it_has_written_o
         });
         scope.spawn(|| {
             let ran = up(host, "first", "x-skep: {http: 'http://first.internal'}}", &late);
-            assert!(ran.code == 6 && ran.err.contains("no earlier release could serve"), "{ran:?}");
+            assert!(ran.code == 3 && ran.err.contains("no earlier release could serve"), "{ran:?}");
             host.skep_at(&host.path("first"), "exec -T web busybox touch /go").ok();
             Visitor::of(host, host).sees(host, "http://first.internal/", "two");
         });
@@ -126,4 +128,27 @@ fn at_its_deadline_a_release_fails_and_its_task_is_ended_unless_it_has_written_o
             );
         });
     });
+}
+
+#[test]
+fn a_release_that_answers_with_errors_is_not_ready_after_a_restart_either() {
+    let host = &host_with_busybox();
+    let (keys, project) =
+        ("volumes: ['data:/data'], x-skep: {http: 'http://shop.internal/cgi-bin/page'}}", host.path("shop"));
+    up(host, "shop", keys, &serving("one", 200)).ok();
+    let file = fs::read_to_string(project.join("compose.yml")).unwrap();
+    fs::write(project.join("compose.yml"), file.replace("200", "500")).unwrap();
+    host.skep_at(&project, "up --timeout 1s");
+    let wanted = || host.skep(&["service", "ps", "-q", "--filter", "desired-state=running", "shop_web"]).ok();
+    let waiting = |other_than: &str| {
+        eventually(|| {
+            let (task, why) = (wanted(), host.skep(&["why", "shop_web"]).out);
+            let own = host.skep(&["inspect", task.trim()]).out;
+            if task != other_than && own.contains("it answers 500") { Ok(()) } else { Err(why) }
+        });
+        wanted()
+    };
+    let first = waiting("");
+    host.skep(&["service", "update", "--detach", "--force", "shop_web"]).ok();
+    waiting(&first);
 }

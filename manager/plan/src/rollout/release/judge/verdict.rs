@@ -175,14 +175,12 @@ impl<'v> Judge<'v> {
                     && plan.has_passed(task.status.at, service.spec.time_to_be_ready(), now))
         })?;
         let why = if replaces_proven(view, task) {
-            "it has written to its data"
+            "it has written to its data. To wait for it, deploy the same file again"
         } else {
-            "no earlier release could serve"
+            "no earlier release could serve. If it needs more time, give it a start_period"
         };
         let text = Redactable::of(&task.status.message).after(&format!("task {} is ", task.id));
-        Some(text.before(&format!(
-            "; it is left running, because {why}. If it needs more time, give it a start_period"
-        )))
+        Some(text.before(&format!("; it is left running, because {why}")))
     }
 
     fn runs_steps(self) -> bool {
