@@ -9,6 +9,8 @@ use super::table::backends;
 const FAILURES_MIN: u64 = 5;
 /// It is high, because clients of a sound site give up too, and it answers 404.
 const NEARLY_ALL_PERCENT: f64 = 90.0;
+/// This many fail if one of a few replicas hangs.
+const MANY_PERCENT: f64 = 25.0;
 /// The number of requests from which their 4xx responses are worth a word.
 const REFUSALS_MIN: u64 = 20;
 
@@ -26,7 +28,8 @@ pub(super) fn request_problem(
     let refuses = traffic.requests >= REFUSALS_MIN
         && !route.internal
         && traffic.percent(traffic.unsuccessful()) >= NEARLY_ALL_PERCENT;
-    if !(fails || hangs || refuses) || service.paused_routes.contains(&route.name()) {
+    let is_impaired = unanswered >= FAILURES_MIN && traffic.percent(unanswered) >= MANY_PERCENT;
+    if !(fails || is_impaired || refuses) || service.paused_routes.contains(&route.name()) {
         return None;
     }
     let (name, url, port) = (&service.spec.name, route.url(), backends(view, service, route).first()?.port);
@@ -42,7 +45,8 @@ pub(super) fn request_problem(
             .cause(format!("{name} takes their connections, but does not answer"))
     } else {
         // One scanner is enough for this at night.
-        Finding::warning(Check::Services, format!("hardly any request to {url} succeeds"))
+        let share = if refuses { "nearly all" } else { "many" };
+        Finding::warning(Check::Services, format!("{share} requests to {url} do not succeed"))
             .cause(traffic.to_string())
             .advice()
     };

@@ -22,9 +22,7 @@ pub(super) fn fix(service: &Service, error: Option<TaskErrorKind>) -> String {
             "check the new content of the secret, and run skep secret update again".into()
         }
         // A broken config file shows as a crash, or as a server that does not answer.
-        (_, None | Some("healthcheck" | "ports"))
-            if !originals.is_empty() && error != Some(TaskErrorKind::PortInUse) =>
-        {
+        (_, None | Some("healthcheck")) if !originals.is_empty() => {
             format!(
                 "check {} for edits since the last deployment, which no rollback undoes, and run skep up",
                 originals.join(", ")
@@ -73,7 +71,7 @@ fn compose_key(error: TaskErrorKind) -> Option<&'static str> {
         TaskErrorKind::HookFailed => "post_start",
         TaskErrorKind::OutOfMemory => "mem_limit",
         TaskErrorKind::Image => "image",
-        TaskErrorKind::PortInUse | TaskErrorKind::NeverReady => "ports",
+        TaskErrorKind::PortInUse => "ports",
         TaskErrorKind::Device => "devices",
         _ => return None,
     })

@@ -20,7 +20,11 @@ pub(super) fn phase(count: Count, update: Option<&UpdateStatus>, mine: &[&Task],
         _ if words.is_empty() => return "waiting for tasks".to_owned(),
         _ => return words,
     };
+    let serves = |task: &&Task| task.desired_state == "running" && task.status.known_state() == "running";
     match words.is_empty() {
+        false if count.done == 0 && !count.is_job && mine.iter().any(serves) => {
+            format!("{doing}: {words}; the old version still runs")
+        }
         false => format!("{doing}: {words}"),
         true if count.done == count.wanted => format!("{doing}: watching the new tasks"),
         true => doing.to_owned(),

@@ -201,6 +201,9 @@ impl Problem {
                 way_back(view, service)
             ),
             Self::NeverHealthy { task, .. } => fix_for_overdue_task(name, task),
+            Self::Unhealthy { .. } if service.spec.stops_unhealthy_tasks() => format!(
+                "it is replaced as soon as a node can take another task: see \"skep node ls\" and \"skep service logs {name}\""
+            ),
             Self::Unhealthy { .. } => format!(
                 "read \"skep service logs {name}\", and run \"skep restart {name}\"; with restart: always, Skep replaces such a task"
             ),
