@@ -71,6 +71,7 @@ def unchecked_hang(host, program):
 
 def read_only_disk(host, _program):
     # That is what ext4 does after an I/O error. Only a new mount ends it.
+    run("sync", "--file-system", host.data)
     run("mount", "-o", "remount,abort", host.data)
     host.state = "broken"
     yield
