@@ -226,6 +226,7 @@ impl Manager {
             raft_id,
             file,
             last_term: Default::default(),
+            awaited_entry: Default::default(),
         });
         let leading = self.core.send_alerts(courier.clone());
         let watching = self.env.spawn("quorum alerts", Rounds { env, store, courier, lookout }.run());

@@ -38,6 +38,12 @@ impl RaftNode {
         self.inner.disk.trouble().is_some()
     }
 
+    /// The index of the last entry that its log has synced.
+    #[must_use]
+    pub fn last_synced(&self) -> Option<u64> {
+        self.inner.log().durable()
+    }
+
     /// The leader that this member follows. None if it leads, knows no leader, or has stopped.
     #[must_use]
     pub fn followed(&self) -> Option<Leader> {

@@ -26,19 +26,22 @@ pub(crate) struct QuorumLookout {
     pub(crate) file: PathBuf,
     /// Raft's term at the last survey.
     pub(crate) last_term: Mutex<Option<u64>>,
+    /// See [`Quorum::log_failure`].
+    pub(crate) awaited_entry: Mutex<Option<u64>>,
 }
 
 impl QuorumLookout {
     /// A leader that is gone again after a second counts as none.
     async fn trouble(&self) -> Option<Finding> {
-        if let Some((failure, is_dispensable)) = self.quorum.own_failure().await {
+        let failure = self.quorum.log_failure(&mut self.awaited_entry.lock());
+        if let Some(failure) = failure {
             let finding = Finding::fault(
                 Check::Managers,
                 "this manager cannot use its log, so the swarm can change nothing",
             );
             let fix = "read the kernel's log (dmesg), repair or replace the disk, and restart the daemon";
             // Their leader reports this node.
-            return (!is_dispensable).then(|| finding.cause(failure).fix(fix));
+            return (!self.quorum.is_dispensable().await).then(|| finding.cause(failure).fix(fix));
         }
         let outcome = self.quorum.read_barrier(deadlines::LEADER_WAIT).await;
         let term = self.quorum.leadership().term;

@@ -217,17 +217,27 @@ impl Quorum {
         Ok(())
     }
 
-    /// If Raft has stopped on this manager, as after a failed write: why, and whether the others have a majority without it.
-    pub(crate) async fn own_failure(&self) -> Option<(String, bool)> {
-        let failure = self
-            .raft
-            .metrics()
-            .failure
-            .filter(|_| self.raft.later_epoch().is_none() && !self.raft.has_lost_disk())?;
+    /// Why this manager cannot use its log, if it cannot. `awaited` is the entry that was not synced at the call before, and is renewed.
+    pub(crate) fn log_failure(&self, awaited: &mut Option<u64>) -> Option<String> {
+        let metrics = self.raft.metrics();
+        let synced = self.raft.last_synced().max(metrics.snapshot);
+        let unsynced = metrics.last_log.filter(|last| synced < Some(*last));
+        let has_stalled = synced < std::mem::replace(awaited, unsynced) && unsynced.is_some();
+        // These have messages of their own.
+        if self.raft.later_epoch().is_some() || self.raft.has_lost_disk() || self.raft.is_out_of_room() {
+            return None;
+        }
+        match metrics.failure {
+            // openraft's text ends with the kernel's.
+            Some(failure) => failure.rsplit("source: ").next().map(str::to_owned),
+            None => has_stalled.then(|| "a write to its disk does not end".to_owned()),
+        }
+    }
+
+    /// Whether the managers that answer have a majority without this one.
+    pub(crate) async fn is_dispensable(&self) -> bool {
         let (voters, missing) = self.missing().await;
-        // openraft's text ends with the kernel's.
-        let failure = failure.rsplit("source: ").next().unwrap_or_default().to_owned();
-        Some((failure, (missing.len() + 1) * 2 < voters))
+        (missing.len() + 1) * 2 < voters
     }
 
     /// The number of voters, and the names of those that do not answer now, by Raft id.

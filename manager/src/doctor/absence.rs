@@ -54,7 +54,8 @@ pub(super) fn account(evidence: &Evidence<'_>, findings: &mut [Finding]) -> Vec<
         } else {
             nodes::silent(evidence, node).about("down")
         };
-        let names = affected.remove(&id).unwrap_or_default();
+        let mut names = affected.remove(&id).unwrap_or_default();
+        names.remove(&finding.place);
         if !names.is_empty() {
             let shown = Vec::from_iter(names.iter().take(AFFECTED_SHOWN).map(String::as_str)).join(", ");
             finding.cause += &format!(

@@ -48,6 +48,13 @@ pub(super) fn silent(evidence: &Evidence<'_>, node: &Node) -> Finding {
             "if a task waits for its volumes, run \"skep volume failover\" or \"skep volume restore\"; then run \"skep node rm {}\"",
             node.id
         ))
+    } else if evidence.view.managers().map(|manager| manager.id).eq([node.id])
+        && evidence.connected.contains(&node.id)
+    {
+        // It is the one that has asked.
+        finding
+            .cause("its daemon runs, but waits for its disk, or is short of CPU, memory or processes")
+            .fix(format!("look at the load of {name} (top), and at the kernel's log (dmesg)"))
     } else if node.is_restarting() {
         let seconds = evidence.now.since(node.status.since).as_secs();
         finding.cause(format!("its daemon was stopped or restarted {seconds} s ago ({seen})")).fix(format!(
