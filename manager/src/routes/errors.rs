@@ -36,7 +36,7 @@ pub(super) fn request_problem(
     let mut fix = format!("read \"skep logs {name}\"");
     let finding = if fails {
         Finding::fault(Check::Services, format!("most requests to {url} fail")).cause(format!(
-            "{name} answers with 5xx errors, or does not speak {} on port {port}",
+            "{name} answers with 5xx errors, refuses connections, or does not speak {} on port {port}",
             route.protocol()
         ))
     } else if hangs {

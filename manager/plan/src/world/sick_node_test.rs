@@ -84,3 +84,16 @@ fn a_copy_on_a_broken_disk_holds_no_other_up_and_a_lease_ends_only_for_a_usable_
     world.disk_fails(2);
     assert!(!fails_over(&world));
 }
+
+#[test]
+fn of_the_unavailable_nodes_one_is_named_that_the_task_may_have() {
+    let mut world = World::new(2);
+    world.set_state(1, skep_model::NodeState::Down);
+    world.change_node(2, |node| node.description.disk_full = true);
+    let mut bound = spec(1);
+    bound.task.placement.constraints.push(format!("node.id=={}", NodeId::new(2)));
+    world.deploy(bound);
+    let errors =
+        Vec::from_iter(world.view().tasks().filter_map(|task| Some(task.status.error.as_ref()?.to_string())));
+    assert!(matches!(&errors[..], [error] if error.ends_with("has a full disk")), "{errors:?}");
+}

@@ -160,7 +160,11 @@ impl Group {
         let mut refusals = Refusals::default();
         for position in 0..nodes.all.len() {
             if let Some(refusal) = self.refusal(nodes, position) {
-                refusals.add(hostname(nodes, position), &refusal);
+                // It does not help to hear that a node is down which the task must not have anyway.
+                let is_allowed =
+                    nodes.all.get(position).is_some_and(|info| self.requirements.fits.constraints(info.node));
+                let nearness = refusal.nearness() + u128::from(is_allowed);
+                refusals.add_with_nearness(hostname(nodes, position), &refusal, nearness);
             }
         }
         refusals

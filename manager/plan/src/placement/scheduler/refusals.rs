@@ -22,7 +22,11 @@ struct Refused {
 
 impl Refusals {
     pub(super) fn add(&mut self, hostname: &str, refusal: &Refusal) {
-        let nearness = refusal.nearness();
+        self.add_with_nearness(hostname, refusal, refusal.nearness());
+    }
+
+    /// Of the nodes that one filter has refused, the nearest is named.
+    pub(super) fn add_with_nearness(&mut self, hostname: &str, refusal: &Refusal, nearness: u128) {
         let new = || Refused { nodes: 0, nearness, example: refusal.example(hostname) };
         let refused = self.filters.entry(refusal.filter()).or_insert_with(new);
         refused.nodes += 1;

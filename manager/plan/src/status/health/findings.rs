@@ -19,7 +19,7 @@ pub fn findings(view: &View, service: &Service, now: Timestamp) -> Vec<Finding> 
     let mut found = Vec::new();
     if let Some(shortfall) = Shortfall::of(view, service, &problems, now) {
         let cause = problems.extract_if(.., |problem| problem.keeps_tasks_down()).next();
-        found.push(of_shortfall(view, service, &shortfall, cause));
+        found.push(of_shortfall(view, service, &shortfall, cause, now));
     }
     found.extend(problems.iter().map(|problem| of_problem(view, service, problem)));
     found
@@ -35,7 +35,13 @@ fn of_problem(view: &View, service: &Service, problem: &Problem) -> Finding {
     finding.on(BTreeSet::from_iter(away))
 }
 
-fn of_shortfall(view: &View, service: &Service, shortfall: &Shortfall, cause: Option<Problem>) -> Finding {
+fn of_shortfall(
+    view: &View,
+    service: &Service,
+    shortfall: &Shortfall,
+    cause: Option<Problem>,
+    now: Timestamp,
+) -> Finding {
     let name = &service.spec.name;
     let mut finding = match cause {
         Some(problem) => {
@@ -49,8 +55,8 @@ fn of_shortfall(view: &View, service: &Service, shortfall: &Shortfall, cause: Op
             .at(name)
             .about(shortfall.code()),
     };
-    if let Some(needed) = dependency_that_is_down(view, service) {
-        finding.cause += &format!("; {needed}, which it depends on, has no ready task");
+    if let Some(needed) = dependency_that_is_down(view, service, now) {
+        finding.cause += &format!("; {needed}, which it depends on, is down or keeps failing");
         finding.fix = format!("bring {needed} back first: read \"skep why {needed}\"");
     }
     if view.service_tasks(service.id).any(|task| crate::is_on_standby(view, task)) {
@@ -60,13 +66,15 @@ fn of_shortfall(view: &View, service: &Service, shortfall: &Shortfall, cause: Op
     Finding { is_outage: shortfall.is_outage(), nodes: nodes.into_iter().collect(), ..finding }
 }
 
-fn dependency_that_is_down<'v>(view: &'v View, service: &Service) -> Option<&'v str> {
+fn dependency_that_is_down<'v>(view: &'v View, service: &Service, now: Timestamp) -> Option<&'v str> {
     let required = service.spec.depends_on.iter().filter(|dependency| dependency.required);
     let mut needed = required.filter_map(|dependency| view.service_named(&dependency.service));
     let down = needed.find(|other| {
         !other.spec.mode.is_job()
             && !runs_once(view, other)
-            && !view.wanted_tasks(other.id).any(|task| is_ready(view, task))
+            && (!view.wanted_tasks(other.id).any(|task| is_ready(view, task))
+                // In a crash loop it is ready now and then.
+                || problems(view, other, now).iter().any(|problem| matches!(problem, Problem::Crashing { .. })))
     });
     down.map(|other| other.spec.name.as_str())
 }
