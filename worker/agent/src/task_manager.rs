@@ -302,7 +302,13 @@ impl TaskManager {
     }
 
     async fn stop(&mut self, desired: TaskState) -> Result<TaskStatus, ControllerError> {
-        self.controller.shutdown().await?;
+        // One that does not run yet may be in the middle of its start.
+        let was_running = self.controller.is_running();
+        tokio::select! {
+            biased;
+            stopped = self.controller.shutdown() => stopped?,
+            () = until_dead_on_stalled_disk(&self.shared, &*self.controller), if was_running => {}
+        }
         let container = self.controller.status().await.or_else(|| self.status.container.as_deref().cloned());
         if desired == TaskState::Remove {
             // Managers may delete the task as soon as they hear that it has ended, so remove the container

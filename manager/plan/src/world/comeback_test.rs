@@ -157,6 +157,20 @@ fn a_failure_costs_an_attempt_only_while_the_dependency_is_up() {
 }
 
 #[test]
+fn a_dependency_on_a_broken_disk_counts_as_down() {
+    let mut world = World::with_shop();
+    world.pass(60);
+    for _ in 0..3 {
+        world.work();
+        world.becomes(WEB, TaskState::Failed);
+        world.pass(60);
+    }
+    assert!(gave_up(&world.view(), &world.task_of(WEB)));
+    world.change_node(1, |node| node.description.disk_fault = "stalled".into());
+    assert!(!gave_up(&world.view(), &world.task_of(WEB)));
+}
+
+#[test]
 fn a_proven_release_that_stays_unhealthy_is_tried_again_with_growing_pauses() {
     for (spec, seconds) in [(spec(1), [30, 60, 120, 120]), (db("data", 1), [120, 240, 480, 960])] {
         let mut world = World::new(1);

@@ -165,6 +165,14 @@ fn was_down(view: &View, service: &Service, at: Timestamp) -> bool {
     if is_stopped(service) {
         return is_within(service.meta.updated_at, None);
     }
+    // A program on a broken disk may hang, and still look ready.
+    let is_on_broken_disk = |task: &Arc<Task>| {
+        task.node.and_then(|id| view.node(id)).is_some_and(|node| !node.description.disk_fault.is_empty())
+    };
+    let mut wanted = view.wanted_tasks(service.id).peekable();
+    if wanted.peek().is_some() && wanted.all(is_on_broken_disk) {
+        return true;
+    }
     let has_served_throughout =
         |task: &Arc<Task>| is_ready(view, task) && task.status.at.plus(OUTAGE_MARGIN) < at;
     let shows_outage = |task: &Arc<Task>| {
