@@ -94,7 +94,7 @@ def releases(options, result):
                 result["faults"].append("a first deployment has failed")
             outcomes = list(pool.map(Site.release, sites, itertools.repeat(variables)))
             lines.append(f"| {version} | " + " | ".join(f"{failed}, exit {code}" for code, failed, _ in outcomes) + " |")
-            for site, (way, replicas), (code, failed, _) in zip(sites, WAYS, outcomes):
+            for site, (way, replicas), (code, failed, _) in zip(sites, WAYS, outcomes, strict=True):
                 if not is_as_promised(version, way, code, failed):
                     result["faults"].append(f"{version}, {way}, {replicas}: {failed} failed requests, exit code {code}")
                 swarm.hosts[0].call("stack", "rm", site.name)
