@@ -198,3 +198,26 @@ fn a_pruned_service_outlasts_the_loss_of_its_node_before_it_is_proven() {
     world.change_node(1, |node| node.status.state = skep_model::NodeState::Down);
     assert!(world.view().service(old).is_some());
 }
+
+#[test]
+fn a_pruned_service_stays_while_its_proven_successor_is_stopped_by_hand() {
+    let mut world = World::new(1);
+    world.deploy_as(3, service(3, 1));
+    deploy(&mut world, vec![service(1, 1)], ReleasePolicy::default());
+    world.finish();
+    let old = |world: &World| world.view().service(ServiceId::new(3)).cloned();
+    let pruned = Service { pruned: Some(world.view().version()), ..Service::clone(&old(&world).unwrap()) };
+    world.write(vec![Change::Update(pruned.into())]);
+    deploy(&mut world, vec![with_step(service(1, 2)), service(2, 1)], ReleasePolicy::default());
+    world.wait(Duration::from_secs(60));
+    world.deploy_as(
+        2,
+        ServiceSpec { mode: skep_model::ServiceMode::Replicated { replicas: 0 }, ..service(2, 1) },
+    );
+    world.report(TaskState::Complete, |task| task.desired == TaskState::Complete);
+    world.finish();
+    assert!(old(&world).is_some());
+    world.deploy_as(2, service(2, 1));
+    world.finish();
+    assert!(old(&world).is_none());
+}

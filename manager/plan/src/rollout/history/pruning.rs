@@ -121,7 +121,15 @@ fn changed_since_pruning<'v>(
 fn is_replaced(view: &View, pruned: &Service) -> bool {
     let stack = pruned.spec.stack().unwrap_or_default();
     let deployment = view.stack_revisions(stack).rfind(|record| record.cause.sets_whole_stack());
+    // One that may be its successor was deployed to run, and has been stopped by hand since.
+    let is_interrupted = |service: &Service| {
+        let recorded = deployment.and_then(|record| record.service(&service.spec.name));
+        is_stopped(service)
+            && service.meta.created_at > pruned.meta.created_at
+            && recorded.is_some_and(|recorded| recorded.watched && recorded.replicas.unwrap_or(0) > 0)
+    };
     let can_take_over = |service: &Arc<Service>| match service.releases.wanted.state {
+        _ if is_interrupted(service) => false,
         ReleaseState::Proven if service.spec.mode.is_job() || service.is_finished() => true,
         ReleaseState::Proven => {
             let counts = view.task_counts(service.id);
