@@ -128,6 +128,8 @@ mod tests {
             assert_eq!(faults().await, [true]);
             run(&lab.host, "ip -6 route del default");
             assert_eq!(faults().await, [false; 0]);
+            // Otherwise the block would capture only the host, and the link would go with the client.
+            drop(lab);
         });
     }
 }
