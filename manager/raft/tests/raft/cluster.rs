@@ -279,8 +279,15 @@ async fn one_that_is_left_goes_on_alone_and_the_others_are_fenced() {
     // The old majority comes back: as soon as it hears of the recovery it knows that it was left behind.
     cluster.start(2, second).await;
     cluster.start(3, third).await;
-    let behind = cluster.managers[&2].node.clone();
-    assert_eq!(tokio::time::timeout(LIMIT, behind.left_behind()).await.unwrap(), 1);
+    // A manager stops then. If it went on to lead, the other one would never ask the recovered member.
+    let hears = async |id| {
+        let node: &RaftNode = &cluster.managers[&id].node;
+        let epoch = node.left_behind().await;
+        node.shutdown().await;
+        epoch
+    };
+    let both = async { tokio::join!(hears(2), hears(3)) };
+    assert_eq!(tokio::time::timeout(LIMIT, both).await.unwrap(), (1, 1));
     assert_eq!(node.later_epoch(), None);
     let nothing = Options::new(9, Arc::new(MemoryDisk::default()), Key::new(1, [5; 32]), CLUSTER);
     assert!(become_only_member(&nothing, &address(9)).is_err(), "there is nothing to go on with");
