@@ -37,8 +37,9 @@ impl Host {
         for service in &self.table.services {
             for port in service.published.iter().filter(|port| port.protocol == Protocol::Tcp) {
                 let address = port.address;
-                // A port that is open only on another node's address cannot be tried from here.
-                if self.leads_on(Key::of_port(port)) && address.is_none_or(is_own) {
+                // A port that is open only on another node's address cannot be tried from here, nor one that a container has.
+                let is_here = address.is_none_or(is_own) && self.held_by_container(port).is_none();
+                if self.leads_on(Key::of_port(port)) && is_here {
                     let service = service.name.clone();
                     found.push(Published { service, address, port: port.published, target: port.target });
                 }
