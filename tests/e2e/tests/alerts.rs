@@ -109,7 +109,7 @@ mod tests {
         );
         let (doctor, audit) = (host.skep(&["doctor"]).out, host.skep(&["audit"]).ok());
         assert!(
-            doctor.contains("the receiver flaky gets no messages") && doctor.contains("quiet keep failing"),
+            doctor.contains("the receiver flaky misses messages") && doctor.contains("quiet keep failing"),
             "{doctor}"
         );
         assert!(audit.contains("alert add") && host.daemon_log().contains("service=loud"), "{audit}");
