@@ -91,8 +91,6 @@ def night(options, result):
         with failures.inflicted(plan, swarm.hosts):
             trial.watch_for(plan.seconds)
         note("the failure has ended")
-        if plan.kind == "read_only_disk" and [host.name for host in swarm.managers] == [plan.victim]:
-            swarm.receiver.alerts.pop(f"managers/{plan.victim}/quorum", None)
         if (plan.kind, plan.victim, plan.restart) == ("clean_exit", "web", "on-failure:3"):
             trial.watch_for(HEAL_WITHIN)
         else:
