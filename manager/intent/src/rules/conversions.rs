@@ -21,8 +21,8 @@ pub(super) fn finding(change: ServiceChange<'_>) -> Option<Finding> {
     };
     let (name, staleness) = (&new.spec.name, Staleness::new(change.after, new));
     let text = format!(
-        "Its task would be ended, which is not ready yet and writes to its data: it may be converting that. See \"skep service logs \
-         {name}\", and wait for it, or roll it back."
+        "Its task is not ready yet and writes to its data, so this change may cut a conversion short. Read \"skep service logs \
+         {name}\", then wait for the task or roll back."
     );
     let is_cut_short = view.wanted_tasks(old.id).any(|task| is_converting(task) && staleness.is_stale(task));
     is_cut_short.then(|| Finding::new(FindingCode::HalfConverted, name, text))
